@@ -14,9 +14,12 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-// mendPause is how long a change that must not fail waits before it is tried
-// again: a full disk is emptied by people.
-const mendPause = time.Second
+// A change that must not fail doubles its pause after each try, between these bounds.
+// A brief fault then costs little time, and a full disk costs little work.
+const (
+	firstMendPause   = time.Millisecond
+	longestMendPause = time.Second
+)
 
 // retryLog is the log as Raft takes it to be: a change of it has happened or
 // has not. raft-wal alone is not: after a file that could not be begun it takes
@@ -89,6 +92,7 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 	if l.ended != nil {
 		return l.ended
 	}
+	pause := firstMendPause
 	for try := 0; ; try++ {
 		err := l.attempt(do)
 		switch {
@@ -104,7 +108,8 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 			l.logger.Error("the log cannot be written; this node waits until it can", "error", err)
 		}
 		select {
-		case <-time.After(mendPause):
+		case <-time.After(pause):
+			pause = min(2*pause, longestMendPause)
 		case <-l.done:
 			return err
 		}
