@@ -50,6 +50,8 @@ func TestControlPlane(t *testing.T) {
 		}
 	})
 
+	t.Run("kubectl prints for commands of any size", func(t *testing.T) { testCommandSizes(t, cp) })
+
 	t.Run("a namespace gets its service account and CA", func(t *testing.T) {
 		namespace(t, cp, "fresh")
 		if err := cp.wait(t.Context(), "/api/v1/namespaces/fresh/configmaps/kube-root-ca.crt"); err != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log"
 	"net"
 	"os"
@@ -94,7 +95,9 @@ func answer(client *net.UnixConn, own *os.File) error {
 		err = errors.Join(err, unix.Dup3(stream, i, 0))
 	}
 	go func() {
-		_, _ = client.Read(make([]byte, 1)) // ends with the client, which may be killed during the command
+		// The client may be killed during the command. Only the end of the connection shows that:
+		// the decoder may have left the newline after the command unread.
+		_, _ = io.Copy(io.Discard, client)
 		release()
 	}()
 	os.Args = append([]string{"kubectl"}, command.Args...)
