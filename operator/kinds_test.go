@@ -428,6 +428,7 @@ func testWorkloads(t *testing.T, w *world) {
 	w.status(t, vss, "workloads", "target", "Valid", "holds version 3")
 	w.apply(t, resource("VaultStaticSecret", "workloads", "target", `{vaultAuthRef: auth, mount: secret, type: kv-v2, path: workloads, refreshAfter: 1s, destination: {name: target, create: true},
   rolloutRestartTargets: [{kind: Deployment, name: one}, {kind: StatefulSet, name: none}], restartPolicy: {keys: [A], minInterval: 1h}}`))
+	w.status(t, vss, "workloads", "target", "Valid", "holds version 3") // a sync that still has the old spec would restart at once
 	w.vault.KV.Put("secret/workloads", map[string]any{"A": canary + "3", "B": "2"})
 	w.status(t, vss, "workloads", "target", "Valid", "holds version 4")
 	if at("one") != first {
