@@ -2,93 +2,127 @@ package storage
 
 import (
 	"context"
+	"strings"
 	"sync"
 )
 
-// Listings keeps what was made of the names in folders. An answer is given again only
-// while the store says that no name has come or gone since it was made. Safe for
-// concurrent use.
+// Listings caches the names in folders, and updates them with the changes that the store reports. Safe for concurrent use.
 type Listings struct {
 	limit int // bytes of a generation
 
 	mu         sync.Mutex
-	young, old map[listing]listed // two generations, as in Cache
-	size       int                // bytes of young
+	young, old map[Folder]listed // by the whole path; two generations, as in Cache
+	size       int               // bytes of young
 }
 
-// listing names what was made: the whole name of a folder, and in which form.
-type listing struct{ folder, form string }
-
+// listed holds every change of a folder up to version. It may hold later ones, which can be applied again without harm.
 type listed struct {
-	version uint64 // of the folder
-	made    []byte
+	version uint64
+	names   Names
 }
 
 // NewListings keeps at most limit bytes.
 func NewListings(limit int) *Listings {
-	return &Listings{limit: limit / 2, young: map[listing]listed{}}
+	return &Listings{limit: limit / 2, young: map[Folder]listed{}}
 }
 
-// Get returns what list makes of the keys that begin with folder ("" or ending in a
-// slash), which must depend on nothing but these and form. Nobody may change it: others
-// get the same bytes.
-func (l *Listings) Get(ctx context.Context, v View, folder, form string, list func() ([]byte, error)) ([]byte, error) {
-	name := listing{v.prefix + folder, form}
-	before, err := v.tx.FolderVersion(ctx, name.folder)
+// Get returns all names of f, as v.Names does.
+func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
+	f.Path = v.prefix + f.Path
+	kept := l.find(f) // first, so that the changes reach at least as far as what it holds
+	changes, err := v.tx.FolderChanges(ctx, f.Path, kept.version)
 	if err != nil {
-		return nil, err
+		return Names{}, err
 	}
-	if made, ok := l.find(name, before); ok {
-		return made, nil
+	if changes.Version != 0 && changes.Version == kept.version {
+		return kept.names, nil
 	}
-	made, err := list()
-	if err != nil || before == 0 {
-		return made, err
+	names, err := refresh(ctx, v.tx, f, kept.names, changes)
+	if err == nil && changes.Version != 0 {
+		l.keep(f, listed{changes.Version, names})
 	}
-	made = made[:len(made):len(made)] // who appends to it gets a copy
-	if after, err := v.tx.FolderVersion(ctx, name.folder); err == nil && after == before {
-		l.keep(name, listed{before, made})
-	}
-	return made, nil
+	return names, err
 }
 
-func (l *Listings) find(name listing, version uint64) ([]byte, bool) {
-	if version == 0 {
-		return nil, false
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	found, ok := l.young[name]
-	if !ok {
-		if found, ok = l.old[name]; ok && found.version == version {
-			l.add(name, found)
+// refresh applies changes to old. If they do not determine the result, it lists the folder again.
+func refresh(ctx context.Context, tx *Tx, f Folder, old Names, changes Changes) (Names, error) {
+	if changes.Complete && !old.lossy {
+		present, sure, err := presence(ctx, tx, f, changes)
+		if err != nil {
+			return Names{}, err
+		}
+		if sure {
+			return old.with(present), nil
 		}
 	}
-	return found.made, ok && found.version == version
+	return tx.View("").Names(ctx, f, "", 0)
 }
 
-func (l *Listings) keep(name listing, made listed) {
+// presence tells for each changed name whether it exists at changes.Version. Only the store knows whether a sub-folder
+// has lost its last key. If the folder changes during that question, sure is false.
+func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present map[string]bool, sure bool, err error) {
+	present = make(map[string]bool, len(changes.Moves))
+	for _, move := range changes.Moves {
+		present[f.name(move.Key)] = !move.Gone
+	}
+	asked := false
+	for name, there := range present {
+		if there || f.Deep || !strings.HasSuffix(name, "/") {
+			continue
+		}
+		rest, err := tx.View(f.Path).List(ctx, name, "", 1)
+		if err != nil {
+			return nil, false, err
+		}
+		present[name], asked = len(rest) > 0, true
+	}
+	if !asked {
+		return present, true, nil
+	}
+	now, err := tx.FolderChanges(ctx, f.Path, 0)
+	return present, now.Version == changes.Version, err
+}
+
+// find returns the cached listing of f, or one of version 0.
+func (l *Listings) find(f Folder) listed {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.add(name, made)
+	found, ok := l.young[f]
+	if !ok {
+		if found, ok = l.old[f]; ok {
+			l.add(f, found)
+		}
+	}
+	return found
+}
+
+// keep caches made, if it fits.
+func (l *Listings) keep(f Folder, made listed) {
+	if len(made.names.text) > l.limit {
+		return // not worth a copy
+	}
+	made.names = made.names.trimmed()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.add(f, made)
 }
 
 // listedOverhead is about what an entry takes besides its texts.
 const listedOverhead = 128
 
-// add puts made among the young, which become the old ones where they would be too many.
-func (l *Listings) add(name listing, made listed) {
-	size := func(m listed) int { return listedOverhead + len(name.folder) + len(name.form) + cap(m.made) }
+// add puts made into the young generation. A full one becomes the old generation first.
+func (l *Listings) add(f Folder, made listed) {
+	size := func(m listed) int { return listedOverhead + len(f.Path) + m.names.size() }
 	if size(made) > l.limit {
 		return
 	}
-	if before, ok := l.young[name]; ok {
+	if before, ok := l.young[f]; ok {
 		l.size -= size(before)
 	}
 	if l.size+size(made) > l.limit {
-		l.old, l.young, l.size = l.young, map[listing]listed{}, 0
+		l.old, l.young, l.size = l.young, map[Folder]listed{}, 0
 	}
-	delete(l.old, name)
-	l.young[name] = made
+	delete(l.old, f)
+	l.young[f] = made
 	l.size += size(made)
 }

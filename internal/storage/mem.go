@@ -73,14 +73,14 @@ func (m *Mem) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, 
 	}
 }
 
-// FolderVersion implements Store.
-func (m *Mem) FolderVersion(ctx context.Context, _ string) (uint64, error) {
+// FolderChanges implements Store. Mem remembers no moves.
+func (m *Mem) FolderChanges(ctx context.Context, _ string, _ uint64) (Changes, error) {
 	if err := ctx.Err(); err != nil {
-		return 0, fmt.Errorf("storage: version of a folder: %w", err)
+		return Changes{}, fmt.Errorf("storage: version of a folder: %w", err)
 	}
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.moved, nil
+	return Changes{Version: m.moved}, nil
 }
 
 // Apply implements Store.

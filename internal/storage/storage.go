@@ -64,14 +64,30 @@ type Store interface {
 	// Keys yields, in order, the keys that begin with prefix and are greater
 	// than after (the whole key; "" for all), as of one moment.
 	Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error]
-	// FolderVersion tells listings of a folder ("" or ending in a slash) apart:
-	// between two calls that return the same version, but for 0, no key that begins
-	// with folder has appeared or vanished. 0 says nothing.
-	FolderVersion(ctx context.Context, folder string) (uint64, error)
+	// FolderChanges reports how the keys that begin with folder ("" or ending in a
+	// slash) have changed. since is the Version of an earlier answer, or 0.
+	FolderChanges(ctx context.Context, folder string, since uint64) (Changes, error)
 	// Apply writes the whole batch durably or returns an error; see the errors
 	// above for what each promises. Nothing of a batch is ever visible without
 	// the rest.
 	Apply(ctx context.Context, batch Batch) error
+}
+
+// Changes describes the keys of a folder.
+type Changes struct {
+	// Version is 0 if it is unknown. Between two answers with the same other
+	// version, no key has appeared or vanished.
+	Version uint64
+	// Moves lead from the earlier version to Version, oldest first, if Complete
+	// is set. A Store need not remember any. The caller must not change them.
+	Moves    []Move
+	Complete bool
+}
+
+// Move says that Key exists from now on, or is gone. That may have been so before.
+type Move struct {
+	Key  string
+	Gone bool
 }
 
 // Batch is a set of writes that happen together, if all checks hold. A key

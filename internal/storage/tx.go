@@ -118,14 +118,14 @@ func (tx *Tx) write(w Write) {
 	tx.writes[w.Key] = w
 }
 
-// FolderVersion is the store's, or 0 where the transaction itself changes what is in the folder.
-func (tx *Tx) FolderVersion(ctx context.Context, folder string) (uint64, error) {
+// FolderChanges asks the store. The version is unknown if the transaction itself writes in the folder.
+func (tx *Tx) FolderChanges(ctx context.Context, folder string, since uint64) (Changes, error) {
 	for key := range tx.writes {
 		if strings.HasPrefix(key, folder) {
-			return 0, nil
+			return Changes{}, nil
 		}
 	}
-	return tx.store.FolderVersion(ctx, folder)
+	return tx.store.FolderChanges(ctx, folder, since)
 }
 
 // Keys yields the store's keys as the transaction would leave them.
@@ -187,7 +187,7 @@ func (tx *Tx) Commit(ctx context.Context) error {
 	if !tx.Dirty() {
 		return tx.validate(ctx)
 	}
-	b := Batch{Checks: tx.reads, Applied: tx.applied}
+	b := Batch{Checks: tx.reads, Writes: make([]Write, 0, len(tx.writes)), Applied: tx.applied}
 	for _, w := range tx.writes {
 		b.Writes = append(b.Writes, w)
 	}

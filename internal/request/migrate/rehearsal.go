@@ -53,8 +53,10 @@ func (r *rehearsal) Version(ctx context.Context, key string) (uint64, error) {
 	return r.Store.Version(ctx, key)
 }
 
-// FolderVersion implements storage.Store: two stores have none in common.
-func (r *rehearsal) FolderVersion(context.Context, string) (uint64, error) { return 0, nil }
+// FolderChanges implements storage.Store. Its two stores share no versions, so it reports none.
+func (r *rehearsal) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
+	return storage.Changes{}, nil
+}
 
 // Keys implements storage.Store. No prefix has keys in both.
 func (r *rehearsal) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {

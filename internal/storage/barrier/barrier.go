@@ -147,12 +147,12 @@ func (b *Barrier) Keys(ctx context.Context, prefix, after string) iter.Seq2[stri
 	return b.store.Keys(ctx, prefix, after)
 }
 
-// FolderVersion implements storage.Store.
-func (b *Barrier) FolderVersion(ctx context.Context, folder string) (uint64, error) {
+// FolderChanges implements storage.Store.
+func (b *Barrier) FolderChanges(ctx context.Context, folder string, since uint64) (storage.Changes, error) {
 	if b.Sealed() {
-		return 0, ErrSealed
+		return storage.Changes{}, ErrSealed
 	}
-	return b.store.FolderVersion(ctx, folder)
+	return b.store.FolderChanges(ctx, folder, since)
 }
 
 // Apply implements storage.Store. The keyring's version is one of the batch's

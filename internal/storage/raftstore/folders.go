@@ -1,6 +1,10 @@
 package raftstore
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
 
 // folders remembers at which version a key last appeared in or vanished from the
 // folders that were asked for, so that whoever keeps a listing knows that it is still
@@ -14,6 +18,8 @@ type folders struct {
 	// and those that were first asked for meanwhile.
 	busy bool
 	open []string
+
+	journals journals
 }
 
 // folderLimit is the most folders that are remembered; it begins anew beyond.
@@ -22,10 +28,18 @@ const folderLimit = 4096
 // begin says that the state holds all entries up to applied. Nobody reads it yet.
 func (f *folders) begin(applied uint64) { f.m, f.last = map[string]uint64{}, applied }
 
-// version is storage.Store's FolderVersion.
-func (f *folders) version(folder string) uint64 {
+// changes is storage.Store's FolderChanges.
+func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if c.Version = f.version(folder); c.Version != 0 {
+		c.Moves, c.Complete = f.journals.since(folder, since, c.Version)
+	}
+	return c
+}
+
+// version returns the version of folder, and follows it from now on. f.mu is held.
+func (f *folders) version(folder string) uint64 {
 	version, ok := f.m[folder]
 	if ok || f.last == 0 {
 		return version
@@ -42,13 +56,13 @@ func (f *folders) version(folder string) uint64 {
 	return version
 }
 
-// change commits the entries up to index, with which keys appear or vanish. Whoever
-// can see one of them finds that the version of its folders is another, or unknown.
-func (f *folders) change(keys []string, index uint64, commit func() error) error {
-	if len(keys) == 0 {
+// change commits the entries up to index, which make these moves. Once a reader can see
+// a move, the versions of its folders are new or unknown.
+func (f *folders) change(moves []storage.Move, index uint64, commit func() error) error {
+	if len(moves) == 0 {
 		return commit()
 	}
-	f.mark(keys)
+	f.mark(moves, index)
 	if err := commit(); err != nil {
 		return err // the state has stopped, and what it holds stays unknown
 	}
@@ -61,18 +75,21 @@ func (f *folders) change(keys []string, index uint64, commit func() error) error
 	return nil
 }
 
-func (f *folders) mark(keys []string) {
+// mark records moves, and makes the versions of their folders unknown.
+func (f *folders) mark(moves []storage.Move, index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.busy = true
 	if len(f.m) == 0 {
 		return
 	}
-	for _, key := range keys {
+	for _, move := range moves {
+		key := move.Key
 		for end := len(key); end >= 0; end-- {
 			if end > 0 && key[end-1] != '/' {
 				continue
 			}
+			f.journals.record(key[:end], move, index)
 			if version := f.m[key[:end]]; version != 0 {
 				f.m[key[:end]] = 0
 				f.open = append(f.open, key[:end])
@@ -87,5 +104,5 @@ func (f *folders) replace(index uint64, swap func()) {
 	defer f.mu.Unlock()
 	swap()
 	clear(f.m)
-	f.last = index
+	f.last, f.journals = index, journals{}
 }

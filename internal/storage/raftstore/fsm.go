@@ -31,7 +31,7 @@ type fsm struct {
 	replaced atomic.Uint64 // how often the state was replaced as a whole
 	// overlay holds the versions that the uncommitted Pebble batch gives its keys.
 	overlay map[string]uint64
-	moved   []string // keys that appear or vanish with it
+	moved   []storage.Move // keys that appear or vanish with it
 
 	mu      sync.Mutex
 	waiting chan struct{} // closed and replaced when applied grows; nil if nobody waits
@@ -199,7 +199,7 @@ func (f *fsm) write(batch *pebble.Batch, at byte, entry storage.Batch, index uin
 	version := binary.BigEndian.AppendUint64(nil, index)
 	for _, w := range entry.Writes {
 		if moves(entry.Checks, w) {
-			f.moved = append(f.moved, w.Key)
+			f.moved = append(f.moved, storage.Move{Key: w.Key, Gone: w.Delete})
 		}
 		if w.Delete {
 			op := batch.DeleteDeferred(1 + len(w.Key))

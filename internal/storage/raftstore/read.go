@@ -24,6 +24,11 @@ func (r Reader) Get(ctx context.Context, key string) (e storage.Entry, err error
 
 // Version implements storage.Store from this node's own state.
 func (r Reader) Version(ctx context.Context, key string) (version uint64, err error) {
+	if st := r.home.current.Load(); st != nil && ctx.Err() == nil {
+		if version, ok := st.known.quick(key); ok { // touches no file, so the state may close meanwhile
+			return version, nil
+		}
+	}
 	err = r.read(ctx, func(st *state) (err error) {
 		version, err = st.version(key)
 		return err
@@ -31,13 +36,13 @@ func (r Reader) Version(ctx context.Context, key string) (version uint64, err er
 	return version, err
 }
 
-// FolderVersion implements storage.Store from this node's own state.
-func (r Reader) FolderVersion(ctx context.Context, folder string) (version uint64, err error) {
+// FolderChanges implements storage.Store from this node's own state.
+func (r Reader) FolderChanges(ctx context.Context, folder string, since uint64) (changes storage.Changes, err error) {
 	err = r.read(ctx, func(st *state) error {
-		version = st.folders.version(folder)
+		changes = st.folders.changes(folder, since)
 		return nil
 	})
-	return version, err
+	return changes, err
 }
 
 func (r Reader) read(ctx context.Context, use func(*state) error) error {

@@ -5,6 +5,9 @@ import (
 	"maps"
 	"math"
 	"sync"
+	"sync/atomic"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // versions remembers the versions of keys that were asked for, so that whoever
@@ -14,6 +17,9 @@ import (
 type versions struct {
 	seed   maphash.Seed
 	shards [16]versionShard
+	// hot holds copies from the shards, by the hash of their keys, for reading without a lock.
+	// A slot is written only under the lock of its shard, and emptied before its key changes.
+	hot [16 * 256]atomic.Pointer[storage.Check]
 }
 
 type versionShard struct {
@@ -33,8 +39,20 @@ func newVersions() *versions {
 	return v
 }
 
-func (v *versions) shard(key string) *versionShard {
-	return &v.shards[maphash.String(v.seed, key)%uint64(len(v.shards))]
+// place returns the shard of key, and its slot in hot.
+func (v *versions) place(key string) (*versionShard, *atomic.Pointer[storage.Check]) {
+	slot := maphash.String(v.seed, key) % uint64(len(v.hot))
+	return &v.shards[slot%uint64(len(v.shards))], &v.hot[slot]
+}
+
+// quick returns the version of key if that takes no lock. Every request asks for a dozen keys that all others
+// ask for too, and cores would contend for their locks.
+func (v *versions) quick(key string) (uint64, bool) {
+	_, slot := v.place(key)
+	if known := slot.Load(); known != nil && known.Key == key {
+		return known.Version, true
+	}
+	return 0, false
 }
 
 // These stand for the version of a key while a change of it is committed: only the
@@ -48,9 +66,15 @@ const (
 // under the shard's lock, so that what it found is remembered before a change of key
 // begins, or not at all.
 func (v *versions) get(key string, load func() (uint64, error)) (uint64, error) {
-	s := v.shard(key)
+	if version, ok := v.quick(key); ok {
+		return version, nil
+	}
+	s, slot := v.place(key)
 	s.mu.RLock()
 	version, ok := s.m[key]
+	if ok && version < appearing {
+		slot.Store(&storage.Check{Key: key, Version: version})
+	}
 	s.mu.RUnlock()
 	if !ok {
 		s.mu.Lock()
@@ -68,7 +92,7 @@ func (v *versions) get(key string, load func() (uint64, error)) (uint64, error) 
 // peek returns the version of key if it is remembered; ok is false also while it changes.
 // seq is for offer.
 func (v *versions) peek(key string) (version, seq uint64, ok bool) {
-	s := v.shard(key)
+	s, _ := v.place(key)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	version, ok = s.m[key]
@@ -79,7 +103,7 @@ func (v *versions) peek(key string) (version, seq uint64, ok bool) {
 // may have changed since. A transaction's reads are compared soon: by itself, or by the
 // state machine.
 func (v *versions) offer(key string, version, seq uint64) {
-	s := v.shard(key)
+	s, _ := v.place(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, known := s.m[key]; s.seq == seq && !known {
@@ -110,9 +134,12 @@ func (s *versionShard) put(key string, version uint64) {
 // until this goroutine goes on.
 func (v *versions) change(keys map[string]uint64, commit func() error) error {
 	for key := range keys {
-		s := v.shard(key)
+		s, slot := v.place(key)
 		s.mu.Lock()
 		s.seq++
+		if known := slot.Load(); known != nil && known.Key == key {
+			slot.Store(nil)
+		}
 		if _, ok := s.m[key]; ok {
 			s.m[key] = changing
 		} else {
@@ -122,7 +149,7 @@ func (v *versions) change(keys map[string]uint64, commit func() error) error {
 	}
 	err := commit()
 	for key, version := range keys {
-		s := v.shard(key)
+		s, _ := v.place(key)
 		s.mu.Lock()
 		s.seq++
 		if s.m[key] == changing && version != 0 && err == nil {
@@ -141,6 +168,9 @@ func (v *versions) replace(swap func()) {
 	for i := range v.shards {
 		v.shards[i].mu.Lock()
 		defer v.shards[i].mu.Unlock()
+	}
+	for i := range v.hot {
+		v.hot[i].Store(nil)
 	}
 	swap()
 	for i := range v.shards {

@@ -128,3 +128,32 @@ func TestVersionsTakeNoOldOffer(t *testing.T) {
 	v.offer("k", 6, now)
 	expect("with other data", 0, false)
 }
+
+// A version that is read without a lock is gone before its key changes, and before the data is replaced.
+func TestQuickVersionsAreNeverOld(t *testing.T) {
+	t.Parallel()
+	v := newVersions()
+	ask := func(want uint64) {
+		t.Helper()
+		for range 2 {
+			if got, err := v.get("k", func() (uint64, error) { return want, nil }); got != want || err != nil {
+				t.Fatalf("version %d (%v), want %d", got, err, want)
+			}
+		}
+	}
+	quick := func(when string, want uint64) {
+		t.Helper()
+		if got, ok := v.quick("k"); got != want || ok != (want != 0) {
+			t.Errorf("%s: version %d, %v, want %d", when, got, ok, want)
+		}
+	}
+	ask(1)
+	quick("at first", 1)
+	if err := v.change(map[string]uint64{"k": 2}, func() error { ask(1); quick("during a change", 0); return nil }); err != nil {
+		t.Fatal(err)
+	}
+	ask(2)
+	quick("after it", 2)
+	v.replace(func() { quick("during a restore", 0) })
+	ask(9)
+}

@@ -2,6 +2,7 @@ package storagetest
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,35 +14,46 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Listing is what all keys below folder are by way of l, as one text.
-func Listing(ctx context.Context, l *storage.Listings, s storage.Store, folder string) (string, error) {
-	v := storage.Begin(s).View("")
-	made, err := l.Get(ctx, v, folder, "all", func() ([]byte, error) { return plainListing(ctx, s, folder) })
-	return string(made), err
+// cached lists f by way of l.
+func cached(ctx context.Context, l *storage.Listings, s storage.Store, f storage.Folder) ([]string, error) {
+	names, err := l.Get(ctx, storage.Begin(s).View(""), f)
+	if err != nil {
+		return nil, err
+	}
+	var answer struct{ Keys []string }
+	err = json.Unmarshal(names.JSON(), &answer)
+	return answer.Keys, err
 }
 
-func plainListing(ctx context.Context, s storage.Store, folder string) ([]byte, error) {
-	var out []byte
-	for k, err := range s.Keys(ctx, folder, "") {
+// plainListing lists f from all of its keys.
+func plainListing(ctx context.Context, s storage.Store, f storage.Folder) ([]string, error) {
+	var names []string
+	for key, err := range s.Keys(ctx, f.Path, "") {
 		if err != nil {
 			return nil, err
 		}
-		out = append(append(out, k...), '\n')
+		name := strings.TrimPrefix(key, f.Path)
+		if !f.Deep {
+			name = strings.SplitAfter(name, "/")[0]
+		}
+		names = append(names, strings.ToValidUTF8(name, "\ufffd"))
 	}
-	return out, nil
+	return slices.Compact(names), nil
 }
 
-// CheckListings compares what l has kept of s with what is there; nobody writes meanwhile.
+// CheckListings compares the cached listings of s with its keys. Nobody may write meanwhile.
 func CheckListings(t testing.TB, l *storage.Listings, s storage.Store, folders ...string) {
 	t.Helper()
-	for _, folder := range folders {
-		want, err := plainListing(t.Context(), s, folder)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for range 2 { // as it was kept before, and as it is now
-			if got, err := Listing(t.Context(), l, s, folder); err != nil || got != string(want) {
-				t.Fatalf("the listing of %q is\n%q, %v, and should be\n%q", folder, got, err, want)
+	for _, path := range folders {
+		for _, f := range []storage.Folder{{Path: path}, {Path: path, Deep: true}} {
+			want, err := plainListing(t.Context(), s, f)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for range 2 { // the first call updates the cache, the second reads it
+				if got, err := cached(t.Context(), l, s, f); err != nil || !slices.Equal(got, want) {
+					t.Fatalf("the listing of %+v is\n%q, %v, and should be\n%q", f, got, err, want)
+				}
 			}
 		}
 	}
@@ -54,6 +66,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 	all := []string{"", "a/", "a/b/", "a/b/c/", "d/"}
 	seen := map[string]string{}
 	kept := storage.NewListings(1 << 10) // too few bytes for all
+	roomy := storage.NewListings(1 << 20)
 	for step := range 600 {
 		tx := storage.Begin(s)
 		for range r.IntN(3) + 1 {
@@ -73,10 +86,11 @@ func folderVersions(t *testing.T, s storage.Store) {
 			t.Fatal(err)
 		}
 		folder := all[r.IntN(len(all))]
-		version, err := s.FolderVersion(t.Context(), folder)
+		changes, err := s.FolderChanges(t.Context(), folder, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
+		version := changes.Version
 		names := strings.Join(list(t, s, folder, ""), "\n")
 		name := fmt.Sprint(folder, version)
 		if before, ok := seen[name]; version != 0 && ok && before != names {
@@ -84,6 +98,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 		}
 		seen[name] = names
 		CheckListings(t, kept, s, folder)
+		CheckListings(t, roomy, s, folder)
 	}
 }
 
@@ -130,6 +145,9 @@ func listingsFollow(t *testing.T, s storage.Store) {
 }
 
 func names(t *testing.T, kept *storage.Listings, s storage.Store) ([]string, error) {
-	text, err := Listing(t.Context(), kept, s, "f/")
-	return strings.Split(text, "\n"), err
+	keys, err := cached(t.Context(), kept, s, storage.Folder{Path: "f/", Deep: true})
+	for i := range keys {
+		keys[i] = "f/" + keys[i]
+	}
+	return keys, err
 }

@@ -40,8 +40,10 @@ func (l *Lazy) Version(_ context.Context, key string) (uint64, error) {
 	return l.entries[key].Version, nil
 }
 
-// FolderVersion implements storage.Store.
-func (l *Lazy) FolderVersion(context.Context, string) (uint64, error) { return 0, nil }
+// FolderChanges implements storage.Store.
+func (l *Lazy) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
+	return storage.Changes{}, nil
+}
 
 // Keys implements storage.Store.
 func (l *Lazy) Keys(_ context.Context, prefix, after string) iter.Seq2[string, error] {

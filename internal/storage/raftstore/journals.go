@@ -1,0 +1,69 @@
+package raftstore
+
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// journals records which keys appear and vanish in folders that somebody has listed. The lock of folders guards it.
+// A journal that outgrows a limit is dropped, and its folder is then listed again.
+type journals struct {
+	m    map[string]*journal
+	size int // bytes of all
+}
+
+// journal holds every move in one folder after the version from.
+type journal struct {
+	from     uint64
+	moves    []storage.Move // only appended to: readers share it
+	versions []uint64       // of each move
+	size     int            // bytes
+}
+
+// The most bytes of one journal and of all, and about what a journal or a move takes besides its text.
+const (
+	journalLimit    = 256 << 10
+	journalsLimit   = 2 << 20
+	journalOverhead = 96
+)
+
+// since returns the moves in folder between the versions then and now, and whether it has all.
+// It starts a journal if there is none.
+func (j *journals) since(folder string, then, now uint64) (moves []storage.Move, complete bool) {
+	one := j.m[folder]
+	if one == nil {
+		if j.m == nil {
+			j.m = map[string]*journal{}
+		}
+		one = &journal{from: now}
+		j.m[folder] = one
+		j.charge(folder, one, len(folder))
+	}
+	if then < one.from || then > now {
+		return nil, false
+	}
+	first, _ := slices.BinarySearch(one.versions, then+1)
+	return slices.Clip(one.moves[first:]), true
+}
+
+// record adds a move to the journal of folder, if it has one.
+func (j *journals) record(folder string, move storage.Move, version uint64) {
+	if one := j.m[folder]; one != nil {
+		one.moves, one.versions = append(one.moves, move), append(one.versions, version)
+		j.charge(folder, one, len(move.Key))
+	}
+}
+
+// charge counts a text of so many bytes against the limits.
+func (j *journals) charge(folder string, one *journal, bytes int) {
+	one.size += journalOverhead + bytes
+	j.size += journalOverhead + bytes
+	switch {
+	case one.size > journalLimit:
+		delete(j.m, folder)
+		j.size -= one.size
+	case j.size > journalsLimit:
+		*j = journals{}
+	}
+}
