@@ -42,9 +42,10 @@ func protocols() *http.Protocols {
 	return p
 }
 
-func health() *http.HTTP2Config {
+// health pings a connection that has been silent for so long.
+func health(silence time.Duration) *http.HTTP2Config {
 	return &http.HTTP2Config{
-		SendPingTimeout: pingAfter, PingTimeout: pingTimeout, WriteByteTimeout: dialTimeout,
+		SendPingTimeout: silence, PingTimeout: pingTimeout, WriteByteTimeout: dialTimeout,
 		MaxConcurrentStreams: 1000,
 	}
 }
@@ -53,7 +54,7 @@ func (l *Listener) newServer() *http.Server {
 	return &http.Server{
 		Handler:           http.HandlerFunc(l.serve),
 		Protocols:         protocols(),
-		HTTP2:             health(),
+		HTTP2:             health(2 * pingAfter), // a client that is alive pings first
 		ReadHeaderTimeout: 10 * time.Second,
 		MaxHeaderBytes:    1 << 20,
 		ErrorLog:          l.cfg.Logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
@@ -66,7 +67,7 @@ func (l *Listener) newServer() *http.Server {
 func (l *Listener) newClient() *http.Transport {
 	return &http.Transport{
 		Protocols:          protocols(),
-		HTTP2:              health(),
+		HTTP2:              health(pingAfter),
 		DisableCompression: true, // the response passes through unchanged
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
 			return l.dial(ctx, addr, "", protocolForward)

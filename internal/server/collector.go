@@ -22,15 +22,15 @@ type collector struct {
 	ended     atomic.Bool
 }
 
-// beat is garbage: that it is collected says that a collection has ended.
-type beat struct{ c *collector }
+// marker is an unreachable object. Its finalizer runs when a collection has ended.
+type marker struct{ c *collector }
 
 // allow starts a collector; stop ends it.
 func allow(bytes uint64) (stop func()) {
 	c := &collector{allowance: bytes}
 	c.percent = c.wanted()
 	c.before = debug.SetGCPercent(c.percent)
-	runtime.SetFinalizer(&beat{c}, (*beat).again)
+	runtime.SetFinalizer(&marker{c}, (*marker).again)
 	return func() {
 		c.ended.Store(true)
 		debug.SetGCPercent(c.before)
@@ -38,11 +38,11 @@ func allow(bytes uint64) (stop func()) {
 }
 
 // again runs after each collection.
-func (b *beat) again() {
+func (b *marker) again() {
 	if b.c.ended.Load() {
 		return
 	}
-	runtime.SetFinalizer(b, (*beat).again)
+	runtime.SetFinalizer(b, (*marker).again)
 	if p := b.c.wanted(); p < b.c.percent-b.c.percent/8 || p > b.c.percent+b.c.percent/8 { // each change stops the world for a moment
 		b.c.percent = p
 		debug.SetGCPercent(p)

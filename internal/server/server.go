@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
@@ -182,8 +183,6 @@ const certificatesEvery = 2 * time.Second
 // wait serves until ctx ends or a listener fails. Certificates are read again when their files change, and at hup,
 // which also has the audit devices open their files anew and reads the configuration again; see reconfigure.
 func (s *running) wait(ctx context.Context, hup <-chan os.Signal) error {
-	look := time.NewTicker(certificatesEvery)
-	defer look.Stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -194,7 +193,7 @@ func (s *running) wait(ctx context.Context, hup <-chan os.Signal) error {
 			return err
 		case err := <-s.node.Failed():
 			return err
-		case <-look.C:
+		case <-beat.Next(certificatesEvery):
 			for _, c := range s.certs {
 				s.reloaded(c.Follow())
 			}

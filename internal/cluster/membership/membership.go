@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
@@ -118,19 +119,23 @@ func lastTerm(m *member.Member) uint64 {
 // Follow has the cluster port do what the state says, until ctx ends. The port trusts
 // the CAs that are in the state, and shuts out whose certificate was revoked.
 func (m *Membership) Follow(ctx context.Context) {
-	for wait.Pause(ctx, followEvery, nil) {
+	for ctx.Err() == nil {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
+			wait.Pause(ctx, beat.Until(followEvery), nil)
 			continue
 		}
-		applied := now.Store.Applied()
+		written := now.Store.NextApplied()
 		now.Port.Recheck()
 		if err := m.credentials.follow(ctx, now); err != nil {
 			m.config.Logger.Error("cannot follow a change of the CA of the cluster port", "error", err)
 		}
-		second, cancel := context.WithTimeout(ctx, tendEvery)
-		_ = now.Store.WaitApplied(second, applied+1) // or a second is over
-		cancel()
+		select {
+		case <-written:
+			wait.Pause(ctx, followEvery, nil)
+		case <-beat.Next(tendEvery):
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -138,7 +143,7 @@ func (m *Membership) Follow(ctx context.Context) {
 func (m *Membership) Tend(ctx context.Context) {
 	defer m.Autopilot.stop()
 	var idle caState
-	for wait.Pause(ctx, tendEvery, m.poked) {
+	for wait.Pause(ctx, beat.Until(tendEvery), m.poked) {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
 			continue

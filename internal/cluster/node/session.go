@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -17,14 +18,19 @@ import (
 
 // run makes the Session fit what changes, until ctx ends.
 func (n *Node) run(ctx context.Context) {
-	tick := time.NewTicker(250 * time.Millisecond)
-	defer tick.Stop()
+	var applied uint64 // at the last turn
 	for {
+		every := 250 * time.Millisecond
 		var leadership <-chan uint64
-		var failed <-chan struct{}
+		var failed, written <-chan struct{}
 		m := n.member.Load()
 		if m != nil {
 			leadership, failed = m.Store.Leadership(), m.Store.Failed()
+			// A node at rest waits for the next write instead of polling. Under load that would cost more.
+			if next := m.Store.NextApplied(); m.Store.Applied() == applied && (n.session.Load() != nil || n.reader.Load() != nil) {
+				every, written = time.Second, next
+			}
+			applied = m.Store.Applied()
 		}
 		select {
 		case <-ctx.Done():
@@ -38,7 +44,8 @@ func (n *Node) run(ctx context.Context) {
 			n.Fail(fmt.Errorf("the storage failed and this node stops; restart it to replay its log: %w", m.Store.Err()))
 			return
 		case <-n.changed:
-		case <-tick.C:
+		case <-written:
+		case <-beat.Next(every):
 		}
 		if m != nil {
 			n.settle(ctx, m)

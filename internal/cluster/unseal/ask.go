@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -23,14 +24,12 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 			u.logger.Warn(text, args...)
 		}
 	}
-	tick := time.NewTicker(lookAlone)
-	defer tick.Stop()
 	wait, next := firstAsk, time.Time{}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-beat.Next(lookEvery(u.node.Member())):
 		}
 		m := u.node.Member()
 		switch {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -18,12 +19,18 @@ const (
 	longestAlone = 30 * time.Second
 )
 
+// lookEvery is how often the node checks whether it can unseal itself: less often while it is unsealed.
+func lookEvery(m *member.Member) time.Duration {
+	if m != nil && !m.Barrier.Sealed() {
+		return time.Second
+	}
+	return lookAlone
+}
+
 // keepUnsealed unseals this node whenever it is sealed, unless somebody sealed it, until
 // ctx ends. While this node is active, it has the unseal key wrapped by the seal's
 // newest key.
 func (u *Unsealer) keepUnsealed(ctx context.Context) {
-	tick := time.NewTicker(lookAlone)
-	defer tick.Stop()
 	var said string
 	var next time.Time
 	var wait time.Duration
@@ -32,7 +39,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-beat.Next(lookEvery(u.node.Member())):
 		}
 		if time.Now().Before(next) {
 			continue

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -124,13 +125,13 @@ type Job func(ctx context.Context) (int, error)
 
 // Run does jobs every second, and when woken, until ctx ends; it logs failures.
 func Run(ctx context.Context, logger hclog.Logger, woken <-chan struct{}, jobs map[string]Job) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	next := beat.Next(time.Second)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-next:
+			next = beat.Next(time.Second) // before the jobs: after long ones, a backlog must not wait
 		case <-woken:
 		}
 		for name, job := range jobs {

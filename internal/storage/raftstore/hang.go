@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/beat"
 )
 
 // hangLimit is how long one change of the log may take before this node stops
@@ -45,11 +47,9 @@ func (h *hang) now() bool {
 func (h *hang) since() <-chan struct{} { return *h.begun.Load() }
 
 func (h *hang) watch(ctx context.Context) {
-	tick := time.NewTicker(hangLimit / 5)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-beat.Next(hangLimit / 5):
 		case <-ctx.Done():
 			return
 		}

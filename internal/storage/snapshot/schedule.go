@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -112,13 +113,11 @@ type Scheduler struct {
 // plan's failures are in its status and its log; it is tried again when its next
 // snapshot is due.
 func (s *Scheduler) Run(ctx context.Context) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-beat.Next(time.Second):
 		}
 		if err := s.round(ctx); err != nil && ctx.Err() == nil {
 			s.Logger.Error("scheduled snapshots cannot be looked after; trying again", "error", err)
