@@ -24,6 +24,15 @@ type link struct {
 	pace   func(io.Reader) io.Reader // nil: a peer that takes nothing
 	closed chan struct{}
 	once   sync.Once
+	lose   atomic.Bool // the answer to the next entries that a peer accepts
+}
+
+func (l *link) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	err := l.Transport.AppendEntries(id, to, args, resp)
+	if err == nil && resp.Success && len(args.Entries) > 0 && l.lose.Swap(false) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
 }
 
 func (l *link) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
@@ -113,6 +122,21 @@ func pair(t *testing.T, l *link) (leader, follower *node) {
 		t.Fatal(err)
 	}
 	return leader, follower
+}
+
+// The leader misses the answer to the first entries after a state. The follower goes on without another state.
+func TestLostAnswerAfterAState(t *testing.T) {
+	t.Parallel()
+	l := &link{pace: func(r io.Reader) io.Reader { return r }}
+	l.lose.Store(true)
+	leader, follower := pair(t, l)
+	for i := range 3 {
+		overwrite(t, leader, i)
+		same(t, leader, []*node{follower})
+	}
+	if l.sent.Load() != 1 || l.lose.Load() {
+		t.Errorf("the state was sent %d times; an answer was lost: %v", l.sent.Load(), !l.lose.Load())
+	}
 }
 
 // A follower that receives a state slowly, while clients write and the log is

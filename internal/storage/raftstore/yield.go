@@ -14,12 +14,18 @@ type yielding struct {
 	hangs func() bool
 }
 
-// AppendEntries implements raft.Transport.
+// AppendEntries implements raft.Transport. After a refusal it may ask once more: see pastOverlap.
 func (y yielding) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if y.hangs() {
 		return errHangs
 	}
-	return y.Transport.AppendEntries(id, to, args, resp)
+	if err := y.Transport.AppendEntries(id, to, args, resp); err != nil {
+		return err
+	}
+	if next := pastOverlap(args, resp); next != nil {
+		return y.Transport.AppendEntries(id, to, next, resp)
+	}
+	return nil
 }
 
 // AppendEntriesPipeline implements raft.Transport.
