@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -62,10 +63,14 @@ func decodeEntry(data []byte) (storage.Batch, error) {
 		return storage.Batch{}, fmt.Errorf("%w: version %d, this release knows version %d; upgrade this node", errEntry, v, entryVersion)
 	}
 	var batch storage.Batch
-	for range d.count(3) { // a check is at least 3 bytes: so a count cannot ask for more memory than it came with
+	checks := d.count(3) // a check takes at least 3 bytes, so the entry's size bounds the memory
+	batch.Checks = slices.Grow(batch.Checks, checks)
+	for range checks {
 		batch.Checks = append(batch.Checks, storage.Check{Key: string(d.bytes()), Version: d.uvarint()})
 	}
-	for range d.count(3) {
+	writes := d.count(3)
+	batch.Writes = slices.Grow(batch.Writes, writes)
+	for range writes {
 		var w storage.Write
 		switch op := d.byte(); {
 		case d.err != nil:

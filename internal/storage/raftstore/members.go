@@ -33,6 +33,7 @@ func (m *Members) Bootstrap(addr string) error {
 	if err := m.peer.await(context.Background(), f.Error); err != nil {
 		return fmt.Errorf("raftstore: found a cluster: %w", err)
 	}
+	m.peer.electIfAlone()
 	return nil
 }
 

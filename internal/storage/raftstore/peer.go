@@ -73,3 +73,17 @@ func (p *peer) alone() bool {
 	}
 	return true
 }
+
+// electIfAlone starts the election at once if this node is the only member: there is no leader to wait for.
+// Raft checks for a missing leader whenever its heartbeat timeout gets shorter.
+func (p *peer) electIfAlone() {
+	if members := p.members(); len(members) != 1 || members[0].ID != p.id {
+		return
+	}
+	usual := p.raft.ReloadableConfig()
+	shorter := usual
+	shorter.HeartbeatTimeout--
+	if p.raft.ReloadConfig(shorter) == nil { // otherwise the election comes after the usual wait
+		_ = p.raft.ReloadConfig(usual) // it was valid before
+	}
+}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
@@ -26,6 +28,9 @@ const (
 	// that wait for room in flight; beyond, storage.ErrBusy.
 	maxWaiters = 4096
 	maxWaiting = 64 << 20
+	// briefWait is how long the writers of a group wait on one shared timer. Most groups end sooner,
+	// so a writer seldom has to watch its context and the disk.
+	briefWait = 20 * time.Millisecond
 )
 
 // proposals hands entries to Raft. While one group is on its way to a majority,
@@ -43,7 +48,9 @@ type proposals struct {
 
 	mu     sync.Mutex // guards what follows
 	queue  []*proposal
-	flying bool // a group is on its way
+	brief  <-chan struct{}    // closed when all of queue have their outcome, or after briefWait
+	finish context.CancelFunc // closes brief
+	flying bool               // a group is on its way
 }
 
 // proposal is an entry that waits for its outcome.
@@ -101,13 +108,15 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 		return 0, err
 	}
 	one := &proposal{entry: entry, weight: weight, applied: applied, done: make(chan error, 1)}
-	p.enqueue(one)
+	if brief := p.enqueue(one); ctx.Err() == nil {
+		<-brief
+		if len(one.done) > 0 {
+			return one.result(<-one.done)
+		}
+	}
 	select {
 	case err := <-one.done:
-		if err != nil {
-			return 0, outcome(err)
-		}
-		return one.index, nil
+		return one.result(err)
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, context.Cause(ctx))
 	case <-p.peer.disk.since():
@@ -117,21 +126,36 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 	}
 }
 
-func (p *proposals) enqueue(one *proposal) {
+// result turns the error from done into what propose returns.
+func (one *proposal) result(err error) (uint64, error) {
+	if err != nil {
+		return 0, outcome(err)
+	}
+	return one.index, nil
+}
+
+// enqueue adds one to the next group, and returns that group's brief.
+func (p *proposals) enqueue(one *proposal) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if len(p.queue) == 0 {
+		brief, finish := context.WithTimeout(context.Background(), briefWait)
+		p.brief, p.finish = brief.Done(), finish
+	}
 	p.queue = append(p.queue, one)
 	if !p.flying {
 		p.flying = true
 		go p.fly() // ends when nothing waits; Raft answers every entry, at the latest when it stops
 	}
+	return p.brief
 }
 
 // fly commits one group after the other until nothing waits.
 func (p *proposals) fly() {
 	for {
+		runtime.Gosched() // writers that are ready to run join this group
 		p.mu.Lock()
-		group := p.queue
+		group, finish := p.queue, p.finish
 		p.queue = nil
 		p.flying = len(group) > 0
 		p.mu.Unlock()
@@ -139,6 +163,7 @@ func (p *proposals) fly() {
 			return
 		}
 		p.commit(group)
+		finish()
 	}
 }
 

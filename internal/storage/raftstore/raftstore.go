@@ -188,6 +188,7 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 		peer: p, notify: notify, terms: make(chan uint64, 1), elected: s.restorer.abandon,
 		shutdown: sync.OnceValue(r.Shutdown), // Raft lets only the first caller wait for the end
 	}
+	p.electIfAlone()
 	s.running.Go(s.leadership.watch)
 	s.running.Go(s.flushes)
 	s.running.Go(watch)
@@ -209,7 +210,7 @@ func raftConfig(cfg Config, notify chan<- bool) *raft.Config {
 	c.LeaderLeaseTimeout = c.HeartbeatTimeout * 3 / 4
 	// At rest, news of what is committed costs a message to each follower every time. Until it arrives, a standby
 	// forwards reads of what was written last.
-	c.CommitTimeout = 250 * time.Millisecond
+	c.CommitTimeout = max(250*time.Millisecond, c.HeartbeatTimeout/5)
 	c.MaxAppendEntries = maxAppend
 	c.BatchApplyCh = true
 	c.TrailingLogs = cfg.TrailingLogs

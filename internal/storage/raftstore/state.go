@@ -150,6 +150,11 @@ func openState(fs vfs.FS, dir, name string, mustExist bool, logger hclog.Logger)
 	// whether more may run at once, and wakes an idle server for it.
 	opts.CompactionConcurrencyRange = func() (int, int) { return 1, 1 }
 	opts.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
+	// Keys of tokens and leases are random, so every compaction of level 0 rewrites all of the next level.
+	// Waiting for more flushes divides that work.
+	opts.L0CompactionThreshold, opts.L0StopWritesThreshold = 12, 36
+	// Values are ciphertext, and blocks store the common prefix of their keys once anyway.
+	opts.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	for i := range opts.Levels {
 		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -37,6 +38,9 @@ func (s *Store) Stats() Stats {
 
 // Applied is the index of the last batch in this node's state.
 func (s *Store) Applied() uint64 { return s.fsm.applied.Load() }
+
+// NextApplied returns a channel that is closed when Applied has grown.
+func (s *Store) NextApplied() <-chan struct{} { return s.fsm.next() }
 
 // Replaced counts how often this node's state was replaced as a whole since
 // Open: by a Restore, or because a leader had to send it. What was read before
@@ -126,14 +130,13 @@ func (s *Store) Flush() error {
 	return nil
 }
 
-// flushes calls Flush and enforces the log's limit now and then until Close.
+// flushes calls Flush and enforces the log's limit periodically until Close.
+// The first flush waits a whole period, so a node's first disk operations do not depend on the clock.
 func (s *Store) flushes() {
-	tick := time.NewTicker(flushEvery)
-	defer tick.Stop()
 	var done uint64
-	for {
+	for next := time.After(flushEvery); ; next = beat.Next(flushEvery) {
 		select {
-		case <-tick.C:
+		case <-next:
 		case <-s.closed:
 			return
 		}
