@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -50,15 +49,42 @@ type Field struct {
 // Data holds a request's parameters in their Go forms: string, int64, bool,
 // time.Duration, []string, map[string]string or json.RawMessage.
 type Data struct {
-	values map[string]any
+	values []parameter // at most one for each field: too few for a map to pay
 	fields []Field
+}
+
+// parameter is a value that the caller gave.
+type parameter struct {
+	name  string
+	value any
+}
+
+// value returns the value that the caller gave, or nil.
+func (d Data) value(name string) any {
+	for i := range d.values {
+		if d.values[i].name == name {
+			return d.values[i].value
+		}
+	}
+	return nil
+}
+
+// put sets or replaces a value.
+func (d *Data) put(name string, value any) {
+	for i := range d.values {
+		if d.values[i].name == name {
+			d.values[i].value = value
+			return
+		}
+	}
+	d.values = append(d.values, parameter{name, value})
 }
 
 // Decode reads body (a JSON object or nil), then query and path parameters over
 // it, by fields. It returns the names no field has, sorted, and an Invalid
 // error that names the first parameter it cannot take.
 func Decode(fields []Field, body []byte, query map[string][]string, path map[string]string) (Data, []string, error) {
-	d := Data{values: map[string]any{}, fields: fields}
+	d := Data{values: make([]parameter, 0, 2), fields: fields}
 	unknown, err := d.decodeBody(body)
 	if err != nil {
 		return d, nil, err
@@ -71,7 +97,7 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 		}
 	}
 	for name, v := range path {
-		d.values[name] = v
+		d.put(name, v)
 	}
 	for _, f := range fields {
 		v, ok := path[f.Name]
@@ -83,7 +109,7 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 		}
 	}
 	for _, f := range fields {
-		if _, ok := d.values[f.Name]; f.Required && !ok {
+		if f.Required && !d.Has(f.Name) {
 			return d, nil, Invalidf("missing required field: %s", f.Name)
 		}
 	}
@@ -92,7 +118,7 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 
 // decodeBody reads body, a JSON object or nothing, and returns the names that no
 // field has, sorted. Of two members of one name the last counts.
-func (d Data) decodeBody(body []byte) (unknown []string, err error) {
+func (d *Data) decodeBody(body []byte) (unknown []string, err error) {
 	body = bytes.Trim(body, " \t\r\n")
 	if len(body) == 0 {
 		return nil, nil
@@ -104,7 +130,8 @@ func (d Data) decodeBody(body []byte) (unknown []string, err error) {
 		}
 		return nil, nil
 	}
-	given := make([]json.RawMessage, len(d.fields))
+	var room [24]json.RawMessage
+	given := slices.Grow(room[:0], len(d.fields))[:len(d.fields)]
 	members(body, func(name string, value json.RawMessage) {
 		for i := range d.fields {
 			if d.fields[i].Name == name {
@@ -127,12 +154,12 @@ func (d Data) decodeBody(body []byte) (unknown []string, err error) {
 }
 
 // set converts raw to the field's type.
-func (d Data) set(f Field, raw json.RawMessage) error {
+func (d *Data) set(f Field, raw json.RawMessage) error {
 	v, err := convert(f.Type, raw)
 	if err != nil {
 		return Invalidf("Field validation failed: error converting input for field %q: %v", f.Name, err)
 	}
-	d.values[f.Name] = v
+	d.put(f.Name, v)
 	return nil
 }
 
@@ -160,18 +187,18 @@ func field(fields []Field, name string) (Field, bool) {
 }
 
 // Has says whether the caller gave the parameter.
-func (d Data) Has(name string) bool { _, ok := d.values[name]; return ok }
+func (d Data) Has(name string) bool { return d.value(name) != nil }
 
 // With is d with another value for a String parameter.
 func (d Data) With(name, value string) Data {
-	d.values = maps.Clone(d.values)
-	d.values[name] = value
+	d.values = slices.Clone(d.values)
+	d.put(name, value)
 	return d
 }
 
 func get[T any](d Data, name string) T {
 	var zero T
-	if v, ok := d.values[name].(T); ok {
+	if v, ok := d.value(name).(T); ok {
 		return v
 	}
 	if f, ok := field(d.fields, name); ok {
@@ -286,11 +313,7 @@ func scalar(raw json.RawMessage) (string, error) {
 func toList(raw json.RawMessage) ([]string, error) {
 	out := []string{}
 	if raw[0] == '[' {
-		var items []json.RawMessage
-		if err := json.Unmarshal(raw, &items); err != nil {
-			return nil, err
-		}
-		for _, it := range items {
+		for it := range elements(raw) {
 			if string(it) == "null" {
 				continue
 			}

@@ -28,7 +28,8 @@ func FuzzDecode(f *testing.F) {
 		if !slices.IsSorted(unknown) {
 			t.Errorf("%s: unknown %q", body, unknown)
 		}
-		for name, v := range d.values {
+		for _, given := range d.values {
+			name, v := given.name, given.value
 			ok := false
 			switch f, _ := field(allTypes, name); f.Type {
 			case String, Name:
@@ -104,6 +105,22 @@ func FuzzParseDuration(f *testing.F) {
 		}
 		if seconds := got.Seconds(); math.IsNaN(seconds) || math.IsInf(seconds, 0) {
 			t.Errorf("%q is %v", text, seconds)
+		}
+	})
+}
+
+// elements splits every array as encoding/json does.
+func FuzzElements(f *testing.F) {
+	for _, seed := range []string{`[]`, `[ ]`, `[1]`, `[ "a,]\"" , null,true ,-1e3 ]`, `[[1,[]],{"a":[2,"}"]},""]`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, array []byte) {
+		var want []json.RawMessage
+		if json.Unmarshal(array, &want) != nil || array[0] != '[' {
+			return
+		}
+		if got := slices.Collect(elements(array)); !slices.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("%s: got %s, want %s", array, got, want)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 	"encoding/json"
+	"iter"
 	"unicode/utf8"
 )
 
@@ -22,6 +23,21 @@ func members(object []byte, member func(name string, value json.RawMessage)) {
 		member(unquote(name), object[start:end:end])
 		if i = skipSpace(object, end); object[i] == '}' {
 			return
+		}
+	}
+}
+
+// elements yields the values of array, a valid JSON array, as parts of it.
+func elements(array []byte) iter.Seq[json.RawMessage] {
+	return func(yield func(json.RawMessage) bool) {
+		for i := skipSpace(array, 1); array[i] != ']'; {
+			end := skipValue(array, i)
+			if !yield(array[i:end:end]) {
+				return
+			}
+			if i = skipSpace(array, end); array[i] == ',' {
+				i = skipSpace(array, i+1)
+			}
 		}
 	}
 }
@@ -54,7 +70,7 @@ func skipString(b []byte, i int) int {
 	return i + 1
 }
 
-// skipValue is the end of the value that begins at i, within an object.
+// skipValue is the end of the value that begins at i, within an object or an array.
 func skipValue(b []byte, i int) int {
 	for depth := 0; ; i++ {
 		switch b[i] {

@@ -95,6 +95,9 @@ func given(req *engine.Request) ([]byte, error) {
 	if err := checkData(raw); err != nil {
 		return nil, err
 	}
+	if !bytes.ContainsAny(raw, " \t\r\n") {
+		return raw, nil // engine.Decode has checked that it is JSON
+	}
 	b := bytes.NewBuffer(make([]byte, 0, len(raw)))
 	if err := json.Compact(b, raw); err != nil {
 		return nil, engine.Invalidf("data must be a JSON object")

@@ -3,6 +3,7 @@ package pki
 import (
 	"context"
 	"crypto"
+	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha1" // of a name of a key, by RFC 5280, 4.2.1.2: it protects nothing
@@ -151,6 +152,12 @@ func parseAlgorithm(name string, public crypto.PublicKey) (x509.SignatureAlgorit
 
 // keyID names a public key in certificates: method 1 of RFC 5280, 4.2.1.2.
 func keyID(public crypto.PublicKey) ([]byte, error) {
+	if ec, ok := public.(*ecdsa.PublicKey); ok { // the bit string is the point, so ASN.1 is not needed
+		if point, err := ec.Bytes(); err == nil {
+			sum := sha1.Sum(point)
+			return sum[:], nil
+		}
+	}
 	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
 		return nil, engine.Invalidf("a key of this type is not supported: it must be RSA, ECDSA or Ed25519")

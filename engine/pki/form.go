@@ -57,6 +57,14 @@ func (f form) text(block string, der []byte) string {
 	return pemText(block, der)
 }
 
+// issuer is the certificate of i in the form.
+func (f form) issuer(i *issuer) string {
+	if f.der {
+		return base64.StdEncoding.EncodeToString(i.Certificate)
+	}
+	return i.pem
+}
+
 // putPrivate adds the private key to data.
 func (f form) putPrivate(data map[string]any, s crypto.Signer) error {
 	der, block, err := encodePrivate(s, f.pkcs8)
@@ -89,11 +97,11 @@ func (f form) certificate(cert *x509.Certificate, chain []*issuer, s crypto.Sign
 		"certificate": f.text("CERTIFICATE", cert.Raw), "serial_number": serialText(cert.SerialNumber), "expiration": cert.NotAfter.Unix(),
 	}
 	if len(chain) > 0 {
-		data["issuing_ca"] = f.text("CERTIFICATE", chain[0].Certificate)
+		data["issuing_ca"] = f.issuer(chain[0])
 		shown := []string{}
 		for _, i := range chain {
 			if !f.noRoots || !i.isRoot() {
-				shown = append(shown, f.text("CERTIFICATE", i.Certificate))
+				shown = append(shown, f.issuer(i))
 			}
 		}
 		data["ca_chain"] = shown

@@ -77,6 +77,7 @@ type Mounted struct {
 	Engine engine.Engine
 	Router *engine.Router
 	Prefix string // of its slice of storage
+	System bool   // the server itself serves it
 	// Personal: below Prefix each token has a slice of its own, named by its ID.
 	Personal bool
 }
@@ -226,7 +227,7 @@ func (m *Manager) make(ns string, e Entry) (*Mounted, error) {
 	if t.System {
 		prefix = "ns/" + ns + "/"
 	}
-	return &Mounted{Entry: e, Mount: want, Engine: eng, Router: router, Prefix: prefix, Personal: t.Personal}, nil
+	return &Mounted{Entry: e, Mount: want, Engine: eng, Router: router, Prefix: prefix, System: t.System, Personal: t.Personal}, nil
 }
 
 func same(a, b engine.Mount) bool {

@@ -212,9 +212,10 @@ func (r *Rules) Match(kind, ns, mount, path string, role func() string) *Rule {
 
 // Store keeps the quotas of one namespace. Safe for concurrent use.
 type Store struct {
-	prefix string // "ns/root/quota/"
-	cache  *storage.Cache[*Rules]
-	none   *Rules
+	prefix   string // "ns/root/quota/"
+	rulesKey string
+	cache    *storage.Cache[*Rules]
+	none     *Rules
 
 	limiters sync.Map // *limiter by the rule's ID
 }
@@ -223,14 +224,13 @@ type Store struct {
 func Open(ns string) *Store {
 	none := &Rules{Config: DefaultConfig()}
 	none.compile()
-	return &Store{prefix: "ns/" + ns + "/quota/", cache: storage.NewCache[*Rules](4), none: none}
+	prefix := "ns/" + ns + "/quota/"
+	return &Store{prefix: prefix, rulesKey: prefix + "rules", cache: storage.NewCache[*Rules](4), none: none}
 }
-
-func (s *Store) rulesKey() string { return s.prefix + "rules" }
 
 // Rules are the quotas as r sees them; they are not to be changed.
 func (s *Store) Rules(ctx context.Context, r storage.VersionReader) (*Rules, error) {
-	rules, version, err := s.cache.Get(ctx, r, s.rulesKey(), s.rulesKey(), s.decode)
+	rules, version, err := s.cache.Get(ctx, r, s.rulesKey, s.rulesKey, s.decode)
 	if err == nil && version == 0 {
 		rules = s.none
 	}
@@ -256,11 +256,11 @@ func (s *Store) decode(b []byte) (*Rules, error) {
 // Change reads the rules, has do change a copy, and stores it in tx.
 func (s *Store) Change(ctx context.Context, tx *storage.Tx, do func(*Rules) error) error {
 	r := &Rules{Config: DefaultConfig()}
-	if _, err := storage.GetJSON(ctx, tx, s.rulesKey(), r); err != nil {
+	if _, err := storage.GetJSON(ctx, tx, s.rulesKey, r); err != nil {
 		return err
 	}
 	if err := do(r); err != nil {
 		return err
 	}
-	return storage.PutJSON(tx, s.rulesKey(), r)
+	return storage.PutJSON(tx, s.rulesKey, r)
 }

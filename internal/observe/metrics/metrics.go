@@ -9,7 +9,6 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -135,12 +134,12 @@ func keyOf(name string, labels []Label) string {
 	if len(labels) == 0 {
 		return name
 	}
-	var b strings.Builder
-	b.WriteString(name)
+	b := append(make([]byte, 0, 256), name...)
 	for _, l := range labels {
-		b.WriteString("\x00" + l.Name + "\x00" + l.Value)
+		b = append(append(b, 0), l.Name...)
+		b = append(append(b, 0), l.Value...)
 	}
-	return b.String()
+	return string(b)
 }
 
 // shards is how many copies a metric has, so that cores that count at the same

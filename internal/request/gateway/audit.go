@@ -120,6 +120,9 @@ func (r *recording) unrecorded(err error, text string) error {
 // response records the answer, and returns it if it may leave.
 func (r *recording) response(ctx context.Context, resp *Response, failure error) (*Response, error) {
 	wrote := r.v != nil && r.v.Tx.Dirty() && failure == nil // and may have enabled or disabled a device
+	if r.devices == nil && !wrote {
+		return resp, failure
+	}
 	// The client may be gone; what happened is recorded all the same.
 	ctx = context.WithoutCancel(ctx)
 	devices, answer := r.devices, (*audit.Response)(nil)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/request/call"
@@ -49,7 +48,7 @@ func (v *visit) local() bool {
 }
 
 // system says whether the server itself serves the request.
-func (v *visit) system() bool { return v.Mount.Prefix != mount.DataPrefix(v.Mount.Entry.UUID) }
+func (v *visit) system() bool { return v.Mount.System }
 
 // slice is the storage that the mount's handlers see: of a personal mount, the
 // calling token's part.

@@ -54,6 +54,11 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	if r.Body == http.NoBody {
 		return nil, release, nil
 	}
+	if r.ContentLength > 0 && r.ContentLength < min(limit, smallBody) {
+		body = make([]byte, r.ContentLength)
+		_, err = io.ReadFull(r.Body, body)
+		return body, release, unread(err, nil)
+	}
 	begin := bytes.NewBuffer(make([]byte, 0, max(0, min(r.ContentLength, limit, smallBody))+bytes.MinRead))
 	if _, err := io.CopyN(begin, http.MaxBytesReader(w, r.Body, limit), smallBody); err != nil {
 		if errors.Is(err, io.EOF) {
@@ -93,7 +98,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 
 // unread says why a body could not be read; over is what to say of one that is too large.
 func unread(err, over error) error {
-	if errors.As(err, new(*http.MaxBytesError)) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return over
 	}
 	if err != nil {

@@ -43,7 +43,7 @@ func mark(n *node.Node, x *exchange) {
 
 // present returns nil if this node's state is as new as x demands.
 func present(n *node.Node, x *exchange) error {
-	states := x.r.Header.Values(indexHeader)
+	states := x.r.Header[indexHeader]
 	if len(states) == 0 {
 		return nil
 	}
@@ -64,7 +64,10 @@ func present(n *node.Node, x *exchange) error {
 // Vault; here it is empty, as a client that asks for too much gets a 412 itself
 // and can do no more.
 func encodeIndex(cluster string, index uint64) string {
-	return base64.StdEncoding.EncodeToString([]byte("v1:" + cluster + ":" + strconv.FormatUint(index, 10) + ":0:"))
+	var plain, encoded [96]byte
+	b := append(append(append(plain[:0], "v1:"...), cluster...), ':')
+	b = append(strconv.AppendUint(b, index, 10), ":0:"...)
+	return string(base64.StdEncoding.AppendEncode(encoded[:0], b))
 }
 
 func decodeIndex(text string) (cluster string, index uint64, err error) {

@@ -31,16 +31,14 @@ func writeJSON(w http.ResponseWriter, code int, v any) {
 }
 
 func writeBody(w http.ResponseWriter, code int, b []byte) {
-	hd := w.Header()
-	hd.Set("Content-Type", "application/json")
-	hd.Set("Content-Length", strconv.Itoa(len(b)))
+	hd, values := w.Header(), []string{"application/json", strconv.Itoa(len(b))}
+	hd["Content-Type"], hd["Content-Length"] = values[:1:1], values[1:]
 	w.WriteHeader(code)
 	w.Write(b) // a client that has gone is no error of ours
 }
 
-// envelope assembles the answer around the data's bytes: a secret is not
-// decoded and encoded again on its way.
-func envelope(id string, resp *gateway.Response) ([]byte, error) {
+// envelope appends the answer to b. It copies the data's bytes, so a secret is not decoded and encoded again.
+func envelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
 	data, err := raw(resp.Data)
 	if err != nil {
 		return nil, err
@@ -71,7 +69,7 @@ func envelope(id string, resp *gateway.Response) ([]byte, error) {
 	if resp.Lease != nil {
 		lease = *resp.Lease
 	}
-	b := make([]byte, 0, len(data)+len(warnings)+len(auth)+256)
+	b = slices.Grow(b, len(data)+len(warnings)+len(auth)+256)
 	b = append(b, `{"request_id":"`...)
 	b = append(b, id...)
 	b = append(b, `","lease_id":`...)
@@ -81,13 +79,13 @@ func envelope(id string, resp *gateway.Response) ([]byte, error) {
 	b = append(b, `,"lease_duration":`...)
 	b = strconv.AppendInt(b, int64(lease.TTL/time.Second), 10)
 	b = append(b, `,"data":`...)
-	b = append(b, data...)
+	b = appendRaw(b, data)
 	b = append(b, `,"wrap_info":`...)
-	b = append(b, wrapInfo...)
+	b = appendRaw(b, wrapInfo)
 	b = append(b, `,"warnings":`...)
-	b = append(b, warnings...)
+	b = appendRaw(b, warnings)
 	b = append(b, `,"auth":`...)
-	b = append(b, auth...)
+	b = appendRaw(b, auth)
 	b = append(b, `,"mount_type":`...)
 	b = strconv.AppendQuote(b, resp.MountType)
 	if resp.TopLevel && len(data) > 2 && data[0] == '{' {
@@ -119,10 +117,19 @@ func appendTopLevel(b []byte, data any) ([]byte, error) {
 	return append(b, top[1:len(top)-1]...), nil
 }
 
+// appendRaw appends what raw has returned.
+func appendRaw(b []byte, v json.RawMessage) []byte {
+	if v == nil {
+		return append(b, "null"...)
+	}
+	return append(b, v...)
+}
+
+// raw is v as JSON; nil stays nil.
 func raw(v any) (json.RawMessage, error) {
 	switch v := v.(type) {
 	case nil:
-		return json.RawMessage("null"), nil
+		return nil, nil
 	case json.RawMessage:
 		return v, nil
 	}

@@ -2,12 +2,16 @@ package httpapi
 
 import (
 	"context"
+	"encoding/binary"
+	"math/rand/v2"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/namespace"
@@ -24,6 +28,23 @@ type exchange struct {
 	path      string // below /v1/
 	body      []byte
 	forwarded bool
+}
+
+// requestID is a random UUID. It is no secret, so the runtime's generator is enough, which needs no system call.
+func requestID() string {
+	var id uuid.UUID
+	binary.BigEndian.PutUint64(id[:], rand.Uint64())
+	binary.BigEndian.PutUint64(id[8:], rand.Uint64())
+	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // version 4 of RFC 9562
+	return id.String()
+}
+
+// header is r.Header.Get for a name in canonical form, which it does not check again.
+func header(r *http.Request, name string) string {
+	if values := r.Header[name]; len(values) > 0 {
+		return values[0]
+	}
+	return ""
 }
 
 // elsewhere says whether x asks in a namespace for what none but the root has. Whether
@@ -87,7 +108,7 @@ func reading(query url.Values) (engine.Operation, error) {
 
 // clientToken is the token of X-Vault-Token or of Authorization: Bearer.
 func clientToken(r *http.Request) string {
-	if t := r.Header.Get("X-Vault-Token"); t != "" {
+	if t := header(r, "X-Vault-Token"); t != "" {
 		return t
 	}
 	scheme, t, _ := strings.Cut(r.Header.Get("Authorization"), " ")
@@ -110,7 +131,7 @@ func (x *exchange) remote() netip.AddrPort {
 // check refuses what this server does not do before anything else happens.
 func (x *exchange) check() error {
 	var err error
-	if x.namespace, err = namespace.CheckBase(x.r.Header.Get("X-Vault-Namespace")); err != nil {
+	if x.namespace, err = namespace.CheckBase(header(x.r, "X-Vault-Namespace")); err != nil {
 		return err
 	}
 	switch {

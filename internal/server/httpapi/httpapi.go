@@ -7,12 +7,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"strings"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
@@ -52,7 +50,7 @@ type Handler struct {
 	leaders       *forwarder
 	snapshots     *snapshots
 	subscriptions *subscriptions
-	guards        http.Header                 // of every answer; its values are shared and not changed
+	guards        []guard                     // of every answer; its values are shared and not changed
 	local         map[string]http.HandlerFunc // paths answered in every state of the node
 	open          []openPath                  // paths the active node answers without a token
 }
@@ -133,7 +131,10 @@ func (h *Handler) Forwarded() http.Handler {
 }
 
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) {
-	maps.Copy(w.Header(), h.guards)
+	hd := w.Header()
+	for _, g := range h.guards {
+		hd[g.name] = g.values
+	}
 	unslash(r)
 	if tidied(w, r) {
 		return
@@ -146,9 +147,10 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	if !forwarded && h.browsers.cors(w, r) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), h.config.MaxDuration)
-	defer cancel()
-	x := &exchange{w: w, r: r, ctx: ctx, id: uuid.NewString(), path: path, forwarded: forwarded}
+	start := time.Now()
+	ctx := &deadline{parent: r.Context(), at: start.Add(h.config.MaxDuration)}
+	defer ctx.end()
+	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded}
 	if h.config.RequireHeader && !forwarded && r.Header.Get("X-Vault-Request") != "true" {
 		h.respondError(w, x.id, engine.Errorf(engine.Precondition, "missing 'X-Vault-Request' header: this listener wants it to be \"true\""))
 		return
@@ -157,7 +159,8 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 		h.respondError(w, x.id, err)
 		return
 	}
-	defer track(h.config.Flights, x)()
+	h.config.Flights.Begin(x.id, inspect.Flight{Start: start, RemoteAddress: r.RemoteAddr, Path: r.URL.Path, Method: r.Method})
+	defer h.config.Flights.End(x.id)
 	if serve := h.stream(x); serve != nil {
 		x.ctx = r.Context() // a stream takes as long as it takes
 		serve(x)
@@ -195,6 +198,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 // tidied sends a read of a path with empty segments, such as /v1//secret/data/app, to the path without them. A write goes on, and is refused:
 // what it means is not to be guessed.
 func tidied(w http.ResponseWriter, r *http.Request) bool {
+	if !strings.Contains(r.URL.Path, "//") {
+		return false
+	}
 	given := r.URL.EscapedPath()
 	if !strings.Contains(given, "//") || !operations[r.Method].Reads() {
 		return false
@@ -230,9 +236,15 @@ func (h *Handler) knows(x *exchange) bool {
 // errRootOnly: the path is about the whole server, and the request in a namespace below the root.
 var errRootOnly = engine.Errorf(engine.NotFound, "unsupported path: it is served in the root namespace alone; leave X-Vault-Namespace (VAULT_NAMESPACE) empty")
 
-// guards have a browser keep nothing, take nothing for a page, and run nothing.
-func guards() http.Header {
-	return http.Header{"Cache-Control": {"no-store"}, "X-Content-Type-Options": {"nosniff"}, "Content-Security-Policy": {"default-src 'none'; frame-ancestors 'none'"}}
+// guard is a header of every answer.
+type guard struct {
+	name   string
+	values []string
+}
+
+// guards tell a browser to cache nothing, to guess no content type and to run nothing.
+func guards() []guard {
+	return []guard{{"Cache-Control", []string{"no-store"}}, {"X-Content-Type-Options", []string{"nosniff"}}, {"Content-Security-Policy", []string{"default-src 'none'; frame-ancestors 'none'"}}}
 }
 
 // dispatch serves x here if this node leads or x is a read, and otherwise asks

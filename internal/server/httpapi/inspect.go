@@ -3,7 +3,6 @@ package httpapi
 import (
 	"net/http"
 	"strconv"
-	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
@@ -68,13 +67,4 @@ func (i inspection) publicly(read func(*http.Request) (*engine.Response, error))
 // Gauges are what a handler tells of itself.
 func Gauges(f *inspect.Flights) func(metrics.Emit) {
 	return func(emit metrics.Emit) { emit("core.in_flight_requests", float64(f.Len())) }
-}
-
-// track notes in flights that x is under way, until end is called. flights may be nil.
-func track(flights *inspect.Flights, x *exchange) (end func()) {
-	if flights == nil {
-		return func() {}
-	}
-	flights.Begin(x.id, inspect.Flight{Start: time.Now(), RemoteAddress: x.r.RemoteAddr, Path: x.r.URL.Path, Method: x.r.Method})
-	return func() { flights.End(x.id) }
 }

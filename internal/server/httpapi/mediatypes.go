@@ -19,7 +19,10 @@ func (x *exchange) unformed(body []byte) []byte {
 	if x.r.Method != http.MethodPost {
 		return body
 	}
-	kind, _, _ := strings.Cut(x.r.Header.Get("Content-Type"), ";")
+	kind, _, _ := strings.Cut(header(x.r, "Content-Type"), ";")
+	if kind == "application/json" {
+		return body
+	}
 	fields := map[string]string{}
 	switch {
 	case kind == "application/ocsp-request" && strings.HasSuffix(x.path, "ocsp"):

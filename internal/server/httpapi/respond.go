@@ -33,8 +33,9 @@ const (
 
 // responder answers clients and logs what they are not told.
 type responder struct {
-	node   *node.Node
-	logger hclog.Logger
+	node    *node.Node
+	logger  hclog.Logger
+	buffers buffers
 }
 
 // respondError answers err as Vault does: {"errors": [text]}. What is not meant
@@ -83,8 +84,10 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	b, err := envelope(id, resp)
-	if err != nil {
+	buf := r.buffers.get()
+	defer r.buffers.put(buf)
+	var err error
+	if *buf, err = envelope(*buf, id, resp); err != nil {
 		r.respondError(w, id, err)
 		return
 	}
@@ -95,7 +98,7 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 	case resp.Accepted:
 		code = http.StatusAccepted
 	}
-	writeBody(w, code, b)
+	writeBody(w, code, *buf)
 }
 
 // whySealed is what a client is told that asks a sealed node.

@@ -17,7 +17,7 @@ const (
 
 // wrapTTL is how long the client wants the answer wrapped; 0: not at all.
 func (x *exchange) wrapTTL() (time.Duration, error) {
-	text := x.r.Header.Get(wrapHeader)
+	text := header(x.r, "X-Vault-Wrap-Ttl")
 	if text == "" {
 		return 0, nil
 	}

@@ -1,0 +1,75 @@
+package httpapi
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// deadline is a context like that of context.WithDeadline. It starts its timer only when somebody waits for it,
+// which most reads never do (BenchmarkKVRead).
+type deadline struct {
+	parent context.Context
+	at     time.Time
+
+	mu     sync.Mutex  // guards start and end
+	ended  atomic.Bool // end was called
+	timed  atomic.Bool // the next two are set
+	inner  context.Context
+	cancel context.CancelFunc
+}
+
+// start returns the real context, which it makes at the first call.
+func (d *deadline) start() context.Context {
+	if d.timed.Load() {
+		return d.inner
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.timed.Load() {
+		d.inner, d.cancel = context.WithDeadline(d.parent, d.at)
+		if d.ended.Load() {
+			d.cancel()
+		}
+		d.timed.Store(true)
+	}
+	return d.inner
+}
+
+// end cancels the context and stops its timer.
+func (d *deadline) end() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.ended.Store(true)
+	if d.timed.Load() {
+		d.cancel()
+	}
+}
+
+// Deadline implements context.Context.
+func (d *deadline) Deadline() (time.Time, bool) {
+	if at, ok := d.parent.Deadline(); ok && at.Before(d.at) {
+		return at, true
+	}
+	return d.at, true
+}
+
+// Done implements context.Context.
+func (d *deadline) Done() <-chan struct{} { return d.start().Done() }
+
+// Err implements context.Context.
+func (d *deadline) Err() error {
+	if !d.timed.Load() && !d.ended.Load() && d.parent.Err() == nil && time.Until(d.at) > 0 {
+		return nil
+	}
+	return d.start().Err()
+}
+
+// Value implements context.Context. Derived contexts find the real one through it, and so need no goroutine.
+func (d *deadline) Value(key any) any {
+	if d.timed.Load() {
+		return d.inner.Value(key)
+	}
+	return d.parent.Value(key)
+}
