@@ -59,7 +59,7 @@ type Gateway struct {
 	standby   bool
 }
 
-// listingsKept bounds what is kept of answers to LIST, in bytes: one of 10,000 names takes about 150 KB.
+// listingsKept bounds the cache of listings, in bytes. One of 10,000 names takes about 200 KB.
 const listingsKept = 8 << 20
 
 // New makes a gateway.
@@ -88,7 +88,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		do = g.admission.help
 	}
 	var resp *Response
-	err := g.locks.retry(ctx, req.Path, func() (err error) {
+	err := g.locks.retry(ctx, req.Operation, req.Path, func() (err error) {
 		resp, err = do(ctx, req, rec)
 		return err
 	})

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"hash/maphash"
+	"sync/atomic"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -16,6 +18,9 @@ const (
 	freeAttempts = 4
 	// pathAttempts is how many it meets before it also takes the lock that all paths share.
 	pathAttempts = 8
+	// lockedAttempts is how many it meets before new writes wait for it, each for at most longestYield.
+	lockedAttempts = 16
+	longestYield   = 250 * time.Millisecond
 )
 
 // retry runs do until its transaction meets no conflict.
@@ -34,11 +39,13 @@ func retry(ctx context.Context, do func() error) error {
 // pathLocks serialises requests for one path after repeated conflicts. Without them,
 // if many clients write one key without a pause, some of them conflict every time.
 // Requests for different paths can conflict too: all that change the table of mounts do.
-// After more conflicts, a request also takes the common lock.
+// After more conflicts, a request also takes the common lock. A client that always wins takes no lock,
+// so in the end new writes wait for the holder of the common lock.
 type pathLocks struct {
-	seed   maphash.Seed
-	locks  [64]chan struct{} // of capacity 1: full while locked. Several paths share one.
-	common chan struct{}
+	seed     maphash.Seed
+	locks    [64]chan struct{} // of capacity 1: full while locked. Several paths share one.
+	common   chan struct{}
+	starving atomic.Pointer[chan struct{}] // closed when that request ends; nil: nobody has to wait
 }
 
 func newPathLocks() *pathLocks {
@@ -54,11 +61,27 @@ func (l *pathLocks) of(path string) chan struct{} {
 	return l.locks[maphash.String(l.seed, path)%uint64(len(l.locks))]
 }
 
+// yield waits for a request that keeps losing, if there is one.
+func (l *pathLocks) yield() {
+	if ended := l.starving.Load(); ended != nil {
+		select {
+		case <-*ended:
+		case <-time.After(longestYield):
+		}
+	}
+}
+
 // retry is the function retry for a client's request for path.
-func (l *pathLocks) retry(ctx context.Context, path string, do func() error) error {
+func (l *pathLocks) retry(ctx context.Context, op engine.Operation, path string, do func() error) error {
+	if !op.Reads() {
+		l.yield()
+	}
 	made := 0
 	var held []chan struct{}
 	defer func() {
+		if made > lockedAttempts {
+			close(*l.starving.Swap(nil))
+		}
 		for _, lock := range held {
 			<-lock
 		}
@@ -70,6 +93,9 @@ func (l *pathLocks) retry(ctx context.Context, path string, do func() error) err
 			next = l.of(path)
 		case pathAttempts + 1:
 			next = l.common
+		case lockedAttempts + 1:
+			l.starving.Store(new(make(chan struct{})))
+			return do()
 		default:
 			return do()
 		}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -22,7 +23,7 @@ func TestNoneConflictsForever(t *testing.T) {
 		for client := range clients {
 			all.Go(func() {
 				for i := range each {
-					if err := locks.retry(t.Context(), fmt.Sprintf("sys/mounts/%d-%d", client, i), func() error {
+					if err := locks.retry(t.Context(), engine.Update, fmt.Sprintf("sys/mounts/%d-%d", client, i), func() error {
 						read := record.Load()
 						time.Sleep(time.Millisecond)
 						if !record.CompareAndSwap(read, read+1) {
@@ -38,6 +39,36 @@ func TestNoneConflictsForever(t *testing.T) {
 		all.Wait()
 		if got := record.Load(); got != clients*each {
 			t.Errorf("%d changes, want %d", got, clients*each)
+		}
+	})
+}
+
+// A client that is always faster, and so never meets a conflict, does not keep a slower one from writing.
+func TestAFasterWriterStarvesNobody(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		locks := newPathLocks()
+		var record atomic.Int64
+		write := func(takes time.Duration) {
+			if err := locks.retry(t.Context(), engine.Update, "secret/data/a", func() error {
+				read := record.Load()
+				<-time.After(takes)
+				if !record.CompareAndSwap(read, read+1) {
+					return storage.ErrConflict
+				}
+				return nil
+			}); err != nil {
+				t.Errorf("a write of %v: %v", takes, err)
+			}
+		}
+		var slow sync.WaitGroup
+		slow.Go(func() { write(3 * time.Millisecond) })
+		for range 1000 {
+			write(time.Millisecond)
+		}
+		slow.Wait()
+		if record.Load() != 1001 || locks.starving.Load() != nil {
+			t.Errorf("%d writes; others still wait: %v", record.Load(), locks.starving.Load() != nil)
 		}
 	})
 }
