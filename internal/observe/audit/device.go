@@ -57,7 +57,14 @@ type batch struct {
 	ends    []int
 	done    chan struct{} // closed when err says what became of it
 	err     error
+
+	brief  <-chan struct{} // closed after done, or after briefWait
+	finish context.CancelFunc
 }
+
+// briefWait is how long the requests of a batch wait on one shared timer. Nearly all writes end sooner,
+// so a request seldom needs timers of its own.
+const briefWait = 10 * time.Millisecond
 
 func startDevice(s Spec, c settings, declared bool, to sink, logger hclog.Logger) *device {
 	d := &device{spec: s, settings: c, declared: declared, sink: to, logger: logger.With("path", s.Path), wake: make(chan struct{}, 1), ended: make(chan struct{})}
@@ -91,7 +98,8 @@ func (d *device) submit(record []byte, first int) (*batch, <-chan struct{}, erro
 		return nil, d.room, nil
 	}
 	if d.pending == nil {
-		d.pending = &batch{records: d.spare.records[:0], ends: d.spare.ends[:0], done: make(chan struct{})}
+		brief, finish := context.WithTimeout(context.Background(), min(briefWait, d.settings.timeout))
+		d.pending = &batch{records: d.spare.records[:0], ends: d.spare.ends[:0], done: make(chan struct{}), brief: brief.Done(), finish: finish}
 		d.spare = batch{}
 	}
 	b := d.pending
@@ -124,6 +132,14 @@ func (d *device) poke() {
 // wait returns what became of h, or an error once the device's timeout has
 // passed since begun. Until there is room for it, it waits for that.
 func (d *device) wait(ctx context.Context, h *handed, begun time.Time) error {
+	if h.batch != nil {
+		<-h.batch.brief
+		select {
+		case <-h.batch.done:
+			return h.batch.err
+		default:
+		}
+	}
 	timer := time.NewTimer(time.Until(begun.Add(d.settings.timeout)))
 	defer timer.Stop()
 	defer h.release()
@@ -196,6 +212,7 @@ func (d *device) run() {
 			}
 			d.mu.Unlock()
 			close(b.done)
+			b.finish()
 		}
 	}
 }

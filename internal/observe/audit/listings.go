@@ -21,7 +21,7 @@ type recorded struct {
 	plain      []string
 }
 
-// Bytes of the answers that are worth it, and of the longest form that is kept.
+// The shortest answer that is worth keeping, and the longest answer or recorded form that is kept, in bytes.
 const (
 	shortestListing = 1 << 10
 	longestRecorded = 2 << 20
@@ -29,7 +29,7 @@ const (
 
 // append appends the form of data that w makes.
 func (l *listings) append(dst, data []byte, w *walker) []byte {
-	if len(data) < shortestListing || w.elide {
+	if len(data) < shortestListing {
 		return w.append(dst, data)
 	}
 	if text := l.find(data, w.plain); text != nil {
@@ -37,7 +37,7 @@ func (l *listings) append(dst, data []byte, w *walker) []byte {
 	}
 	begin := len(dst)
 	dst = w.append(dst, data)
-	if text := dst[begin:]; len(text) <= longestRecorded {
+	if text := dst[begin:]; max(len(text), len(data)) <= longestRecorded {
 		l.keep(recorded{data, bytes.Clone(text), w.plain})
 	}
 	return dst
