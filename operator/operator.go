@@ -12,13 +12,13 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	coordination "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/flowcontrol"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -53,6 +53,10 @@ const (
 	defaultQPS       = 500
 	defaultBurst     = 1000
 	reconcileTimeout = time.Minute
+	// New resources that work at once get so many events at a time, and then so many a second.
+	// Each event is a write, and only repeats the status.
+	firstEventsBurst = 200
+	firstEventsRate  = 2
 )
 
 // Options are what an operator is started with. The zero value watches all namespaces, without leader election,
@@ -95,6 +99,7 @@ func New(ctx context.Context, cluster *rest.Config, options Options) (manager.Ma
 	}
 	cluster = rest.CopyConfig(cluster)
 	cluster.QPS, cluster.Burst = float32(cmp.Or(options.QPS, defaultQPS)), cmp.Or(options.Burst, defaultBurst)
+	cluster.DisableCompression = true // within a cluster, gzip costs both sides more than it saves
 	mgr, err := ctrl.NewManager(cluster, managerOptions(scheme, options))
 	if err != nil {
 		return nil, fmt.Errorf("make the manager: %w", err)
@@ -144,17 +149,6 @@ func managerOptions(scheme *runtime.Scheme, options Options) manager.Options {
 	}
 }
 
-// slim drops what the cache need not hold. Nothing is ever written back whole: patches say what differs.
-func slim(object any) (any, error) {
-	held, err := meta.Accessor(object)
-	if err != nil {
-		return object, nil //nolint:nilerr // a tombstone
-	}
-	held.SetManagedFields(nil)
-	delete(held.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
-	return object, nil
-}
-
 func orOff(address string) string {
 	if address == "" {
 		return "0"
@@ -175,7 +169,10 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 	kube := current{Client: mgr.GetClient(), live: live}
 	pool := vaultclient.NewPool(vaultclient.Credentials(kube, live), dial)
 	hub := instant.NewHub(pool)
-	reporter := condition.Reporter{Client: kube, Events: mgr.GetEventRecorder("strongroom-operator")}
+	reporter := condition.Reporter{
+		Client: kube, Events: mgr.GetEventRecorder("strongroom-operator"),
+		FirstSuccesses: flowcontrol.NewTokenBucketPassiveRateLimiter(firstEventsRate, firstEventsBurst),
+	}
 	connections := vaultconnection.Resolver{Cache: kube, Live: live}
 	auths := vaultauth.Resolver{
 		Former:      new(vaultauth.Former),

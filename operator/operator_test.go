@@ -41,6 +41,7 @@ func TestOperator(t *testing.T) {
 			{"repair", testRepair, ""},
 			{"conflicts", testConflicts, ""},
 			{"shape", testShape, ""},
+			{"fields of the first write", testCreated, ""},
 			{"VaultAuth", testAuth, "auth"},
 			{"namespaces", testNamespaces, ""},
 			{"logins", testLogins, ""},

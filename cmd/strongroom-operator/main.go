@@ -165,7 +165,7 @@ func runOperator(ctx context.Context, args []string, stdout, stderr io.Writer) e
 		return err
 	}
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50) // most of the heap is caches that live as long as the operator: memory is dearer than time here
+		debug.SetGCPercent(25) // most of the heap is long-lived caches, so a low percentage saves much memory
 	}
 	ctrl.SetLogger(logger)
 	klog.SetLogger(logger)

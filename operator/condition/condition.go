@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/util/flowcontrol"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -96,6 +97,17 @@ func Outage(now, before string) bool {
 type Reporter struct {
 	Client client.Client
 	Events events.EventRecorder
+	// FirstSuccesses limits the events of new resources that work at once; nil: no limit. All other events are recorded.
+	FirstSuccesses flowcontrol.PassiveRateLimiter
+}
+
+// store writes the status of obj. The first one replaces nothing, so it is sent whole, which costs the API server less
+// than a patch. A patch also works if the resource has changed meanwhile.
+func (r Reporter) store(ctx context.Context, before, obj Object) error {
+	if before.CommonStatus().Status == "" && r.Client.Status().Update(ctx, obj) == nil {
+		return nil
+	}
+	return r.Client.Status().Patch(ctx, obj, client.MergeFrom(before))
 }
 
 // Report sets obj's status as Set does, stores it if it differs from before (obj as it was read), and records an
@@ -104,7 +116,7 @@ func (r Reporter) Report(ctx context.Context, before, obj Object, action string,
 	old := before.CommonStatus().Status
 	changed := Set(obj, problem, valid)
 	if !reflect.DeepEqual(before, obj) {
-		if err := r.Client.Status().Patch(ctx, obj, client.MergeFrom(before)); err != nil {
+		if err := r.store(ctx, before, obj); err != nil {
 			if apierrors.IsNotFound(err) {
 				return nil
 			}
@@ -124,6 +136,9 @@ func (r Reporter) Report(ctx context.Context, before, obj Object, action string,
 		return nil
 	}
 	logger.Info(ready.Message, "reason", ready.Reason)
+	if old == "" && problem == nil && r.FirstSuccesses != nil && !r.FirstSuccesses.TryAccept() {
+		return nil
+	}
 	r.Events.Eventf(obj, nil, kind, ready.Reason, action, "%s", ready.Message)
 	return nil
 }

@@ -95,11 +95,11 @@ func (h *Hub) begin(s *stream) {
 	h.running.Go(func() { defer cancel(); s.run(ctx) })
 }
 
-func (h *Hub) follow(t target, login vaultclient.Login, namespace string, started time.Time, paths []string) bool {
+func (h *Hub) follow(t target, login vaultclient.Login, namespace string, started time.Time, paths []string, read bool) bool {
 	if namespace == "" {
 		namespace = login.Namespace
 	}
-	s := h.join(t, streamKey{login.Key(), namespace}, login, started, paths)
+	s := h.join(t, streamKey{login.Key(), namespace}, login, started, paths, read)
 	if s == nil {
 		return false
 	}
@@ -122,7 +122,7 @@ func (h *Hub) follow(t target, login vaultclient.Login, namespace string, starte
 }
 
 // join makes t follow a stream; nil without paths. Whoever may have missed something is woken.
-func (h *Hub) join(t target, key streamKey, login vaultclient.Login, started time.Time, paths []string) *stream {
+func (h *Hub) join(t target, key streamKey, login vaultclient.Login, started time.Time, paths []string, read bool) *stream {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var s *stream
@@ -136,7 +136,7 @@ func (h *Hub) join(t target, key streamKey, login vaultclient.Login, started tim
 	before := h.follows[t]
 	now := &following{login: key.login, stream: s, paths: paths}
 	if s != nil {
-		s.add(t, paths) // before the former is dropped, so that a stream with one follower goes on
+		s.add(t, paths, read) // before the former is dropped, so that a stream with one follower goes on
 	}
 	if before != nil {
 		h.drop(t, before, now)
@@ -180,10 +180,12 @@ func (h *Hub) missed(t target, started time.Time) {
 			slices.ContainsFunc(f.paths, func(path string) bool { return f.stream.toldOf(path, started.Add(-missedGrace)) }) {
 			return
 		}
+		deaf := make(map[target]bool)
 		for _, path := range f.paths {
 			f.stream.deaf[path] = true
-			wakeAll(f.stream.followers[path], wakePause, normal)
+			include(deaf, f.stream.followers[path])
 		}
+		wakeAll(deaf, wakePause, normal)
 	})
 }
 
@@ -297,6 +299,13 @@ func wakeAll(targets map[target]bool, pause time.Duration, priority int) {
 	for t := range targets {
 		after += time.Duration(float64(pause) * (0.5 + rand.Float64())) //nolint:gosec // no secret depends on it
 		t.wake(after, priority)
+	}
+}
+
+// include adds targets to a set.
+func include(set map[target]bool, targets []target) {
+	for _, t := range targets {
+		set[t] = true
 	}
 }
 

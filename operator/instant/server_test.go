@@ -322,7 +322,8 @@ func testDenied(t *testing.T, w *world) {
 	c.live(t, "loud", silent, "secret/data/app/1")
 	deadline = time.Now().Add(time.Second)
 	for time.Now().Before(deadline) {
-		if c.Follow(request("silent"), silent, "", time.Now(), "secret/data/silent") {
+		if c.FollowRead(request("silent"), silent, "", time.Now(), "secret/data/silent") ||
+			c.Follow(request("silent"), silent, "", time.Now(), "secret/data/silent") {
 			t.Fatal("live at a path whose changes are not told")
 		}
 		time.Sleep(100 * time.Millisecond)

@@ -54,7 +54,7 @@ type stream struct {
 	ask    chan struct{}      // paths came whose rights are not known
 	heard  chan struct{}      // closed when some are, or the stream ends; then another takes its place
 
-	followers map[string]map[target]bool // by path; those that end in a slash are in folders too
+	followers map[string][]target // by path, mostly one each; paths that end in a slash are in folders too
 	folders   map[string]bool
 	rights    map[string]bool      // by path: whether changes are told; absent: not asked yet
 	deaf      map[string]bool      // paths of which a change was not told in spite of the rights
@@ -71,7 +71,7 @@ type stream struct {
 func newStream(h *Hub, key streamKey, login vaultclient.Login) *stream {
 	return &stream{
 		hub: h, key: key, login: login, retry: make(chan struct{}, 1), ask: make(chan struct{}, 1), heard: make(chan struct{}),
-		followers: make(map[string]map[target]bool), folders: make(map[string]bool),
+		followers: make(map[string][]target), folders: make(map[string]bool),
 		rights: make(map[string]bool), owed: make(map[target]bool), recent: make(map[string]time.Time), deaf: make(map[string]bool),
 	}
 }
@@ -108,13 +108,21 @@ func (s *stream) pay() {
 
 func (s *stream) retryNow() { signal(s.retry) }
 
-func (s *stream) add(t target, paths []string) {
+// add makes t a follower of paths. read says that it has just read those that are no folders.
+func (s *stream) add(t target, paths []string, read bool) {
 	for _, path := range paths {
-		put(s.followers, path, t)
+		first := len(s.followers[path]) == 0
+		if !slices.Contains(s.followers[path], t) {
+			s.followers[path] = append(s.followers[path], t)
+		}
 		if strings.HasSuffix(path, "/") {
 			s.folders[path] = true
 		}
-		if _, known := s.rights[path]; !known {
+		switch _, known := s.rights[path]; {
+		case known:
+		case read && s.up && s.reads && !s.folders[path] && first: // earlier followers have asked already
+			s.rights[path] = true
+		default:
 			signal(s.ask)
 		}
 	}
@@ -125,8 +133,9 @@ func (s *stream) remove(t target, paths, kept []string) {
 		if slices.Contains(kept, path) {
 			continue
 		}
-		take(s.followers, path, t)
-		if s.followers[path] == nil {
+		s.followers[path] = slices.DeleteFunc(s.followers[path], func(other target) bool { return other == t })
+		if len(s.followers[path]) == 0 {
+			delete(s.followers, path)
 			delete(s.folders, path)
 			delete(s.rights, path)
 			delete(s.deaf, path)
@@ -185,12 +194,12 @@ func (s *stream) told(event vaultclient.Event) {
 		maps.DeleteFunc(s.recent, func(_ string, at time.Time) bool { return now.Sub(at) > remembered })
 	}
 	s.recent[event.Path] = now
-	for t := range s.followers[event.Path] {
+	for _, t := range s.followers[event.Path] {
 		t.wake(0, urgent)
 	}
 	for folder := range s.folders {
 		if strings.HasPrefix(event.Path, folder) {
-			for t := range s.followers[folder] {
+			for _, t := range s.followers[folder] {
 				t.wake(0, urgent)
 			}
 		}
@@ -201,9 +210,7 @@ func (s *stream) told(event vaultclient.Event) {
 func (s *stream) all() map[target]bool {
 	all := make(map[target]bool)
 	for _, some := range s.followers {
-		for t := range some {
-			all[t] = true
-		}
+		include(all, some)
 	}
 	return all
 }
@@ -372,7 +379,7 @@ func (s *stream) learn(ctx context.Context, paths []string) bool {
 		}
 		had, known := s.rights[path]
 		if had && !may[path] || s.unsure && !known && may[path] {
-			maps.Copy(changed, s.followers[path])
+			include(changed, s.followers[path])
 		}
 		s.rights[path] = may[path]
 	}

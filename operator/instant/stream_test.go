@@ -81,7 +81,7 @@ func TestStreamsComeBackFirst(t *testing.T) {
 			each := target{watcher, reconcile.Request{NamespacedName: types.NamespacedName{Name: name}}}
 			if s != nil {
 				hub.follows[each] = &following{stream: s, paths: []string{name}}
-				s.add(each, []string{name})
+				s.add(each, []string{name}, false)
 			}
 			put(hub.waiting, server, each)
 			return each

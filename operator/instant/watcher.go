@@ -68,7 +68,13 @@ func (w *Watcher) Source() source.Source {
 // have the capability subscribe on all the paths; for the answer to that it may wait a moment. If not, the caller must
 // poll.
 func (w *Watcher) Follow(request reconcile.Request, login vaultclient.Login, namespace string, started time.Time, paths ...string) bool {
-	return w.hub.follow(target{w, request}, login, namespace, started, paths)
+	return w.hub.follow(target{w, request}, login, namespace, started, paths, false)
+}
+
+// FollowRead is Follow for a caller that has just read each of the paths, folders aside. If the server reports changes
+// to all who may read, that proves the right, and saves a request.
+func (w *Watcher) FollowRead(request reconcile.Request, login vaultclient.Login, namespace string, started time.Time, paths ...string) bool {
+	return w.hub.follow(target{w, request}, login, namespace, started, paths, true)
 }
 
 // Missed tells that a poll begun at started found request changed on the server, though it is live and was not woken. If

@@ -223,7 +223,7 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 			return reconcile.Result{RequeueAfter: wait}, nil
 		}
 		if err = failure; err == nil {
-			err = run.sync(ctx)
+			err = run.syncOrCreate(ctx)
 		}
 	}
 	problem, known := condition.As(err)

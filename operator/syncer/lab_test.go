@@ -113,6 +113,12 @@ func newLab(t *testing.T) *lab {
 				}
 				return write()
 			},
+			Create: func(ctx context.Context, next client.WithWatch, object client.Object, options ...client.CreateOption) error {
+				return guard(object.GetNamespace(), object.GetName(), func() error { return next.Create(ctx, object, options...) })
+			},
+			SubResourceUpdate: func(ctx context.Context, next client.Client, sub string, object client.Object, options ...client.SubResourceUpdateOption) error {
+				return guard("", sub, func() error { return next.SubResource(sub).Update(ctx, object, options...) })
+			},
 			SubResourcePatch: func(ctx context.Context, next client.Client, sub string, object client.Object, patch client.Patch, options ...client.SubResourcePatchOption) error {
 				return guard("", sub, func() error { return next.SubResource(sub).Patch(ctx, object, patch, options...) })
 			},

@@ -171,10 +171,10 @@ func TestTheFirstTargetIsFoundThoughNothingRecordsIt(t *testing.T) {
 			want := target.Want{Namespace: "giver", Owner: target.Owner{UID: "uid"}}
 			backup := corev1.Secret{ObjectMeta: l.held(want.At("giver", kinds[0]+"/app")).ObjectMeta}
 			backup.Name, backup.UID, backup.ResourceVersion, backup.ManagedFields = "backup", "", "", nil
+			l.refuse, l.dead = nil, false
 			if err := l.Create(t.Context(), &backup, client.FieldOwner("kubectl-create")); err != nil {
 				t.Fatal(err)
 			}
-			l.refuse, l.dead = nil, false
 			l.edit(func(vs *v1beta1.VaultSecret) { vs.Spec.Target.Kind, vs.Spec.Target.Name = kinds[1], "renamed" })
 			if status := l.well().Status; !slices.Equal(status.Targets, []string{kinds[1] + "/renamed"}) {
 				t.Errorf("it records %v", status.Targets)

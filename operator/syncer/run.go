@@ -144,7 +144,7 @@ func (r *syncRun) follow(content *Content) {
 		status.Updates = ""
 		return
 	}
-	live := r.Watcher.Follow(r.request, content.Login, content.Namespace, r.started, content.Paths...) && !content.Untold
+	live := r.Watcher.FollowRead(r.request, content.Login, content.Namespace, r.started, content.Paths...) && !content.Untold
 	if live && !r.woken && !r.edited && status.Updates == v1beta1.UpdatesEvents && status.SourcePath == content.Path &&
 		status.SecretVersion != "" && status.SecretVersion != content.Version {
 		r.Watcher.Missed(r.request, r.started)

@@ -76,8 +76,7 @@ func (s Store) Get(ctx context.Context, want Want) (*Live, error) {
 }
 
 // Written are the targets that the operator itself has written for the owner of want in its namespace, by their Ref. Labels
-// and annotations go along when somebody copies a Secret, so they only say where to look: whoever writes by server-side apply
-// is known to the API server.
+// and annotations go along when somebody copies a Secret, so they only say where to look. The managed fields name the writer.
 func (s Store) Written(ctx context.Context, want Want) ([]string, error) {
 	var refs []string
 	if want.DataOnly || want.Owner.UID == "" {
@@ -94,7 +93,7 @@ func (s Store) Written(ctx context.Context, want Want) ([]string, error) {
 			found := &metav1.PartialObjectMetadata{}
 			found.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(kind))
 			switch err := s.Live.Get(ctx, client.ObjectKeyFromObject(&list.Items[i]), found); {
-			case err == nil && Owned(found, want.Owner.UID) && applied(found):
+			case err == nil && Owned(found, want.Owner.UID) && wrote(found):
 				refs = append(refs, kind+"/"+found.Name)
 			case client.IgnoreNotFound(err) != nil:
 				return nil, fmt.Errorf("get %s %s: %w", kind, list.Items[i].Name, err)
@@ -104,10 +103,10 @@ func (s Store) Written(ctx context.Context, want Want) ([]string, error) {
 	return refs, nil
 }
 
-// applied tells whether the operator wrote an object, which holds what the API server keeps of its managers.
-func applied(live metav1.Object) bool {
+// wrote tells by an object's managed fields whether the operator created or applied it.
+func wrote(live metav1.Object) bool {
 	return slices.ContainsFunc(live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationApply
+		return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationApply || created(entry)
 	})
 }
 
@@ -116,6 +115,8 @@ func (s Store) Do(ctx context.Context, step Step, live *Live, want Want, key Key
 	switch step {
 	case Keep:
 		return live.ResourceVersion, nil
+	case Create:
+		return s.create(ctx, want, key)
 	case Replace:
 		if err := s.try(ctx, want); err != nil {
 			return "", err
@@ -127,6 +128,10 @@ func (s Store) Do(ctx context.Context, step Step, live *Live, want Want, key Key
 	}
 	if want.DataOnly {
 		return s.fill(ctx, live, want)
+	}
+	live, err := s.handOver(ctx, live, want, key)
+	if err != nil {
+		return "", err
 	}
 	if err := s.drop(ctx, live, want); err != nil {
 		return "", err
@@ -147,11 +152,15 @@ func (s Store) try(ctx context.Context, want Want) error {
 // object is the bare target with its data.
 func (w Want) object() client.Object {
 	meta := metav1.ObjectMeta{Namespace: w.Namespace, Name: w.Name}
+	var immutable *bool
+	if w.Immutable {
+		immutable = new(true)
+	}
 	if w.kind() == ConfigMap {
 		text, binary := split(w.Data)
-		return &corev1.ConfigMap{ObjectMeta: meta, Data: text, BinaryData: binary}
+		return &corev1.ConfigMap{ObjectMeta: meta, Data: text, BinaryData: binary, Immutable: immutable}
 	}
-	return &corev1.Secret{ObjectMeta: meta, Type: w.Type, Data: w.Data}
+	return &corev1.Secret{ObjectMeta: meta, Type: w.secretType(), Data: w.Data, Immutable: immutable}
 }
 
 // drop makes data of others go in the same write that brings the new, so that nobody reads a mixture.

@@ -1,0 +1,38 @@
+package operator
+
+import (
+	"unique"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+)
+
+// slim drops what the cache need not hold, and shares the strings that most objects repeat.
+// Nothing is lost: patches name only what differs, and a status update ignores metadata.
+func slim(object any) (any, error) {
+	held, err := meta.Accessor(object)
+	if err != nil {
+		return object, nil //nolint:nilerr // a tombstone
+	}
+	held.SetManagedFields(nil)
+	delete(held.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
+	held.SetLabels(sharedKeys(held.GetLabels()))
+	held.SetAnnotations(sharedKeys(held.GetAnnotations()))
+	owners := held.GetOwnerReferences()
+	for i := range owners {
+		owners[i].APIVersion, owners[i].Kind = unique.Make(owners[i].APIVersion).Value(), unique.Make(owners[i].Kind).Value()
+	}
+	return object, nil
+}
+
+// sharedKeys copies pairs with interned keys. An empty map, which takes memory too, becomes nil.
+func sharedKeys(pairs map[string]string) map[string]string {
+	if len(pairs) == 0 {
+		return nil
+	}
+	out := make(map[string]string, len(pairs))
+	for key, value := range pairs {
+		out[unique.Make(key).Value()] = value
+	}
+	return out
+}

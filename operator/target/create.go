@@ -1,0 +1,63 @@
+package target
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/client-go/util/csaupgrade"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+)
+
+// create writes a new target. Unlike a server-side apply, it fails if the name is taken, and costs the API server less.
+func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
+	object := want.object()
+	object.SetLabels(want.labels())
+	object.SetAnnotations(want.annotations(key))
+	if !want.Retain {
+		owner := &metav1.ObjectMeta{Name: want.Owner.Name, UID: want.Owner.UID}
+		object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(owner, v1beta1.GroupVersion().WithKind(want.Owner.Kind))})
+	}
+	if err := s.Client.Create(ctx, object, client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
+		return "", refused(want, err)
+	}
+	return object.GetResourceVersion(), nil
+}
+
+// created tells whether entry lists the fields that create has set. The operator's patches set no labels.
+func created(entry metav1.ManagedFieldsEntry) bool {
+	return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationUpdate &&
+		entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:labels"`))
+}
+
+// handOver gives the fields that create has set to server-side apply, which removes only its own fields.
+// It costs a write, so it waits until there may be something to remove. It returns the target as it is afterwards.
+func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*Live, error) {
+	if live == nil || !slices.ContainsFunc(live.ManagedFields, created) || !surplus(live, want, key) {
+		return live, nil
+	}
+	patch, err := csaupgrade.UpgradeManagedFieldsPatch(&metav1.PartialObjectMetadata{ObjectMeta: live.ObjectMeta}, sets.New(ManagedBy), ManagedBy)
+	if err != nil {
+		return nil, fmt.Errorf("read the managed fields of %s: %w", want.Called(), err)
+	}
+	object := want.object()
+	if err := s.Client.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
+		return nil, refused(want, err)
+	}
+	after := *live
+	after.ResourceVersion = object.GetResourceVersion()
+	return &after, nil
+}
+
+// surplus tells whether live may have a field that an apply of want should remove.
+// A key of a ConfigMap can move between data and binaryData.
+func surplus(live *Live, want Want, key Key) bool {
+	return live.Kind == ConfigMap || !contains(want.labels(), live.Labels) || !contains(want.annotations(key), live.Annotations) ||
+		slices.ContainsFunc(live.OwnerReferences, func(owner metav1.OwnerReference) bool { return want.Retain || owner.UID != want.Owner.UID })
+}
