@@ -7,10 +7,15 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/google/pprof/profile"
+
+	"github.com/strongroom/strongroom/test/cluster"
 )
 
 // The test's program is its own children too.
@@ -32,8 +37,8 @@ func TestRun(t *testing.T) {
 	if err := json.Unmarshal(out.Bytes(), &rep); err != nil {
 		t.Fatal(err)
 	}
-	// Fourteen workloads in three settings; a standby's reads besides.
-	if rep.SyncsPerS <= 0 || len(rep.Rows) != (3*14+1)*len(connections) {
+	// Fifteen workloads in three settings; a standby's reads besides.
+	if rep.SyncsPerS <= 0 || len(rep.Rows) != (3*15+1)*len(connections) {
 		t.Errorf("%d rows, %f fsyncs/s", len(rep.Rows), rep.SyncsPerS)
 	}
 	for _, row := range rep.Rows {
@@ -75,6 +80,27 @@ func TestCosts(t *testing.T) {
 	}
 	if n := strings.Count(out.String(), " % |\n"); n != len(priced) {
 		t.Errorf("%d rows:\n%s", n, &out)
+	}
+}
+
+func TestProfilesAndAnotherVersion(t *testing.T) {
+	var out, log bytes.Buffer
+	programs, err := cluster.Build(t.Context(), &log)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &log)
+	}
+	o := options{dir: t.TempDir(), length: 5 * time.Millisecond, costs: true, only: "health", before: programs, profiles: t.TempDir(), log: &log}
+	if err := run(t.Context(), o, &out); err != nil || !strings.Contains(out.String(), " (before: ") {
+		t.Fatalf("%v\n%s%s", err, &out, &log)
+	}
+	for name, want := range map[string]string{"sys-health-plain.cpu": "cpu", "sys-health-before.allocs": "space"} {
+		data, err := os.ReadFile(filepath.Join(o.profiles, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p, err := profile.ParseData(data); err != nil || p.PeriodType.Type != want {
+			t.Errorf("%s is no profile of %s: %v", name, want, err)
+		}
 	}
 }
 

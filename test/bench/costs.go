@@ -16,50 +16,62 @@ type cost struct {
 	Limit    time.Duration `json:"limit_cpu_ns"`
 	Plain    time.Duration `json:"server_cpu_ns"`
 	Audited  time.Duration `json:"audited_server_cpu_ns"`
+	Before   time.Duration `json:"server_before_cpu_ns,omitempty"` // of the program that -before names
 }
 
 // priced are the workloads of the table of costs, in its order.
-var priced = []string{"KV v2 read", "LIST of 10,000 keys", "sys/health", kvWrite, "token create", "AppRole login", "transit encrypt 128 B", "PKI issue, EC P-256"}
+var priced = []string{"KV v2 read", "LIST of 10,000 keys", uncachedList, "sys/health", changedList, kvWrite, "token create", "AppRole login", "transit encrypt 128 B", "PKI issue, EC P-256"}
 
 // turns is how often each side is measured: what else the machine does then meets all of them.
-const turns = 4
+const turns = 16
 
 // side is one server that is compared, and what it has spent so far.
 type side struct {
+	name        string
+	servers     *target // to profile; nil: none
 	addr, token string
 	pids        []int
 	workloads   []workload
-	spent       time.Duration
+	spent       time.Duration // by its processes, at the last take
 	requests    int
+}
+
+// side returns t as a side of a comparison.
+func (t *target) side(name string, all []workload) *side {
+	return &side{name: name, servers: t, addr: t.addr, token: t.token, pids: t.pids, workloads: all}
 }
 
 // costs measures the workloads of the table in turns.
 func (b *bench) costs(ctx context.Context) ([]cost, error) {
+	settings := []setting{{nodes: 1}, {nodes: 1, audited: true}}
+	if b.before != "" {
+		settings = append(settings, setting{nodes: 1, programs: b.before})
+	}
 	var sides []*side
-	for _, s := range []setting{{nodes: 1}, {nodes: 1, audited: true}} {
+	for i, s := range settings {
 		t, err := b.start(ctx, s)
 		if err != nil {
 			return nil, err
 		}
 		defer t.Stop()
-		sides = append(sides, &side{addr: t.addr, token: t.token, pids: t.pids, workloads: b.pricedOf(t)})
-		if len(sides) > 1 {
-			continue
-		}
-		addr, pid, stop, err := startLimit(ctx, t, sides[0].workloads)
-		if err != nil {
-			return nil, err
-		}
-		defer stop()
-		sides = append([]*side{{addr: addr, token: t.token, pids: []int{pid}, workloads: sides[0].workloads}}, sides...)
+		sides = append(sides, t.side([]string{"plain", "audited", "before"}[i], b.pricedOf(t)))
 	}
-	spent, err := b.inTurns(ctx, sides)
+	plain := sides[0]
+	addr, pid, stop, err := startLimit(ctx, plain.servers, plain.workloads)
 	if err != nil {
 		return nil, err
 	}
-	var out []cost
-	for i, w := range sides[0].workloads {
-		out = append(out, cost{w.name, spent[i][0], spent[i][1], spent[i][2]})
+	defer stop()
+	spent, err := b.inTurns(ctx, append([]*side{{addr: addr, token: plain.token, pids: []int{pid}, workloads: plain.workloads}}, sides...))
+	if err != nil {
+		return nil, err
+	}
+	out := make([]cost, len(spent))
+	for i, w := range plain.workloads {
+		out[i] = cost{Workload: w.name, Limit: spent[i][0], Plain: spent[i][1], Audited: spent[i][2]}
+		if b.before != "" {
+			out[i].Before = spent[i][3]
+		}
 	}
 	return out, nil
 }
@@ -69,16 +81,30 @@ func (b *bench) inTurns(ctx context.Context, sides []*side) ([][]time.Duration, 
 	var out [][]time.Duration
 	for i, w := range sides[0].workloads {
 		fmt.Fprintf(b.log, "bench: %s\n", w.name)
+		for _, s := range sides {
+			if _, err := s.take(); err != nil {
+				return nil, err
+			}
+		}
 		for range turns {
 			for _, s := range sides {
-				if err := s.turn(ctx, i, b.length/2); err != nil {
+				if err := s.turn(ctx, i, b.length/8); err != nil {
 					return nil, fmt.Errorf("%s: %w", w.name, err)
 				}
 			}
 		}
 		var spent []time.Duration
 		for _, s := range sides {
-			spent = append(spent, s.take())
+			each, err := s.take()
+			if err != nil {
+				return nil, err
+			}
+			spent = append(spent, each)
+		}
+		for _, s := range sides {
+			if err := b.saveProfiles(ctx, s, i); err != nil {
+				return nil, fmt.Errorf("profile %s: %w", w.name, err)
+			}
 		}
 		out = append(out, spent)
 	}
@@ -88,7 +114,8 @@ func (b *bench) inTurns(ctx context.Context, sides []*side) ([][]time.Duration, 
 // pricedOf are t's workloads of the table that the options want.
 func (b *bench) pricedOf(t *target) []workload {
 	var out []workload
-	all := workloads(b.review, t)
+	const folder = "secret/metadata/many"
+	all := append(workloads(b.review, t), workload{name: changedList, method: "LIST", prefix: folder, path: func(int, int) string { return folder }, churn: true})
 	for _, name := range priced {
 		if i := slices.IndexFunc(all, func(w workload) bool { return w.name == name }); strings.Contains(name, b.only) {
 			out = append(out, all[i])
@@ -99,18 +126,23 @@ func (b *bench) pricedOf(t *target) []workload {
 
 // turn sends workload i for so long.
 func (s *side) turn(ctx context.Context, i int, length time.Duration) error {
-	f, err := load{addr: s.addr, conns: connections[len(connections)-1], warmup: length / 5, length: length, requests: s.workloads[i].requests(s.addr, s.token),
+	w := s.workloads[i]
+	w.churn = w.churn && s.servers != nil // the bare handler gets only the LIST
+	f, err := load{addr: s.addr, conns: connections[len(connections)-1], warmup: length / 5, length: length, requests: w.requests(s.addr, s.token),
 		cpu: func() (time.Duration, error) { return cpuTime(s.pids...) }}.run(ctx)
-	s.spent += f.CPU * time.Duration(f.All)
+	if w.churn {
+		f.All /= 2
+	}
 	s.requests += f.All
 	return err
 }
 
-// take is what one request has cost, of those since the last take.
-func (s *side) take() time.Duration {
-	d := s.spent / time.Duration(max(1, s.requests))
-	s.spent, s.requests = 0, 0
-	return d
+// take returns the CPU time for each request since the last take. It includes work between the turns, such as compactions.
+func (s *side) take() (time.Duration, error) {
+	now, err := cpuTime(s.pids...)
+	each := (now - s.spent) / time.Duration(max(1, s.requests))
+	s.spent, s.requests = now, 0
+	return each, err
 }
 
 // startLimit starts a bare handler that answers what t does.
@@ -133,7 +165,11 @@ func (r report) costs(w io.Writer) {
 	fmt.Fprintln(w, "| request | bare handler | server | multiple | with one audit file | more |")
 	fmt.Fprintln(w, "|---|---:|---:|---:|---:|---:|")
 	for _, c := range r.Costs {
-		fmt.Fprintf(w, "| %s | %s | %s | %.1f | %s | %+.0f %% |\n", c.Workload, short(c.Limit), short(c.Plain), float64(c.Plain)/float64(max(1, c.Limit)),
+		multiple := fmt.Sprintf("%.2f", float64(c.Plain)/float64(max(1, c.Limit)))
+		if c.Before > 0 {
+			multiple += fmt.Sprintf(" (before: %.2f)", float64(c.Before)/float64(max(1, c.Limit)))
+		}
+		fmt.Fprintf(w, "| %s | %s | %s | %s | %s | %+.0f %% |\n", c.Workload, short(c.Limit), short(c.Plain), multiple,
 			short(c.Audited), 100*(float64(c.Audited)/float64(max(1, c.Plain))-1))
 	}
 }

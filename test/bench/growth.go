@@ -31,7 +31,7 @@ func (b *bench) measureGrowth(ctx context.Context) ([]grown, error) {
 		}
 		random := workload{name: "KV v2 read of any secret", method: "GET", prefix: "secret/data/s", count: 1000,
 			path: func(c, i int) string { return fmt.Sprintf("secret/data/s/%d", (c*1000+i)*7919%secrets) }}
-		sides = append(sides, &side{addr: t.addr, token: t.token, pids: t.pids, workloads: append([]workload{random}, b.pricedOf(t)...)})
+		sides = append(sides, t.side(fmt.Sprint(secrets), append([]workload{random}, b.pricedOf(t)...)))
 	}
 	spent, err := b.inTurns(ctx, sides)
 	if err != nil {
@@ -41,7 +41,35 @@ func (b *bench) measureGrowth(ctx context.Context) ([]grown, error) {
 	for i, w := range sides[0].workloads {
 		out = append(out, grown{w.name, spent[i][0], spent[i][1]})
 	}
+	for _, killed := range []bool{true, false} {
+		row := grown{Workload: "start to first read, elapsed"}
+		if killed {
+			row.Workload += ", after a crash"
+		}
+		for i, took := range []*time.Duration{&row.Tenth, &row.All} {
+			if *took, err = sides[i].servers.restartAndRead(ctx, killed); err != nil {
+				return nil, err
+			}
+		}
+		out = append(out, row)
+	}
 	return out, nil
+}
+
+// restartAndRead ends the server, and returns how long it takes to start, be unsealed and answer a read.
+func (t *target) restartAndRead(ctx context.Context, killed bool) (time.Duration, error) {
+	n := t.Nodes[0]
+	if killed {
+		n.Kill()
+	} else if err := n.Terminate(); err != nil {
+		return 0, err
+	}
+	start := time.Now()
+	if _, _, err := restart(ctx, t.Cluster, n); err != nil {
+		return 0, err
+	}
+	err := t.get(ctx, "secret/data/s/0")
+	return time.Since(start), err
 }
 
 // grow stores secrets, and the leases, policies, mounts and namespaces that go with so many.

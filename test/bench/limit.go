@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/strongroom/strongroom/test/bench/tokenreview"
 )
 
@@ -147,25 +149,17 @@ func startTalking(role string, input, hello any) (*child, error) {
 	return c, nil
 }
 
-// cpuTime is the user and system time that processes have spent so far, from /proc/PID/stat; its grain is 10 ms.
-func cpuTime(pids ...int) (time.Duration, error) {
-	var ticks int64
+// cpuTime is the user and system time that processes have spent so far.
+func cpuTime(pids ...int) (sum time.Duration, err error) {
 	for _, pid := range pids {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
+		var spent unix.Timespec
+		clock := int32(^pid<<3 | 2) // what clock_getcpuclockid(3) returns on Linux
+		if err := unix.ClockGettime(clock, &spent); err != nil {
 			return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 		}
-		// The second field is the name in brackets, which may hold anything.
-		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		for _, i := range []int{14 - 3, 15 - 3} { // utime and stime are the 14th and 15th; these begin with the 3rd
-			n, err := strconv.ParseInt(fields[i], 10, 64)
-			if err != nil {
-				return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
-			}
-			ticks += n
-		}
+		sum += time.Duration(spent.Nano())
 	}
-	return time.Duration(ticks) * (time.Second / 100), nil // USER_HZ is 100 on every Linux that Go runs on
+	return sum, nil
 }
 
 // syncRate is how often per second the disk below dir takes 4 KiB and says it is safe.

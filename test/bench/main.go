@@ -2,7 +2,7 @@
 // a bare net/http handler answers the same bytes. It starts everything it needs on loopback, writes to a real disk and takes about five minutes.
 //
 //	go run ./test/bench            a Markdown table
-//	go run ./test/bench -costs     the CPU time of eight common requests only, without and with audit; two minutes
+//	go run ./test/bench -costs     the CPU time of common requests only, without and with audit; three minutes
 //	go run ./test/bench -writes    what a write costs on one node and on three, and where the time goes; a minute
 //	go run ./test/bench -growth N  what requests cost with N secrets, beside a tenth as much data
 //	go run ./test/bench -idle      what servers take that nobody asks; three minutes
@@ -35,6 +35,7 @@ type options struct {
 	length time.Duration
 	asJSON bool
 	costs  bool   // only the table of costs
+	elide  bool   // audit devices record only the number of keys in a list
 	idle   bool   // what servers take at rest, instead of requests
 	writes bool   // only what writes cost
 	only   string // part of a workload's name; "": all
@@ -43,6 +44,9 @@ type options struct {
 	growth int    // secrets of the larger of two servers to compare; 0: none
 	folder int    // secrets in the folder that is listed
 	log    io.Writer
+
+	before   string // folder with another version's programs, to compare costs with; "": none
+	profiles string // folder that gets profiles; "": none
 
 	patience     int // performance_multiplier of servers at rest; 0: the default
 	certificates int // for the figures of revocation; 0: none
@@ -55,13 +59,16 @@ func main() {
 	flag.DurationVar(&o.length, "length", 2*time.Second, "how long each figure is measured")
 	flag.IntVar(&o.leases, "leases", 0, "measure start and memory with so many leases, and a tenth as many secrets, instead of requests (1000000 take some minutes)")
 	flag.IntVar(&o.churn, "churn", 0, "measure memory and disk after so many tokens were made and revoked, instead of requests (100000 take a minute)")
-	flag.BoolVar(&o.costs, "costs", false, "measure only the CPU time of eight common requests, without and with audit (two minutes)")
+	flag.BoolVar(&o.costs, "costs", false, "measure only the CPU time of common requests, without and with audit (three minutes)")
 	flag.IntVar(&o.growth, "growth", 0, "measure what requests cost with so many secrets and leases, beside a tenth as much (1000000 take some minutes)")
 	flag.BoolVar(&o.idle, "idle", false, "measure the CPU time of servers that nobody asks anything, instead of requests (three minutes)")
 	flag.BoolVar(&o.writes, "writes", false, "measure only the CPU time of writes, on one node and on three (a minute)")
 	flag.IntVar(&o.patience, "patience", 0, "with -idle, the performance_multiplier of the servers")
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
 	flag.StringVar(&o.only, "only", "", "measure only the requests whose `name` holds this")
+	flag.StringVar(&o.before, "before", "", "with -costs, also measure the programs in this `folder`: bin/ of another version")
+	flag.StringVar(&o.profiles, "profiles", "", "with -costs, -writes or -growth, write a CPU and an allocation profile of each request to this `folder`")
+	flag.BoolVar(&o.elide, "elide", false, "set elide_list_responses on audit devices")
 	flag.BoolVar(&o.asJSON, "json", false, "print JSON instead of a table; durations are nanoseconds")
 	flag.Parse()
 	o.log = os.Stderr
@@ -170,16 +177,18 @@ type bench struct {
 
 // setting is a cluster to measure.
 type setting struct {
-	nodes   int
-	audited bool // each node has one file audit device
-	folder  int  // secrets in the long folder
+	nodes    int
+	audited  bool   // each node has one file audit device
+	elide    bool   // with elide_list_responses
+	folder   int    // secrets in the long folder
+	programs string // folder of the server's program; "": this version is built
 }
 
 // start starts the servers of a setting.
 func (b *bench) start(ctx context.Context, s setting) (*target, error) {
 	fmt.Fprintf(b.log, "bench: starting %d server(s)\n", s.nodes)
-	s.folder = b.folder
-	return startTarget(ctx, filepath.Join(b.dir, fmt.Sprintf("%d-%v", s.nodes, s.audited)), s, b.log, b.review)
+	s.folder, s.elide = b.folder, b.elide
+	return startTarget(ctx, filepath.Join(b.dir, fmt.Sprintf("%d-%v-%v", s.nodes, s.audited, s.programs != "")), s, b.log, b.review)
 }
 
 // servers measures all workloads in one setting.

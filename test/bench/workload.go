@@ -51,6 +51,7 @@ type workload struct {
 	addr   string                // of the node that is asked; "": the active one
 	token  string                // "": that of the target
 	signed *orders               // nil, or makes the requests
+	churn  bool                  // before each request, the connection adds or removes a secret in the long folder
 }
 
 // on is w, asked of another node.
@@ -61,7 +62,11 @@ func (w workload) on(node, addr string) workload {
 
 func isWrite(w workload) bool { return w.name == kvWrite }
 
-const kvWrite = "KV v2 write"
+const (
+	kvWrite      = "KV v2 write"
+	uncachedList = "LIST of 10,000 keys, not cached"
+	changedList  = "LIST of 10,000 keys, with the write that changed them"
+)
 
 // oneEntry are the workloads each of whose requests is one entry of Raft's log.
 var oneEntry = []string{kvWrite, "AppRole login", "Kubernetes login", "token create", "ACME order"}
@@ -82,10 +87,22 @@ func (w workload) requests(addr, token string) func(conn int) [][]byte {
 			if w.body != nil {
 				body = w.body(conn)
 			}
+			if w.churn {
+				all = append(all, churnRequest(addr, token, conn, i))
+			}
 			all = append(all, rawRequest(w.method, addr, w.path(conn, i), token, body))
 		}
 		return all
 	}
+}
+
+// churnRequest adds the connection's secret to the long folder if i is even, and otherwise removes it.
+func churnRequest(addr, token string, conn, i int) []byte {
+	name := fmt.Sprintf("many/customer-%05d-new", conn*150)
+	if i%2 == 0 {
+		return rawRequest(http.MethodPost, addr, "secret/data/"+name, token, []byte(`{"data":{"a":"b"}}`))
+	}
+	return rawRequest(http.MethodDelete, addr, "secret/metadata/"+name, token, nil)
 }
 
 // workloads are what a cluster's day is made of. Reads come first: what writes leave to do in the background is not theirs.
@@ -100,6 +117,8 @@ func workloads(r *reviewer, t *target) []workload {
 			path: func(c, i int) string { return fmt.Sprintf("secret/data/many/customer-%05d", (c*longTurn+i)%t.folder) }},
 		{name: "token lookup-self", method: http.MethodGet, prefix: "auth/token/lookup-self", path: fixed("auth/token/lookup-self")},
 		{name: "LIST of 10,000 keys", method: "LIST", prefix: "secret/metadata/many", path: fixed("secret/metadata/many")},
+		// The server keeps no answer to a LIST with a limit, so this costs as much as the first LIST of a folder.
+		{name: uncachedList, method: "LIST", prefix: "secret/metadata/many", path: fixed(fmt.Sprint("secret/metadata/many?limit=", many))},
 		{name: "sys/health", method: http.MethodGet, prefix: "sys/health", path: fixed("sys/health"), anon: true},
 		{name: "OCSP", method: http.MethodGet, prefix: "pki/ocsp", path: fixed("pki/ocsp/" + t.ocsp), anon: true},
 		{name: "ID token", method: http.MethodGet, prefix: "identity/oidc/token", path: fixed("identity/oidc/token/bench"), token: t.person},
@@ -129,20 +148,21 @@ type target struct {
 	ocsp    string // question of an OCSP client, base64url
 	person  string // token of a client that has an identity
 	acme    *orders
+	older   bool // another version, which may lack ID tokens and ACME; the table of costs needs neither
 	*cluster.Cluster
 }
 
 // startTarget starts servers on disk and gives them what the workloads need.
 func startTarget(ctx context.Context, dir string, s setting, log io.Writer, r *reviewer) (*target, error) {
-	o := cluster.Options{Nodes: s.nodes, Log: "warn", Stderr: log}
-	t := &target{name: fmt.Sprintf("%d nodes", s.nodes), folder: max(1, s.folder)}
+	o := cluster.Options{Nodes: s.nodes, Log: "warn", Stderr: log, BinDir: s.programs}
+	t := &target{name: fmt.Sprintf("%d nodes", s.nodes), folder: max(1, s.folder), older: s.programs != ""}
 	if s.nodes == 1 {
 		t.name = "1 node"
 	}
 	if s.audited {
 		t.name += auditedSuffix
 		o.Node = func(i int) string {
-			return fmt.Sprintf("audit \"file\" \"bench\" {\n  file_path = %q\n}\n", filepath.Join(dir, fmt.Sprintf("audit-%d.log", i)))
+			return fmt.Sprintf("audit \"file\" \"bench\" {\n  file_path = %q\n  elide_list_responses = %v\n}\n", filepath.Join(dir, fmt.Sprintf("audit-%d.log", i)), s.elide)
 		}
 	}
 	c, err := cluster.Start(ctx, dir, o)
@@ -180,7 +200,7 @@ func (t *target) prepare(ctx context.Context, r *reviewer) error {
 		return err
 	}
 	if err := client.Sys().PutPolicyWithContext(ctx, "bench", `path "secret/data/*" { capabilities = ["create", "read", "update"] }
-		path "secret/metadata/many/*" { capabilities = ["list"] }
+		path "secret/metadata/many/*" { capabilities = ["list", "delete"] }
 		path "auth/token/create" { capabilities = ["update"] }
 		path "transit/encrypt/*" { capabilities = ["update"] }
 		path "pki/issue/*" { capabilities = ["update"] }
@@ -193,7 +213,6 @@ func (t *target) prepare(ctx context.Context, r *reviewer) error {
 	}{
 		{"auth/kubernetes/config", map[string]any{"kubernetes_host": r.URL, "kubernetes_ca_cert": r.CA, "token_reviewer_jwt": r.Tokens[0]}},
 		{"transit/keys/bench", nil},
-		{"identity/oidc/role/bench", map[string]any{"key": "default"}},
 		{"auth/approle/role/bench", map[string]any{"policies": "bench", "ttl": "1h"}},
 		{"auth/approle/role/bench/role-id", map[string]any{"role_id": "bench"}},
 		{"auth/approle/role/bench/custom-secret-id", map[string]any{"secret_id": "bench-secret"}},
@@ -239,7 +258,7 @@ func mounts(ctx context.Context, client *api.Client) error {
 	return client.Sys().EnableAuthWithOptionsWithContext(ctx, "approle", &api.EnableAuthOptions{Type: "approle"})
 }
 
-// clients makes what those that need more than a token send.
+// clients prepares the workloads that need more than a token.
 func (t *target) clients(ctx context.Context, client *api.Client) error {
 	t.approle = `{"role_id":"bench","secret_id":"bench-secret"}`
 	login, err := client.Logical().WriteWithContext(ctx, "auth/approle/login", map[string]any{"role_id": "bench", "secret_id": "bench-secret"})
@@ -248,6 +267,12 @@ func (t *target) clients(ctx context.Context, client *api.Client) error {
 	}
 	t.person = login.Auth.ClientToken
 	if t.ocsp, err = questionOf(ctx, client); err != nil {
+		return err
+	}
+	if t.older {
+		return nil
+	}
+	if _, err := client.Logical().WriteWithContext(ctx, "identity/oidc/role/bench", map[string]any{"key": "default"}); err != nil {
 		return err
 	}
 	t.acme, err = newOrders(ctx, client, t.addr)

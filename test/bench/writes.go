@@ -49,13 +49,13 @@ func (b *bench) measureWrites(ctx context.Context) ([]written, []layer, error) {
 		}
 		defer t.Stop()
 		targets = append(targets, t)
-		sides = append(sides, &side{addr: t.addr, token: t.token, pids: t.pids, workloads: slices.DeleteFunc(workloads(b.review, t), func(w workload) bool { return !isWrite(w) })})
+		sides = append(sides, t.side(t.name, slices.DeleteFunc(workloads(b.review, t), func(w workload) bool { return !isWrite(w) })))
 	}
 	spent, err := b.inTurns(ctx, sides)
 	if err != nil {
 		return nil, nil, err
 	}
-	shares, err := b.layers(ctx, targets[0], sides[0])
+	cpu, _, err := sides[0].profile(ctx, 0, 3*b.length)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -69,38 +69,13 @@ func (b *bench) measureWrites(ctx context.Context) ([]written, []layer, error) {
 	out := make([]written, len(targets))
 	for i, t := range targets {
 		raw, err := rawRaft(filepath.Join(b.dir, fmt.Sprintf("raw-%d", i)), len(t.Nodes),
-			rawLoad{Writers: connections[len(connections)-1], Size: entry, Warmup: b.length / 5, Length: turns * b.length / 2})
+			rawLoad{Writers: connections[len(connections)-1], Size: entry, Warmup: b.length / 5, Length: 2 * b.length})
 		if err != nil {
 			return nil, nil, err
 		}
 		out[i] = written{Nodes: len(t.Nodes), Server: spent[0][i], Raft: raw.CPU}
 	}
-	return out, shares, nil
-}
-
-// layers profiles the active node of t while s writes.
-func (b *bench) layers(ctx context.Context, t *target, s *side) ([]layer, error) {
-	leader, err := t.Leader(ctx)
-	if err != nil {
-		return nil, err
-	}
-	client, err := leader.Client(t.Keys.Root)
-	if err != nil {
-		return nil, err
-	}
-	seconds := max(1, int(b.length/time.Second))
-	loaded := make(chan error, 1)
-	go func() { loaded <- s.turn(ctx, 0, time.Duration(seconds)*time.Second) }()
-	answer, err := client.Logical().ReadRawWithDataWithContext(ctx, "sys/pprof/profile", map[string][]string{"seconds": {fmt.Sprint(seconds)}})
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	found, err := profile.Parse(answer.Body)
-	if err != nil {
-		return nil, err
-	}
-	return sharesOf(found), <-loaded
+	return out, sharesOf(cpu), nil
 }
 
 // sharesOf are the layers of a profile, the largest first.

@@ -14,14 +14,12 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -40,6 +38,7 @@ type options struct {
 	changes    int           // values changed one after the other
 	rest       time.Duration // how long requests are counted while nothing happens
 	outage     time.Duration // how long the server is gone
+	coldOnly   bool          // end after the cold start and the plain Secrets
 	keep       bool          // the files, with all logs
 	args       string        // more arguments for the operator
 	out, log   io.Writer
@@ -53,6 +52,7 @@ func main() {
 	flag.IntVar(&o.changes, "changes", 300, "values to change, one after the other")
 	flag.DurationVar(&o.rest, "rest", time.Minute, "how long requests are counted while nothing happens")
 	flag.DurationVar(&o.outage, "outage", time.Minute, "how long the server is gone")
+	flag.BoolVar(&o.coldOnly, "cold", false, "measure only the cold start, beside plain Secrets (two minutes)")
 	flag.BoolVar(&o.keep, "keep", false, "keep the data and logs")
 	flag.StringVar(&o.args, "args", "", "more `arguments` for the operator")
 	flag.Parse()
@@ -82,7 +82,11 @@ func run(ctx context.Context, o options) error {
 	b := &bench{options: o, stage: s}
 	fmt.Fprintf(o.out, "%s, %d cores, all processes on this machine; load average at the start %s.\n\n", runtime.Version(), runtime.NumCPU(), load())
 	fmt.Fprintf(o.out, "%d VaultSecrets in %d namespaces.\n\n| what | measured | to reach with 10000 in 100 | load average |\n|---|---:|---:|---:|\n", o.secrets, o.namespaces)
-	for _, step := range []func(context.Context) error{b.fill, b.cold, b.plain, b.atRest, b.change, b.outages} {
+	steps := []func(context.Context) error{b.fill, b.cold, b.plain}
+	if !o.coldOnly {
+		steps = append(steps, b.atRest, b.change, b.outages)
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -159,10 +163,11 @@ func (b *bench) cold(ctx context.Context) error {
 	if err := b.stage.StartOperator(strings.Fields(b.args)...); err != nil {
 		return err
 	}
-	if err := b.valid(ctx, 15*time.Minute); err != nil {
+	synced, err := b.valid(ctx, 15*time.Minute)
+	if err != nil {
 		return err
 	}
-	took := time.Since(began)
+	took := synced.Sub(began)
 	b.row("all synced from cold", took.Round(100*time.Millisecond).String(), "< 3 min")
 	if err := b.cost("all synced from cold", used); err != nil {
 		return err
@@ -173,6 +178,7 @@ func (b *bench) cold(ctx context.Context) error {
 	for _, figure := range []struct{ what, metric, goal string }{
 		{"logins until then", "strongroom_operator_logins_total", "100"},
 		{"requests to the server until then", "strongroom_operator_server_requests_total", ""},
+		{"requests to the API server until then", "rest_client_requests_total", ""},
 		{"event streams", "strongroom_operator_event_streams", ""},
 		{"times that a VaultSecret was looked at", "strongroom_operator_syncs_total", ""},
 	} {
@@ -185,13 +191,14 @@ func (b *bench) cold(ctx context.Context) error {
 	return nil
 }
 
-// valid waits until the operator says, and then the API server, that all is well.
-func (b *bench) valid(ctx context.Context, within time.Duration) error {
+// valid waits until the operator says, and then the API server, that all is well. It returns when the operator said so:
+// listing all resources to confirm it takes seconds.
+func (b *bench) valid(ctx context.Context, within time.Duration) (at time.Time, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not all are Valid after %s", within))
 	defer cancel()
 	ctx, ended := context.WithCancelCause(ctx)
 	defer ended(nil)
-	return stage.Until(ctx, func(ctx context.Context) error {
+	err = stage.Until(ctx, func(ctx context.Context) error {
 		// Looking is work for the operator, and for the API server, beside what is measured.
 		if err := sleep(ctx, time.Second/2); err != nil {
 			return err
@@ -209,12 +216,14 @@ func (b *bench) valid(ctx context.Context, within time.Duration) error {
 		if int(n) < b.secrets {
 			return fmt.Errorf("%.0f are Valid", n)
 		}
+		at = time.Now()
 		counts, err := b.stage.Statuses(ctx)
 		if err == nil && counts["Valid"] != b.secrets {
 			err = fmt.Errorf("statuses are %v", counts)
 		}
 		return err
 	})
+	return at, err
 }
 
 // atRest counts requests while nothing happens, once what followed the start is over.
@@ -262,91 +271,6 @@ func (b *bench) atRest(ctx context.Context) error {
 	b.row("at rest: requests to the server", fmt.Sprintf("%.2f/s", (after-before)/b.rest.Seconds()), "< 5/s")
 	b.row("at rest: CPU of the operator", fmt.Sprintf("%.1f %%", 100*float64(used-cpu)/float64(b.rest)), "")
 	return b.memory("at rest")
-}
-
-// cpuTime is what a process has used.
-func cpuTime(pid int) (time.Duration, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(string(text), ") ") // the name may hold anything but that
-	fields := strings.Fields(rest)
-	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat has %d fields", pid, len(fields))
-	}
-	var ticks int64
-	for _, field := range fields[11:13] {
-		n, err := strconv.ParseInt(field, 10, 64)
-		if err != nil {
-			return 0, err
-		}
-		ticks += n
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond, nil // 100 a second, on every Linux
-}
-
-// work is the CPU time that the processes of the stage have used, by name: what a figure costs on a machine that has
-// other work too.
-func work() (map[string]time.Duration, error) {
-	files, err := filepath.Glob("/proc/[0-9]*/stat")
-	if err != nil {
-		return nil, err
-	}
-	used := make(map[string]time.Duration)
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			continue // it ended
-		}
-		before, rest, _ := strings.Cut(string(text), ") ")
-		pid, name, _ := strings.Cut(before, " (")
-		if fields := strings.Fields(rest); len(fields) < 2 || fields[1] != strconv.Itoa(os.Getpid()) {
-			continue
-		}
-		number, err := strconv.Atoi(pid)
-		if err != nil {
-			return nil, err
-		}
-		took, err := cpuTime(number)
-		if err == nil {
-			used[name] += took
-		}
-	}
-	return used, nil
-}
-
-// cost prints the work since before.
-func (b *bench) cost(what string, before map[string]time.Duration) error {
-	after, err := work()
-	if err != nil {
-		return err
-	}
-	var all time.Duration
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(after)) {
-		took := after[name] - before[name]
-		if all += took; took >= time.Second/10 {
-			parts = append(parts, fmt.Sprintf("%s %.1f", name, took.Seconds()))
-		}
-	}
-	b.row(what+": CPU of all processes, in seconds", fmt.Sprintf("%.1f: %s", all.Seconds(), strings.Join(parts, ", ")), "")
-	return nil
-}
-
-// memory prints what the operator has resident, and what it had at most.
-func (b *bench) memory(when string) error {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.stage.Operator.PID()))
-	if err != nil {
-		return err
-	}
-	var now, most int
-	for line := range strings.Lines(string(text)) {
-		_, _ = fmt.Sscanf(line, "VmRSS: %d kB", &now)
-		_, _ = fmt.Sscanf(line, "VmHWM: %d kB", &most)
-	}
-	b.row(when+": memory of the operator (most so far)", fmt.Sprintf("%d (%d) MiB", now>>10, most>>10), "< 200 MiB")
-	return nil
 }
 
 // change writes values, and has a watch tell when they are in their Secrets.
@@ -431,10 +355,11 @@ func (b *bench) gone(ctx context.Context, long string, wait func(context.Context
 		return err
 	}
 	began = time.Now()
-	if err := b.valid(ctx, 10*time.Minute); err != nil {
+	synced, err := b.valid(ctx, 10*time.Minute)
+	if err != nil {
 		return err
 	}
-	b.row(what+": server back → all statuses true", time.Since(began).Round(100*time.Millisecond).String(), "< 30 s")
+	b.row(what+": server back → all statuses true", synced.Sub(began).Round(100*time.Millisecond).String(), "< 30 s")
 	looksThen, writesThen, err := b.effort(ctx)
 	if err != nil {
 		return err

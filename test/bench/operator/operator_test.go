@@ -34,7 +34,7 @@ func TestCounts(t *testing.T) {
 	if err := s.StartOperator(); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.valid(t.Context(), 2*time.Minute); err != nil {
+	if _, err := b.valid(t.Context(), 2*time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Minute, fmt.Errorf("not all are told of changes"))
