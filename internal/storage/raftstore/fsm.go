@@ -32,6 +32,7 @@ type fsm struct {
 	// overlay holds the versions that the uncommitted Pebble batch gives its keys.
 	overlay map[string]uint64
 	moved   []storage.Move // keys that appear or vanish with it
+	absent  absence        // reset before each commit
 
 	mu      sync.Mutex
 	waiting chan struct{} // closed and replaced when applied grows; nil if nobody waits
@@ -91,10 +92,12 @@ func (f *fsm) apply(logs []*raft.Log, out []any) error {
 	defer s.release()
 	batch := s.db.NewBatch()
 	defer func() { _ = batch.Close() }() // frees memory; Commit has reported
+	defer f.absent.reset()
 	clear(f.overlay)
 	f.moved = nil
 	last := f.applied.Load()
 	commit := func() error {
+		f.absent.reset()
 		if batch.Empty() { // entries whose checks did not hold; replayed, they do not again
 			if last > f.applied.Load() {
 				f.advance(last)
@@ -181,11 +184,16 @@ func (f *fsm) applyEntry(s *state, batch *pebble.Batch, l *raft.Log) (answer, er
 func (f *fsm) check(s *state, checks []storage.Check) error {
 	for _, c := range checks {
 		version, ok := f.overlay[c.Key]
-		if !ok {
-			var err error
-			if version, err = s.version(c.Key); err != nil {
-				return err
-			}
+		var err error
+		switch {
+		case ok:
+		case c.Version == 0:
+			version, err = f.absent.version(s, c.Key)
+		default:
+			version, err = s.version(c.Key)
+		}
+		if err != nil {
+			return err
 		}
 		if version != c.Version {
 			return storage.ErrConflict

@@ -254,10 +254,13 @@ func (s *state) iterate(ctx context.Context, prefix, after string) (*pebble.Iter
 
 // version is get without the value, and mostly without a search.
 func (s *state) version(key string) (uint64, error) {
-	return s.known.get(key, func() (version uint64, err error) {
-		err = s.get(key, func(v uint64, _ []byte) { version = v })
-		return version, err
-	})
+	return s.known.get(key, func() (uint64, error) { return s.load(key) })
+}
+
+// load searches Pebble for the version of key.
+func (s *state) load(key string) (version uint64, err error) {
+	err = s.get(key, func(v uint64, _ []byte) { version = v })
+	return version, err
 }
 
 // bounds are the Pebble keys [lower, upper) that begin with prefix and are

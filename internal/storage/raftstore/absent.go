@@ -1,0 +1,41 @@
+package raftstore
+
+import (
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// absence looks up keys that are probably not in the state, such as those of new tokens.
+//
+// Pebble's Get opens a file of every level for each key, and reads a block of the last level without asking its filter.
+// One iterator keeps the files open for a whole batch, and asks every filter (go run ./test/bench -costs -only token).
+// The iterator sees the state of one moment, so the caller must reset it before the state changes.
+type absence struct {
+	it  *pebble.Iterator // nil: none is open
+	key []byte
+}
+
+// version is s.version for such a key.
+func (a *absence) version(s *state, key string) (uint64, error) {
+	return s.known.get(key, func() (uint64, error) {
+		if a.it == nil {
+			it, err := s.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
+			if err != nil {
+				return 0, err
+			}
+			a.it = it
+		}
+		a.key = s.place.Load().append(a.key[:0], key)
+		if !a.it.SeekPrefixGE(a.key) { // the prefix is the whole key
+			return 0, a.it.Error()
+		}
+		return s.load(key)
+	})
+}
+
+// reset closes the iterator.
+func (a *absence) reset() {
+	if a.it != nil {
+		_ = a.it.Close() // version has reported its error
+		a.it = nil
+	}
+}
