@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
-	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
@@ -28,29 +25,16 @@ const (
 	// that wait for room in flight; beyond, storage.ErrBusy.
 	maxWaiters = 4096
 	maxWaiting = 64 << 20
-	// briefWait is how long the writers of a group wait on one shared timer. Most groups end sooner,
-	// so a writer seldom has to watch its context and the disk.
-	briefWait = 20 * time.Millisecond
 )
 
-// proposals hands entries to Raft. While one group is on its way to a majority,
-// the next entries wait, and then go together. (More groups at a time were not
-// faster.) Raft puts whatever it finds waiting into one write to the log and one
-// message, so a crowd of writers costs few of the disk's syncs, and a lone writer
-// waits for nobody. Without groups, clients that come one by one cost a sync each,
-// and the disk is the limit (test/bench).
+// proposals hands entries to Raft in groups, and bounds how many are under way.
 type proposals struct {
 	peer     *peer
 	ending   context.Context     // done once Close waits for nobody any more
 	inflight *semaphore.Weighted // the bytes under way
 	waiters  atomic.Int64        // writes that wait for inflight
 	waiting  atomic.Int64        // the bytes of their entries
-
-	mu     sync.Mutex // guards what follows
-	queue  []*proposal
-	brief  <-chan struct{}    // closed when all of queue have their outcome, or after briefWait
-	finish context.CancelFunc // closes brief
-	flying bool               // a group is on its way
+	groups   groups
 }
 
 // proposal is an entry that waits for its outcome.
@@ -65,7 +49,9 @@ type proposal struct {
 }
 
 func newProposals(p *peer, ending context.Context) *proposals {
-	return &proposals{peer: p, ending: ending, inflight: semaphore.NewWeighted(maxInflight)}
+	out := &proposals{peer: p, ending: ending, inflight: semaphore.NewWeighted(maxInflight)}
+	out.groups.commit = out.commit
+	return out
 }
 
 // propose has entry replicated and applied, when it is its turn, and returns its
@@ -108,7 +94,7 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 		return 0, err
 	}
 	one := &proposal{entry: entry, weight: weight, applied: applied, done: make(chan error, 1)}
-	if brief := p.enqueue(one); ctx.Err() == nil {
+	if brief := p.groups.enqueue(one); ctx.Err() == nil {
 		<-brief
 		if len(one.done) > 0 {
 			return one.result(<-one.done)
@@ -132,39 +118,6 @@ func (one *proposal) result(err error) (uint64, error) {
 		return 0, outcome(err)
 	}
 	return one.index, nil
-}
-
-// enqueue adds one to the next group, and returns that group's brief.
-func (p *proposals) enqueue(one *proposal) <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.queue) == 0 {
-		brief, finish := context.WithTimeout(context.Background(), briefWait)
-		p.brief, p.finish = brief.Done(), finish
-	}
-	p.queue = append(p.queue, one)
-	if !p.flying {
-		p.flying = true
-		go p.fly() // ends when nothing waits; Raft answers every entry, at the latest when it stops
-	}
-	return p.brief
-}
-
-// fly commits one group after the other until nothing waits.
-func (p *proposals) fly() {
-	for {
-		runtime.Gosched() // writers that are ready to run join this group
-		p.mu.Lock()
-		group, finish := p.queue, p.finish
-		p.queue = nil
-		p.flying = len(group) > 0
-		p.mu.Unlock()
-		if len(group) == 0 {
-			return
-		}
-		p.commit(group)
-		finish()
-	}
 }
 
 // commit has Raft commit a group and gives every proposal its outcome.
