@@ -256,7 +256,10 @@ func (s *Store) Apply(ctx context.Context, batch storage.Batch) error {
 	if err := s.writable(); err != nil {
 		return err
 	}
-	_, err := s.proposals.propose(ctx, encodeEntry(batch), batch.Applied)
+	index, err := s.proposals.propose(ctx, encodeEntry(batch), batch.Applied)
+	if st := s.home.current.Load(); st != nil && err == nil {
+		st.values.replaced(batch, index)
+	}
 	return err
 }
 

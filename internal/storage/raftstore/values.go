@@ -23,6 +23,15 @@ func (v values) keep(key string, version uint64, value []byte) {
 	}
 }
 
+// replaced keeps the new values of keys that batch has read and replaced at version. The next change reads them again.
+func (v values) replaced(batch storage.Batch, version uint64) {
+	for _, w := range batch.Writes {
+		if !w.Delete && !moves(batch.Checks, w) {
+			v.keep(w.Key, version, w.Value)
+		}
+	}
+}
+
 // read returns the entry of key. The caller owns its value.
 func (s *state) read(key string) (e storage.Entry, err error) {
 	version, seq, again := s.known.peek(key)
