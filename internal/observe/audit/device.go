@@ -39,11 +39,11 @@ type device struct {
 	logger   hclog.Logger
 	wake     chan struct{} // there is something to do
 	ended    chan struct{}
+	spares   sync.Pool // of written batches, for their buffers: one fills while the other is written
 
 	mu      sync.Mutex
 	pending *batch
 	room    chan struct{} // closed once pending is being written; nil: nobody waits for that
-	spare   batch         // buffers to use again
 	began   time.Time     // the write that runs; zero: none
 	stale   bool          // reopen before the next write
 	closed  bool
@@ -99,8 +99,10 @@ func (d *device) submit(record []byte, first int) (*batch, <-chan struct{}, erro
 	}
 	if d.pending == nil {
 		brief, finish := context.WithTimeout(context.Background(), min(briefWait, d.settings.timeout))
-		d.pending = &batch{records: d.spare.records[:0], ends: d.spare.ends[:0], done: make(chan struct{}), brief: brief.Done(), finish: finish}
-		d.spare = batch{}
+		d.pending = &batch{done: make(chan struct{}), brief: brief.Done(), finish: finish}
+		if spare, ok := d.spares.Get().(*batch); ok {
+			d.pending.records, d.pending.ends = spare.records[:0], spare.ends[:0]
+		}
 	}
 	b := d.pending
 	if first > 0 {
@@ -207,10 +209,10 @@ func (d *device) run() {
 			d.trouble.note(d.logger, b.err)
 			d.mu.Lock()
 			d.began = time.Time{}
-			if cap(b.records) <= maxPending {
-				d.spare = batch{records: b.records, ends: b.ends}
-			}
 			d.mu.Unlock()
+			if cap(b.records) <= maxPending {
+				d.spares.Put(b)
+			}
 			close(b.done)
 			b.finish()
 		}
