@@ -106,10 +106,10 @@ func TestProfilesAndAnotherVersion(t *testing.T) {
 
 func TestWrites(t *testing.T) {
 	var out, log bytes.Buffer
-	if err := run(t.Context(), options{dir: t.TempDir(), folder: 320, length: 5 * time.Millisecond, writes: true, log: &log}, &out); err != nil {
+	if err := run(t.Context(), options{dir: t.TempDir(), folder: 320, length: 5 * time.Millisecond, writes: true, conns: 8, log: &log}, &out); err != nil {
 		t.Fatalf("%v\n%s", err, &log)
 	}
-	for _, line := range []string{"\n| 1 | ", "\n| 3 | ", "\n| HTTP | ", "\n| Raft and its log | "} {
+	for _, line := range []string{"with 8 connections", "\n| 1 | ", "\n| 3 | ", "\n| HTTP | ", "\n| Raft and its log | "} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("no line %q:\n%s", line, &out)
 		}

@@ -88,7 +88,7 @@ func (b *bench) inTurns(ctx context.Context, sides []*side) ([][]time.Duration, 
 		}
 		for range turns {
 			for _, s := range sides {
-				if err := s.turn(ctx, i, b.length/8); err != nil {
+				if err := s.turn(ctx, i, b.conns, b.length/8); err != nil {
 					return nil, fmt.Errorf("%s: %w", w.name, err)
 				}
 			}
@@ -124,11 +124,11 @@ func (b *bench) pricedOf(t *target) []workload {
 	return out
 }
 
-// turn sends workload i for so long.
-func (s *side) turn(ctx context.Context, i int, length time.Duration) error {
+// turn sends workload i for so long, over conns connections.
+func (s *side) turn(ctx context.Context, i, conns int, length time.Duration) error {
 	w := s.workloads[i]
 	w.churn = w.churn && s.servers != nil // the bare handler gets only the LIST
-	f, err := load{addr: s.addr, conns: connections[len(connections)-1], warmup: length / 5, length: length, requests: w.requests(s.addr, s.token),
+	f, err := load{addr: s.addr, conns: conns, warmup: length / 5, length: length, requests: w.requests(s.addr, s.token),
 		cpu: func() (time.Duration, error) { return cpuTime(s.pids...) }}.run(ctx)
 	if w.churn {
 		f.All /= 2
@@ -161,7 +161,7 @@ func startLimit(ctx context.Context, t *target, all []workload) (addr string, pi
 
 // costs writes them as multiples of the limit.
 func (r report) costs(w io.Writer) {
-	fmt.Fprintf(w, "CPU time of the server for a request, at %d connections, as a multiple of what a bare net/http handler takes that answers the same bytes. All were measured in turns.\n\n", connections[len(connections)-1])
+	fmt.Fprintf(w, "CPU time of the server for a request, at %d connections, as a multiple of what a bare net/http handler takes that answers the same bytes. All were measured in turns.\n\n", r.Connections)
 	fmt.Fprintln(w, "| request | bare handler | server | multiple | with one audit file | more |")
 	fmt.Fprintln(w, "|---|---:|---:|---:|---:|---:|")
 	for _, c := range r.Costs {

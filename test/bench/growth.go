@@ -97,7 +97,7 @@ func (t *target) grow(ctx context.Context, secrets int) error {
 
 // growth writes what ten times the data costs a request.
 func (r report) growth(w io.Writer) {
-	fmt.Fprintf(w, "CPU time of the server for a request, at %d connections. Both servers were measured in turns.\n\n", connections[len(connections)-1])
+	fmt.Fprintf(w, "CPU time of the server for a request, at %d connections. Both servers were measured in turns.\n\n", r.Connections)
 	fmt.Fprintln(w, "| request | a tenth of the data | all of it | more |")
 	fmt.Fprintln(w, "|---|---:|---:|---:|")
 	for _, g := range r.Growth {

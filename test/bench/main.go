@@ -15,6 +15,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -43,6 +44,7 @@ type options struct {
 	churn  int    // tokens made and revoked, for what that leaves; 0: none
 	growth int    // secrets of the larger of two servers to compare; 0: none
 	folder int    // secrets in the folder that is listed
+	conns  int    // for costs, growth and writes; 0: the most of connections
 	log    io.Writer
 
 	before   string // folder with another version's programs, to compare costs with; "": none
@@ -65,6 +67,7 @@ func main() {
 	flag.BoolVar(&o.writes, "writes", false, "measure only the CPU time of writes, on one node and on three (a minute)")
 	flag.IntVar(&o.patience, "patience", 0, "with -idle, the performance_multiplier of the servers")
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
+	flag.IntVar(&o.conns, "connections", 0, "with -costs, -writes or -growth, the `number` of clients (default 64)")
 	flag.StringVar(&o.only, "only", "", "measure only the requests whose `name` holds this")
 	flag.StringVar(&o.before, "before", "", "with -costs, also measure the programs in this `folder`: bin/ of another version")
 	flag.StringVar(&o.profiles, "profiles", "", "with -costs, -writes or -growth, write a CPU and an allocation profile of each request to this `folder`")
@@ -95,17 +98,21 @@ func main() {
 var connections = []int{1, 16, 64}
 
 func run(ctx context.Context, o options, out io.Writer) error {
+	most := slices.Max(connections)
+	if o.conns = cmp.Or(o.conns, most); o.conns < 1 || o.conns > most {
+		return fmt.Errorf("-connections must be from 1 to %d", most)
+	}
 	dir, err := os.MkdirTemp(o.dir, "strongroom-bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	rep := report{Cores: runtime.NumCPU(), Go: runtime.Version()}
+	rep := report{Cores: runtime.NumCPU(), Go: runtime.Version(), Connections: o.conns}
 	if rep.SyncsPerS, err = syncRate(dir, time.Second); err != nil {
 		return err
 	}
 	var review reviewer
-	_, stopReview, err := startChild(roleReview, fmt.Sprint(max(connections[0], connections[len(connections)-1])), &review)
+	_, stopReview, err := startChild(roleReview, fmt.Sprint(most), &review)
 	if err != nil {
 		return err
 	}

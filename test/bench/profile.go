@@ -32,14 +32,14 @@ func (t *target) profile(ctx context.Context, kind string, length time.Duration)
 }
 
 // profile sends workload i, and returns where the active node spent time and memory meanwhile.
-func (s *side) profile(ctx context.Context, i int, length time.Duration) (cpu, allocs *profile.Profile, err error) {
+func (s *side) profile(ctx context.Context, i, conns int, length time.Duration) (cpu, allocs *profile.Profile, err error) {
 	length = max(time.Second, length.Truncate(time.Second))
 	before, err := s.servers.profile(ctx, "allocs", length)
 	if err != nil {
 		return nil, nil, err
 	}
 	loaded := make(chan error, 1)
-	go func() { loaded <- s.turn(ctx, i, length) }()
+	go func() { loaded <- s.turn(ctx, i, conns, length) }()
 	cpu, err = s.servers.profile(ctx, "profile", length)
 	if err := errors.Join(err, <-loaded); err != nil {
 		return nil, nil, err
@@ -61,7 +61,7 @@ func (b *bench) saveProfiles(ctx context.Context, s *side, i int) error {
 	if err := os.MkdirAll(b.profiles, 0o755); err != nil {
 		return err
 	}
-	cpu, allocs, err := s.profile(ctx, i, 3*b.length)
+	cpu, allocs, err := s.profile(ctx, i, b.conns, 3*b.length)
 	if err != nil {
 		return err
 	}

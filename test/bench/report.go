@@ -22,6 +22,8 @@ type report struct {
 	SyncsPerS float64 `json:"fsyncs_per_second"`
 	Rows      []row   `json:"rows,omitempty"`
 
+	Connections int `json:"connections"` // of costs, growth and writes
+
 	Raft  []raftRow `json:"raw_raft,omitempty"`
 	Scale []scaled  `json:"scale,omitempty"`
 	Churn []left    `json:"churn,omitempty"`

@@ -55,7 +55,7 @@ func (b *bench) measureWrites(ctx context.Context) ([]written, []layer, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	cpu, _, err := sides[0].profile(ctx, 0, 3*b.length)
+	cpu, _, err := sides[0].profile(ctx, 0, b.conns, 3*b.length)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -69,7 +69,7 @@ func (b *bench) measureWrites(ctx context.Context) ([]written, []layer, error) {
 	out := make([]written, len(targets))
 	for i, t := range targets {
 		raw, err := rawRaft(filepath.Join(b.dir, fmt.Sprintf("raw-%d", i)), len(t.Nodes),
-			rawLoad{Writers: connections[len(connections)-1], Size: entry, Warmup: b.length / 5, Length: 2 * b.length})
+			rawLoad{Writers: b.conns, Size: entry, Warmup: b.length / 5, Length: 2 * b.length})
 		if err != nil {
 			return nil, nil, err
 		}
@@ -118,7 +118,7 @@ func layerOf(sample *profile.Sample) string {
 // writes writes what a write costs on one node and on three.
 func (r report) writes(w io.Writer) {
 	fmt.Fprintf(w, "CPU time of all nodes for a KV v2 write, with %d connections. Both clusters were measured in turns. Raw Raft is hashicorp/raft with raft-wal and Pebble, "+
-		"with entries of the same size: no HTTP, no TLS, no encryption.\n\n", connections[len(connections)-1])
+		"with entries of the same size: no HTTP, no TLS, no encryption.\n\n", r.Connections)
 	fmt.Fprintln(w, "| nodes | write | multiple of one node | entry of raw Raft | multiple of one node |")
 	fmt.Fprintln(w, "|---:|---:|---:|---:|---:|")
 	for _, v := range r.Writes {
