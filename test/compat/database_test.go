@@ -99,13 +99,49 @@ func TestGoClientDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	gone(t, pg)
-	text, err := os.ReadFile(log)
-	if err != nil {
-		t.Fatal(err)
+	logs := string(must[[]byte](t)(os.ReadFile(log))) + s.output()
+	hidesConnection(t, logs, pg.Port, "keeper-Password-1", password, second["password"].(string), "postgresql://")
+}
+
+// hidesConnection reports each line of logs that shows the port or a secret.
+func hidesConnection(t *testing.T, logs string, port int, secrets ...string) {
+	t.Helper()
+	for line := range strings.Lines(logs) {
+		if showsPort(line, port) {
+			t.Errorf("a log shows the port %d: %s", port, line)
+		}
+		for _, secret := range secrets {
+			if strings.Contains(line, secret) {
+				t.Errorf("a log shows %q: %s", secret, line)
+			}
+		}
 	}
-	for _, secret := range []string{"keeper-Password-1", password, second["password"].(string), "postgresql://", fmt.Sprint(pg.Port)} {
-		if strings.Contains(string(text), secret) || strings.Contains(s.output(), secret) {
-			t.Errorf("the audit log, or the server's, shows %q", secret)
+}
+
+// showsPort reports whether text contains port as a number of its own.
+// Hashes, IDs and timestamps often contain the same five digits by chance.
+func showsPort(text string, port int) bool {
+	return regexp.MustCompile(fmt.Sprintf(`(^|[^0-9a-f.])%d($|[^0-9a-f])`, port)).MatchString(text)
+}
+
+func TestShowsPort(t *testing.T) {
+	for text, want := range map[string]bool{
+		`46705`: true,
+		`dial tcp 127.0.0.1:46705: connection refused`: true,
+		`keeper@127.0.0.1:46705/postgres`:              true,
+		`127.0.0.1%3A46705`:                            true,
+		`port=46705 dbname=postgres`:                   true,
+		`{"port":46705}`:                               true,
+		`"port:\n46705"`:                               true,
+		`"hmac-sha256:46705f9a"`:                       false,
+		`"hmac-sha256:c6a46705"`:                       false,
+		`"hmac-sha256:c46705e9"`:                       false,
+		`"61abfe93-8707-4105-8f5a-46705dd47015"`:       false,
+		`"2026-01-02T03:04:05.234670516Z"`:             false,
+		`"2026-01-02T03:04:05.46705Z"`:                 false,
+	} {
+		if got := showsPort(text, 46705); got != want {
+			t.Errorf("%s: got %v, want %v", text, got, want)
 		}
 	}
 }
