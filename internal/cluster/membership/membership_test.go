@@ -31,11 +31,18 @@ func (f fakeNode) Active() (*member.Member, error) {
 }
 func (fakeNode) Fail(error) {}
 
-// one is the membership of an active node with a cluster port, alone.
-func one(t *testing.T) (*Membership, *member.Member) {
+// withoutLoops returns the membership of a single active node with a cluster port.
+// No background loop runs, so only the test changes the node's identity and its file.
+func withoutLoops(t *testing.T) (*Membership, *member.Member) {
 	t.Helper()
 	m, files, _ := membertest.Lead(t, seal.Shamir)
-	n := New(fakeNode{m}, Config{Files: files, ClusterAddr: "127.0.0.1:1", Seal: func(context.Context) error { m.Barrier.Seal(); return nil }, Logger: hclog.NewNullLogger()})
+	return New(fakeNode{m}, Config{Files: files, ClusterAddr: "127.0.0.1:1", Seal: func(context.Context) error { m.Barrier.Seal(); return nil }, Logger: hclog.NewNullLogger()}), m
+}
+
+// one returns such a membership, and runs Follow and Tend until the test ends.
+func one(t *testing.T) (*Membership, *member.Member) {
+	t.Helper()
+	n, m := withoutLoops(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
 	done.Go(func() { n.Follow(ctx) })
@@ -212,7 +219,7 @@ func TestRemovedIsNotPromoted(t *testing.T) {
 // remember a new one every second, for as long as the disk is full.
 func TestCertificateThatCannotBeKept(t *testing.T) {
 	t.Parallel()
-	n, m := one(t)
+	n, m := withoutLoops(t)
 	if err := os.Remove(n.config.Files.Identity()); err != nil {
 		t.Fatal(err)
 	}
