@@ -3,6 +3,7 @@ package audit
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"log/syslog"
 	"net"
@@ -151,6 +152,9 @@ func TestLessonAuditPathsNeverIntoExecutableOrPluginFolders(t *testing.T) {
 	must(t, err)
 	t.Setenv("PATH", filepath.Join(dir, "tools")+":"+os.Getenv("PATH"))
 	must(t, os.Mkdir(filepath.Join(dir, "tools"), 0o700))
+	reader, writer, err := os.Pipe() // not standard output, which may be an ordinary file
+	must(t, err)
+	t.Cleanup(func() { must(t, errors.Join(reader.Close(), writer.Close())) })
 	for _, c := range []struct{ path, mode, declared, api string }{
 		{filepath.Join(logs, "new.log"), "", "", ""},
 		{filepath.Join(logs, "new.log"), "0755", "executable", "executable"},
@@ -166,7 +170,7 @@ func TestLessonAuditPathsNeverIntoExecutableOrPluginFolders(t *testing.T) {
 		{filepath.Join(dir, "tools", "x"), "", "folder of programs", "folder of programs"},
 		{filepath.Dir(self) + "/x", "", "folder of programs", "folder of programs"},
 		{"/etc/x", "", "folder of programs", "folder of programs"},
-		{"/proc/self/fd/1", "", "file_path", "file_path"},
+		{fmt.Sprintf("/proc/self/fd/%d", writer.Fd()), "", "file_path", "file_path"},
 		{filepath.Join(logs, "script"), "", "executable file", "executable file"},
 		{filepath.Join(logs, "profile"), "", "", "no audit log"},
 		{filepath.Join(logs, "vault.log"), "", "", ""},
