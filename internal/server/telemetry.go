@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	gometrics "github.com/hashicorp/go-metrics"
+	gometrics "github.com/hashicorp/go-metrics/compat" // the package that Raft reports to
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )

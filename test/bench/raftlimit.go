@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
+	"github.com/hashicorp/raft-wal/metadb"
 )
 
 // The limit of writes: hashicorp/raft with raft-wal and Pebble as they come, plain TCP between the processes, no encryption, no HTTP, no policy, no
@@ -248,7 +249,9 @@ func rawRaft(dir string, nodes int, l rawLoad) (rawResult, error) {
 
 // entrySize is the length in bytes of the last entry in the log of a server that has stopped.
 func entrySize(dataDir string) (int, error) {
-	w, err := wal.Open(filepath.Join(dataDir, "raft", "raft"))
+	meta := &metadb.BoltMetaDB{}
+	defer meta.Close() // closing the log does not release its lock
+	w, err := wal.Open(filepath.Join(dataDir, "raft", "raft"), wal.WithMetaStore(meta))
 	if err != nil {
 		return 0, err
 	}

@@ -240,7 +240,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	if f.home.sending.needsLog() {
-		return nil, raft.ErrNothingNewToSnapshot // Raft tries again soon, and says nothing
+		return nil, raft.ErrNothingNewToSnapshot // Raft retries soon; raftLogger drops its error message
 	}
 	s, err := f.home.acquire()
 	if err != nil {

@@ -54,6 +54,7 @@ func openWAL(dir string, size int, meta types.MetaStore, fs types.VFS, syncFolde
 	if err := repairTail(dir, meta, fs); err != nil {
 		return nil, err
 	}
+	meta = &sealingMeta{MetaStore: meta, dir: dir, files: fs}
 	w, err := wal.Open(dir, wal.WithSegmentSize(size), wal.WithMetaStore(meta), wal.WithLogger(logger.Named("wal")),
 		wal.WithSegmentFiler(segment.NewFiler(dir, fs)))
 	if err != nil {

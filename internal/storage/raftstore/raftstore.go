@@ -198,7 +198,7 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 func raftConfig(cfg Config, notify chan<- bool) *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(cfg.NodeID)
-	c.Logger = cfg.Logger
+	c.Logger = raftLogger{cfg.Logger}
 	c.NotifyCh = notify
 	c.HeartbeatTimeout = cfg.Heartbeat
 	if cfg.Heartbeat == 0 {

@@ -78,7 +78,7 @@ func repairTail(dir string, meta types.MetaStore, files types.VFS) (err error) {
 		return nil
 	}
 	next := *last
-	last.SealTime, last.MaxIndex, last.IndexStart = time.Now(), last.BaseIndex+tail.entries-1, tail.index
+	last.SealTime, last.MaxIndex, last.IndexStart = time.Now(), last.BaseIndex+uint64(len(tail.offsets))-1, tail.index
 	next.ID, next.BaseIndex, next.MinIndex, next.CreateTime = index.NextSegmentID, last.MaxIndex+1, last.MaxIndex+1, last.SealTime
 	index.NextSegmentID++
 	index.Segments = append(index.Segments, next)
@@ -111,12 +111,12 @@ func readSparse(f io.ReaderAt) (b []byte, used int, err error) {
 	return b, used, nil
 }
 
-// tailScan is what the last file of the log holds.
+// tailScan describes the intact batches at the start of a log file.
 type tailScan struct {
-	end     int    // of the last batch before anything unreadable; 0 if there is none
-	stop    int    // where reading ended
-	entries uint64 // in those batches
-	index   uint64 // where the payload of their index frame begins; 0: the file is not sealed
+	end     int      // offset after the last intact batch; 0 if there is none
+	stop    int      // offset at which the scan stopped
+	offsets []uint32 // of the entry frames in those batches
+	index   uint64   // offset of their index frame's payload; 0 if the file is not sealed
 }
 
 // scanTail walks the frames to the first one that is none, or to the commit
@@ -135,7 +135,7 @@ func scanTail(b []byte) (t tailScan) {
 			if b[now.stop] == frameIndex {
 				now.index = uint64(now.stop) + walFrame
 			} else {
-				now.entries++
+				now.offsets = append(now.offsets, uint32(now.stop))
 			}
 			now.stop = int(next)
 		case frameCommit:

@@ -142,7 +142,7 @@ func (l *retryLog) mend() error {
 	}
 	last, err := fresh.LastIndex()
 	if err == nil && last > told {
-		err = fresh.DeleteRange(told+1, last)
+		err = checkedLog{fresh}.DeleteRange(told+1, last)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("raftstore: cut off what was not stored: %w", err), fresh.Close())

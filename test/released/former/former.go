@@ -30,10 +30,20 @@ func Program(t testing.TB) string {
 		}
 		sources := t.TempDir()
 		command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", release, sources)
+		useCurrentRaft(t, root, sources)
 		made := filepath.Join(sources, "former")
-		command(t, sources, "go", "build", "-buildvcs=false", "-o", made, "./cmd/strongroom")
+		command(t, sources, "go", "build", "-mod=mod", "-buildvcs=false", "-o", made, "./cmd/strongroom")
 		return made
 	})
+}
+
+// useCurrentRaft gives the release in the directory sources today's versions of the Raft libraries, because
+// its own are not available to our builds (ADR 1). All other modules, Pebble included, keep their versions.
+func useCurrentRaft(t testing.TB, root, sources string) {
+	t.Helper()
+	flags := command(t, root, "go", "list", "-m", "-f", "-require={{.Path}}@{{.Version}}",
+		"github.com/hashicorp/raft", "github.com/hashicorp/raft-wal", "github.com/hashicorp/go-metrics")
+	command(t, sources, "go", append([]string{"mod", "edit"}, strings.Fields(flags)...)...)
 }
 
 // Keep is the file name, where the tests keep other programs. Once, it is copied from what build returns. It replaces others with its extension.
@@ -62,11 +72,15 @@ func Keep(t testing.TB, name string, build func() (path string)) string {
 	return file
 }
 
-func command(t testing.TB, dir, name string, args ...string) {
+// command runs a command in dir and returns its standard output.
+func command(t testing.TB, dir, name string, args ...string) string {
 	t.Helper()
+	var stderr strings.Builder
 	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s%s", name, strings.Join(args, " "), err, out, &stderr)
 	}
+	return string(out)
 }

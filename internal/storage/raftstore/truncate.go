@@ -1,0 +1,103 @@
+package raftstore
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/hashicorp/raft"
+	"github.com/hashicorp/raft-wal/segment"
+	"github.com/hashicorp/raft-wal/types"
+)
+
+// raft-wal 0.4.0 has two bugs in DeleteRange that leave a log unreadable. This file works around both.
+// It keeps raft-wal's file format, and can be deleted once go.mod requires 0.4.1, which fixes them.
+
+// DeleteRange implements raft.LogStore. It first waits for a pending rotation to the next segment,
+// which would otherwise run after the truncation and seal the wrong segment.
+func (c checkedLog) DeleteRange(from, to uint64) error {
+	last, err := c.LastIndex()
+	if err != nil {
+		return err
+	}
+	if last > 0 {
+		// Only StoreLogs waits for the rotation. It then rejects this duplicate index and writes nothing.
+		if c.WAL.StoreLogs([]*raft.Log{{Index: last}}) == nil {
+			return fmt.Errorf("the log accepted entry %d twice: %w", last, errCorrupt)
+		}
+	}
+	return c.WAL.DeleteRange(from, to)
+}
+
+// sealingMeta writes a segment's index frame before the metadata marks the segment as sealed.
+// raft-wal omits the frame when it truncates the tail, and cannot read such a segment after a restart.
+type sealingMeta struct {
+	types.MetaStore
+	dir   string
+	files types.VFS
+	// indexStarts maps segment IDs to the frames written here, which raft-wal learns of only when it
+	// reopens. raft-wal's write lock guards it.
+	indexStarts map[uint64]uint64
+}
+
+// CommitState implements types.MetaStore.
+func (m *sealingMeta) CommitState(state types.PersistentState) error {
+	state.Segments = slices.Clone(state.Segments)
+	indexStarts := map[uint64]uint64{}
+	for i, s := range state.Segments {
+		if s.SealTime.IsZero() || s.IndexStart != 0 {
+			continue
+		}
+		start, ok := m.indexStarts[s.ID]
+		if !ok {
+			var err error
+			if start, err = sealSegment(m.dir, m.files, s); err != nil {
+				return fmt.Errorf("seal the log file %s: %w", segment.FileName(s), err)
+			}
+		}
+		state.Segments[i].IndexStart, indexStarts[s.ID] = start, start
+	}
+	if err := m.MetaStore.CommitState(state); err != nil {
+		return err
+	}
+	m.indexStarts = indexStarts
+	return nil
+}
+
+// sealSegment appends an index frame to a segment that has none, and returns the offset of the frame's payload.
+func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart uint64, err error) {
+	f, err := files.OpenWriter(dir, segment.FileName(s))
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	b, _, err := readSparse(f)
+	if err != nil {
+		return 0, err
+	}
+	tail := scanTail(b)
+	if s.BaseIndex+uint64(len(tail.offsets)) <= s.MaxIndex {
+		return 0, fmt.Errorf("it is damaged near byte %d, before entry %d: %w", tail.stop, s.MaxIndex, errCorrupt)
+	}
+	if tail.index != 0 {
+		return tail.index, nil
+	}
+	if _, err := f.WriteAt(indexBatch(tail.offsets), int64(tail.end)); err != nil {
+		return 0, err
+	}
+	return uint64(tail.end) + walFrame, f.Sync()
+}
+
+// indexBatch encodes an index frame with the offsets of a segment's entries, followed by its commit frame.
+func indexBatch(offsets []uint32) []byte {
+	order := binary.LittleEndian
+	b := order.AppendUint32(order.AppendUint32(nil, frameIndex), uint32(4*len(offsets)))
+	for _, offset := range offsets {
+		b = order.AppendUint32(b, offset)
+	}
+	b = append(b, make([]byte, len(b)%walFrame)...) // four bytes of padding after an odd number of offsets
+	sum := crc32.Checksum(b, castagnoli)
+	return order.AppendUint32(order.AppendUint32(b, frameCommit), sum)
+}
