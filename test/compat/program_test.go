@@ -43,6 +43,17 @@ func released(t *testing.T, pkg string) string {
 	return only(t, dir)
 }
 
+// skipIfRegistryRefuses skips the test if the module registry responds to a module's download with 403.
+// Any other error is left for the build to report.
+func skipIfRegistryRefuses(t *testing.T, module string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", module)
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil && strings.Contains(string(out), "403 Forbidden") {
+		t.Skipf("the module registry does not serve %s", module)
+	}
+}
+
 // compile has the Go command make a program that does not belong to us.
 func compile(t *testing.T, in, env string, args ...string) error {
 	cmd := exec.CommandContext(t.Context(), "nice", append([]string{"go"}, args...)...) // other tests run meanwhile, and some watch the clock

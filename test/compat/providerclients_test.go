@@ -89,6 +89,7 @@ func TestOAuth2Proxy(t *testing.T) {
 
 // kubelogin gets the token that kubectl shows to a cluster.
 func TestKubelogin(t *testing.T) {
+	skipIfRegistryRefuses(t, "github.com/int128/oauth2cli@v1.18.0") // a dependency of kubelogin
 	s := startDev(t)
 	addr := freeAddr(t)
 	callback := strings.Replace("http://"+addr, "127.0.0.1", "localhost", 1)

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"time"
 )
 
-// storeDriverModule is the Secrets Store CSI driver. Its provider's contract is in the product's go.mod, which so says the version.
+// storeDriverModule is the Secrets Store CSI driver.
 const storeDriverModule = "sigs.k8s.io/secrets-store-csi-driver"
 
 // The driver compiles this much from empty caches. It needs older packages than Kubernetes, so it shares none.
@@ -22,41 +20,37 @@ const (
 	coldStorePackages = 660
 )
 
-// module is what the go command says of one.
-type module struct{ Version, Dir, Error string }
+// module is the output of go mod download -json.
+type module struct{ Dir, Error string }
 
-// BuildStoreDriver is like [Build] for the program secrets-store-csi-driver.
+// BuildStoreDriver is like [Build] for the binary secrets-store-csi-driver.
 func BuildStoreDriver(ctx context.Context, progress io.Writer) (dir string, err error) {
-	m, err := storeDriver(ctx)
-	if err != nil {
-		return "", err
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", fmt.Errorf("kubetest: where to keep the built driver: %w; set HOME or XDG_CACHE_HOME", err)
-	}
-	dir = filepath.Join(cache, "strongroom", "kube", "secrets-store-"+m.Version+"-"+runtime.GOARCH)
-	return dir, buildOnce(ctx, progress, dir, func(ctx context.Context, progress io.Writer, out string) error {
-		what := announce(progress, "building the Secrets Store CSI driver "+m.Version+" from source", coldStoreCPU, coldStorePackages)
-		return runGo(ctx, progress, what, out, []string{"GOBIN=" + out}, "install", "-v", "-trimpath", "-ldflags=-s -w",
-			storeDriverModule+"/cmd/secrets-store-csi-driver@"+m.Version)
-	})
+	return build(ctx, progress, "secrets-store-", []string{"storedriver/go.mod", "storedriver/go.sum"}, source.compileStoreDriver)
 }
 
-// StoreDriverManifests is the folder of the driver's own manifests, in Go's cache of modules.
+func (s source) compileStoreDriver(ctx context.Context, progress io.Writer, out string) error {
+	what := announce(progress, "building the Secrets Store CSI driver from source", coldStoreCPU, coldStorePackages)
+	s.dir = s.storeDriverDir()
+	return s.goBuild(ctx, progress, what, "-s -w", out+"/", storeDriverModule+"/cmd/secrets-store-csi-driver")
+}
+
+// storeDriverDir is the module that selects the versions of the driver and of its dependencies.
+func (s source) storeDriverDir() string { return filepath.Join(s.dir, "storedriver") }
+
+// StoreDriverManifests is the directory of the driver's own manifests, in Go's module cache.
 func StoreDriverManifests(ctx context.Context) (dir string, err error) {
-	m, err := storeDriver(ctx)
-	return filepath.Join(m.Dir, "deploy"), err
-}
-
-func storeDriver(ctx context.Context) (m module, err error) {
-	out, err := exec.CommandContext(ctx, "go", "mod", "download", "-json", storeDriverModule).Output()
+	src, err := findSource()
+	if err != nil {
+		return "", fmt.Errorf("kubetest: %w", err)
+	}
+	var m module
+	out, err := exec.CommandContext(ctx, "go", "-C", src.storeDriverDir(), "mod", "download", "-json", storeDriverModule).Output()
 	err = errors.Join(json.Unmarshal(out, &m), err)
 	if m.Error != "" {
 		err = errors.New(m.Error)
 	}
 	if err != nil {
-		return m, fmt.Errorf("kubetest: download %s: %w", storeDriverModule, err)
+		return "", fmt.Errorf("kubetest: download %s: %w", storeDriverModule, err)
 	}
-	return m, nil
+	return filepath.Join(m.Dir, "deploy"), nil
 }
