@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
+	"github.com/strongroom/strongroom/internal/observe/httplog"
 )
 
 type peerKey struct{}
@@ -57,7 +57,7 @@ func (l *Listener) newServer() *http.Server {
 		HTTP2:             health(2 * pingAfter), // a client that is alive pings first
 		ReadHeaderTimeout: 10 * time.Second,
 		MaxHeaderBytes:    1 << 20,
-		ErrorLog:          l.cfg.Logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		ErrorLog:          httplog.New(l.cfg.Logger),
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, peerKey{}, c.(*peer))
 		},

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/registration"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
@@ -167,7 +168,7 @@ func (s *running) listen(l Listener, h http.Handler) error {
 		s.certs = append(s.certs, certs)
 	}
 	srv := &http.Server{Handler: l.XForwardedFor.Handler(h), IdleTimeout: l.HTTP.Idle, ReadHeaderTimeout: l.HTTP.ReadHeader, ReadTimeout: l.HTTP.Read, WriteTimeout: l.HTTP.Write,
-		MaxHeaderBytes: 64 << 10, ErrorLog: s.logger.Named("http").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})}
+		MaxHeaderBytes: 64 << 10, ErrorLog: httplog.New(s.logger.Named("http"))}
 	s.servers = append(s.servers, srv)
 	s.done.Go(func() {
 		if err := srv.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
