@@ -1,5 +1,5 @@
-// Package released_test opens what released versions stored, with the server of today, and holds its answers against
-// those of the release. testdata has a folder for each storage format:
+// Package released_test opens the data of released versions with today's server, and compares its responses with
+// those of the release. testdata has a directory for each release; format-1 is that of e0fdd71. Each contains:
 //
 //   - data.tgz: the Raft folder of one node
 //   - init.json: its unseal keys and root token
@@ -29,11 +29,13 @@ type release struct {
 	given map[string]string
 	c     *cluster.Cluster
 	root  string
+
+	stored time.Time // when the release wrote the data; the TTLs of its tokens count from then
 }
 
-func open(t *testing.T, dir string) *release {
+func open(t *testing.T, dir string, stored time.Time) *release {
 	t.Helper()
-	r := &release{dir: dir, given: map[string]string{}}
+	r := &release{dir: dir, given: map[string]string{}, stored: stored}
 	for line := range strings.Lines(r.read(t, "given.txt")) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		r.given[name] = strings.Trim(value, "'")
@@ -126,8 +128,13 @@ func (r *release) awaitActive(t *testing.T) {
 }
 
 func TestFormat1(t *testing.T) {
-	r := open(t, filepath.Join("testdata", "format-1"))
-	blocks := strings.Split(r.read(t, "answers.txt"), "## vault ")
+	r := open(t, filepath.Join("testdata", "format-1"), time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC))
+	r.replay(t, r.read(t, "answers.txt"))
+}
+
+// replay repeats the recorded commands, and uses the credentials that clients were given.
+func (r *release) replay(t *testing.T, recorded string) {
+	blocks := strings.Split(recorded, "## vault ")
 	if len(blocks) < 30 {
 		t.Fatalf("only %d answers to compare", len(blocks))
 	}
@@ -196,9 +203,6 @@ func lost(had, has any, at string) string {
 	return ""
 }
 
-// stored is when the release stored the data. Tokens live from then on.
-var stored = time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC)
-
 // What clients were given goes on working until its end, and not after it.
 func (r *release) clients(t *testing.T) {
 	for _, test := range []struct {
@@ -214,8 +218,8 @@ func (r *release) clients(t *testing.T) {
 		{"number of any size", r.root, "", 1 << 62, "12345678901234567890", []string{"kv", "get", "-field=big", "secret/types"}},
 		{"password policy", r.root, "", 1 << 62, "password", []string{"read", "sys/policies/password/strong/generate"}},
 	} {
-		ended := time.Since(stored) > test.life-time.Hour
-		if ended && time.Since(stored) < test.life+time.Hour {
+		ended := time.Since(r.stored) > test.life-time.Hour
+		if ended && time.Since(r.stored) < test.life+time.Hour {
 			continue // it ends about now
 		}
 		out, err := r.run(t, test.token, test.namespace, test.args...)
