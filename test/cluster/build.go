@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/strongroom/strongroom/test/filelock"
 )
 
 // BinDirVariable names the environment variable that says where the programs
@@ -80,7 +82,7 @@ func build(ctx context.Context, progress io.Writer, tags string, programs []stri
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	unlock, err := lock(ctx, filepath.Join(dir, ".lock"))
+	unlock, err := filelock.Acquire(ctx, filepath.Join(dir, ".lock"), func() {})
 	if err != nil {
 		return "", err
 	}
@@ -121,19 +123,4 @@ func checkPrograms(dir string, programs []string) error {
 		}
 	}
 	return nil
-}
-
-// lock waits for the lock on the file at path. The kernel gives it back when
-// the process ends, however it ends.
-func lock(ctx context.Context, path string) (unlock func(), err error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	err = poll(ctx, func() error { return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) })
-	if err != nil {
-		file.Close()
-		return nil, fmt.Errorf("lock %s: %w", path, err)
-	}
-	return func() { file.Close() }, nil
 }

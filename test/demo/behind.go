@@ -23,7 +23,11 @@ type preparation struct {
 	mu     sync.Mutex
 	last   string // what it reported last
 	shown  bool   // whether somebody waits for it, and sees what it reports
+	held   string // warnings that it reported before that
 }
+
+// warningPrefix begins a report that the reader must see, even if later ones replace it.
+const warningPrefix = "warning: "
 
 // prepare begins. The programs that it starts have less priority than the servers, which would miss their heartbeats.
 func (d *demo) prepare(ctx context.Context) {
@@ -43,26 +47,34 @@ func (d *demo) prepare(ctx context.Context) {
 	}()
 }
 
-// Write takes what a build reports. The reader sees it only when there is nothing else to see.
+// Write receives progress reports. Until the demo waits for them, it keeps only warnings and the latest report.
 func (p *preparation) Write(text []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.last = strings.TrimSpace(string(text))
-	if !p.shown {
-		return len(text), nil
+	switch {
+	case p.shown:
+		return p.screen.Write(text)
+	case strings.HasPrefix(string(text), warningPrefix):
+		p.held, p.last = p.held+string(text), ""
+	default:
+		p.last = strings.TrimSpace(string(text))
 	}
-	return p.screen.Write(text)
+	return len(text), nil
 }
 
-// show shows what is reported from now on, and what was last unless it is over.
+// show prints the warnings so far and, if work is still running, the latest report. Later reports are printed at once.
 func (p *preparation) show() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.shown = true
-	if p.ready() || p.last == "" {
+	text := p.held
+	if !p.ready() && p.last != "" {
+		text += p.last + "\n"
+	}
+	if text == "" {
 		return nil
 	}
-	_, err := io.WriteString(p.screen, p.last+"\n")
+	_, err := io.WriteString(p.screen, text)
 	return err
 }
 

@@ -1,5 +1,6 @@
 // Command demo runs the production guide before your eyes: three servers on
-// loopback, an operator, a real Kubernetes, and a Secret that follows.
+// loopback, an operator, a real Kubernetes, and a Secret that follows. Kubernetes comes
+// from conda-forge if micromamba is on the PATH, and is otherwise built from source.
 //
 //	go run ./test/demo                     everything its own; Ctrl-C ends it
 //	KUBECONFIG=FILE go run ./test/demo     in your cluster, in namespaces of its own that it removes

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/strongroom/strongroom/test/filelock"
 )
 
 // CPU time and packages of a build when nothing is cached, for the progress that it reports. The first pair is an estimate.
@@ -319,33 +321,14 @@ func exists(path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// lock waits for the lock on the file at path. The kernel gives it back when
-// the process ends, however it ends; the empty file stays, because removing it
-// would let two processes hold "the" lock.
+// lock waits for the lock on the file at path, and reports the wait to progress.
 func lock(ctx context.Context, progress io.Writer, path string) (unlock func(), err error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
 	began := time.Now()
 	next := began
-	for {
-		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		switch {
-		case err == nil:
-			return func() { file.Close() }, nil
-		case !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR):
-			file.Close()
-			return nil, fmt.Errorf("lock %s: %w", path, err)
-		case time.Now().After(next):
+	return filelock.Acquire(ctx, path, func() {
+		if time.Now().After(next) {
 			fmt.Fprintf(progress, "waiting for another process that builds Kubernetes; %.0f s so far\n", time.Since(began).Seconds())
 			next = time.Now().Add(reportEvery)
 		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-ctx.Done():
-			file.Close()
-			return nil, context.Cause(ctx)
-		}
-	}
+	})
 }

@@ -18,6 +18,7 @@ type site struct {
 	services string   // CIDR of the Services' addresses
 	enter    []string // command line that enters its network namespace; none for the machine's own
 	nodes    bool     // whether there are nodes
+	prebuilt bool     // whether it runs stock binaries instead of those of test/kube
 }
 
 // firstService is the address of the Service of the API itself.
@@ -66,6 +67,12 @@ func schedulerArgs() []string {
 func (s site) controllerManagerArgs() []string {
 	args := []string{"--kubeconfig=controller-manager.kubeconfig",
 		"--service-account-private-key-file=pki/service-account.key", "--root-ca-file=pki/ca.crt",
+	}
+	if s.prebuilt {
+		return append([]string{"kube-controller-manager", "--secure-port=0", "--leader-elect=false",
+			// the controllers that kube-controllers runs
+			"--controllers=serviceaccount,serviceaccount-token,root-ca-cert-publisher,namespace,clusterrole-aggregation,garbagecollector",
+		}, args...)
 	}
 	if !s.nodes {
 		return append([]string{"kube-controllers"}, args...)

@@ -1,5 +1,6 @@
 // Package kubetest runs a real Kubernetes for tests and demonstrations, built
 // from source (test/kube): a control plane alone, or a cluster with nodes.
+// A control plane can also run conda-forge's binaries: see [StartPrebuilt].
 //
 // A [ControlPlane] is etcd, kube-apiserver and the controllers as
 // ordinary processes on loopback. It needs no root, no container and no image,
@@ -31,6 +32,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 	"time"
 )
 
@@ -77,9 +79,12 @@ func Start(ctx context.Context, dir string) (*ControlPlane, error) {
 
 // StartFrom is [Start] with the programs in binDir, from [Build] or [BuildControlPlane].
 func StartFrom(ctx context.Context, binDir, dir string) (*ControlPlane, error) {
+	return startControlPlane(ctx, &ControlPlane{BinDir: binDir}, dir)
+}
+
+func startControlPlane(ctx context.Context, cp *ControlPlane, dir string) (*ControlPlane, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("not ready within %v", startLimit))
 	defer cancel()
-	cp := &ControlPlane{BinDir: binDir}
 	if err := cp.startOnLoopback(ctx, dir); err != nil {
 		cp.Stop()
 		return nil, fmt.Errorf("kubetest: %w", err)
@@ -96,7 +101,7 @@ func (cp *ControlPlane) startOnLoopback(ctx context.Context, dir string) error {
 		return fmt.Errorf("find a free port on loopback: %w", err)
 	}
 	defer release()
-	cp.site = site{ip: "127.0.0.1", port: port, services: "10.43.0.0/16"}
+	cp.site.ip, cp.site.port, cp.site.services = "127.0.0.1", port, "10.43.0.0/16"
 	return cp.start(ctx)
 }
 
@@ -210,8 +215,11 @@ func (cp *ControlPlane) run(component []string) error {
 	return err
 }
 
-// runKubectld starts what runs kubectl's commands, in this process's network.
+// runKubectld starts the daemon that runs kubectl's commands, in this process's network. A prebuilt kubectl needs none.
 func (cp *ControlPlane) runKubectld() error {
+	if cp.site.prebuilt {
+		return nil
+	}
 	cmd := exec.Command(filepath.Join(cp.BinDir, "kubectld"))
 	cmd.Dir = cp.dir
 	p, err := cp.startProcess("kubectld", cmd)
@@ -223,6 +231,9 @@ func (cp *ControlPlane) runKubectld() error {
 
 // startProcess starts a process that ends with this one, logging to Logs.
 func (cp *ControlPlane) startProcess(name string, cmd *exec.Cmd) (*process, error) {
+	if cp.site.prebuilt { // only our own builds watch the lifeline
+		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	}
 	return startProcess(name, cmd, filepath.Join(cp.Logs, name+".log"), cp.lifeline)
 }
 

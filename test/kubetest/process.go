@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/child"
 )
 
 // logTail is how much of a component's log goes into an error, in bytes.
@@ -17,14 +19,13 @@ type process struct {
 	name    string
 	cmd     *exec.Cmd
 	logPath string
-	exited  chan struct{} // closed once the process is gone and reaped
-	err     error         // how it ended; read it after exited is closed
+	exited  <-chan struct{} // closed once the process has exited and cmd.ProcessState is set
 }
 
 // startProcess starts cmd with its output in a log. The process ends when
 // lifeline does: see holdLifeline in test/kube.
 func startProcess(name string, cmd *exec.Cmd, logPath string, lifeline *os.File) (*process, error) {
-	p := &process{name: name, cmd: cmd, logPath: logPath, exited: make(chan struct{})}
+	p := &process{name: name, cmd: cmd, logPath: logPath}
 	log, err := os.OpenFile(p.logPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
@@ -39,13 +40,9 @@ func startProcess(name string, cmd *exec.Cmd, logPath string, lifeline *os.File)
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.Setpgid = true
-	if err := cmd.Start(); err != nil {
+	if p.exited, err = child.Start(cmd); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
-	go func() {
-		p.err = cmd.Wait()
-		close(p.exited)
-	}()
 	return p, nil
 }
 
@@ -67,7 +64,7 @@ func (p *process) stop() {
 
 // failure describes the end of a process that should have gone on.
 func (p *process) failure() error {
-	return fmt.Errorf("%s ended: %v; the end of %s:\n%s", p.name, p.err, p.logPath, p.tail())
+	return fmt.Errorf("%s ended: %v; the end of %s:\n%s", p.name, p.cmd.ProcessState, p.logPath, p.tail())
 }
 
 // tail is the end of the log, from the beginning of a line.
