@@ -68,17 +68,6 @@ resource "vault_auth_backend" "userpass" {
   path = "tf-userpass"
 }
 
-resource "vault_userpass_auth_backend_user" "ann" {
-  mount               = vault_auth_backend.userpass.path
-  username            = "ann"
-  password_wo         = "word-${local.word}"
-  password_wo_version = local.n
-  token_policies      = local.policies
-  token_ttl           = local.seconds
-  token_max_ttl       = 5 * local.seconds
-  token_bound_cidrs   = local.networks
-}
-
 resource "vault_auth_backend" "cert" {
   type = "cert"
   path = "tf-cert"

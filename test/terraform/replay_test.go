@@ -12,17 +12,27 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-const recording = "testdata/requests.json.gz"
+// A provider that lacks the resources of newer.tf has its own recording, so that it does not erase their requests.
+const (
+	fullRecording  = "testdata/requests.json.gz"
+	olderRecording = "testdata/requests-older-provider.json.gz"
+)
 
-// TestRecorded sends the requests that the provider made for the configurations of this folder, and compares every answer with the one that Terraform was
-// content with.
+// TestRecorded replays the provider's requests, and compares each response with the one that Terraform accepted.
 func TestRecorded(t *testing.T) {
+	for _, recording := range []string{fullRecording, olderRecording} {
+		t.Run(filepath.Base(recording), func(t *testing.T) { replay(t, recording) })
+	}
+}
+
+func replay(t *testing.T, recording string) {
 	file, err := os.Open(recording)
 	if err != nil {
 		t.Fatal(err)
@@ -211,7 +221,7 @@ func (k known) learn(want, got string) bool {
 }
 
 // save writes the recording.
-func save(all []exchange) (err error) {
+func save(recording string, all []exchange) (err error) {
 	file, err := os.Create(recording)
 	if err != nil {
 		return err

@@ -84,11 +84,6 @@ resource "vault_audit_request_header" "trace" {
   hmac = var.changed
 }
 
-resource "vault_config_ui_header" "robots" {
-  name   = "X-Robots-Tag"
-  values = [local.word]
-}
-
 resource "vault_sys_config_cors" "pages" {
   allowed_origins = ["https://${local.word}.example.com"]
   allowed_headers = ["X-Own-${local.word}"]

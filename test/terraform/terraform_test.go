@@ -1,5 +1,5 @@
 // Package terraform holds the server to what Terraform's provider for Vault expects. The configurations of this folder have one of every resource and data
-// source that Strongroom serves. `make terraform PROVIDER=FILE` applies, changes, imports and destroys them with a real Terraform, and records the requests;
+// source that Strongroom serves. `make terraform` applies, changes, imports and destroys them with a real Terraform, and records the requests;
 // `go test` replays these.
 package terraform
 
@@ -55,12 +55,13 @@ func start(t *testing.T) *server {
 	}
 }
 
-// TestTerraform runs Terraform with the provider that TERRAFORM_PROVIDER names.
+// TestTerraform runs the real Terraform and provider, and rewrites the recording.
 func TestTerraform(t *testing.T) {
-	provider := os.Getenv("TERRAFORM_PROVIDER")
-	if provider == "" {
-		t.Skip("needs TERRAFORM_PROVIDER: make terraform PROVIDER=FILE")
+	if os.Getenv("TERRAFORM_RECORD") == "" && os.Getenv("TERRAFORM_PROVIDER") == "" {
+		t.Skip("only make terraform runs it, because it rewrites the recording")
 	}
+	provider := findProvider(t)
+	ensureTerraform(t)
 	s := start(t)
 	if _, err := s.client.Logical().Write("sys/mounts/theirs", map[string]any{"type": "kv"}); err != nil {
 		t.Fatal(err)
@@ -73,6 +74,14 @@ func TestTerraform(t *testing.T) {
 	proxy := httptest.NewServer(tape)
 	defer proxy.Close()
 	w := newWorkspace(t, provider, proxy.URL, s)
+	recording := fullRecording
+	if _, out := w.try(t, "validate"); strings.Contains(out, "does not support resource type") {
+		t.Log("leaving out newer.tf: this provider does not support its resources")
+		recording = olderRecording
+		if err := os.Remove(filepath.Join(w.dir, "newer.tf")); err != nil {
+			t.Fatal(err)
+		}
+	}
 	first, second := "-var=changed=false", "-var=changed=true"
 
 	for _, changed := range []string{first, second} {
@@ -93,7 +102,7 @@ func TestTerraform(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	if err := save(requests); err != nil {
+	if err := save(recording, requests); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%d resources and data sources; %d requests are recorded in %s", w.kinds(t), len(requests), recording)
@@ -227,7 +236,7 @@ func (w *workspace) write(t *testing.T, name, text string) {
 func (w *workspace) try(t *testing.T, command string, args ...string) (int, string) {
 	t.Helper()
 	all := []string{command, "-no-color"}
-	if command != "state" && command != "show" {
+	if command != "state" && command != "show" && command != "validate" {
 		all = append(all, "-input=false", "-parallelism=1")
 	}
 	if command == "state" { // its own command comes first
