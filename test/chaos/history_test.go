@@ -216,9 +216,8 @@ func (h *history) keys() map[string]bool {
 	return keys
 }
 
-// check looks for an order of all operations that every client could have seen, key by key, and returns the operations of the keys that have
-// none, in the order of their calls.
-func (h *history) check(limit time.Duration) (wrong []string) {
+// check tests the history of each key for linearizability. It describes the keys that fail, and those that it cannot decide within limit.
+func (h *history) check(limit time.Duration) (illegal, undecided []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var ops []porcupine.Operation
@@ -229,15 +228,18 @@ func (h *history) check(limit time.Duration) (wrong []string) {
 	}
 	m := model()
 	if porcupine.CheckOperationsTimeout(m, ops, limit) == porcupine.Ok {
-		return nil
+		return nil, nil
 	}
 	for _, part := range m.Partition(ops) {
 		key := part[0].Input.(action).key
-		if result := porcupine.CheckOperationsTimeout(m, part, limit); result != porcupine.Ok {
-			wrong = append(wrong, fmt.Sprintf("%s: is there an order of %d operations that all clients could have seen? %v", key, len(part), result)+excerpt(part))
+		switch porcupine.CheckOperationsTimeout(m, part, limit) {
+		case porcupine.Illegal:
+			illegal = append(illegal, fmt.Sprintf("%s: its %d operations are not linearizable", key, len(part))+excerpt(part))
+		case porcupine.Unknown:
+			undecided = append(undecided, fmt.Sprintf("%s: no valid order of its %d operations was found within %s", key, len(part), limit)+excerpt(part))
 		}
 	}
-	return wrong
+	return illegal, undecided
 }
 
 // excerpt shows where a key's history goes wrong: the operations around the end of the longest prefix, in the order of answers, that is right.

@@ -1,11 +1,15 @@
 package chaos
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
 
+	"github.com/hashicorp/vault/api"
+
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/violation"
 )
 
 // fault is something that goes wrong, and is put right.
@@ -103,13 +107,17 @@ func (w *world) comeBack(n *cluster.Node) {
 		}
 		return nil
 	})
-	if _, err := client.KVv2("secret").Get(ctx, "0/a"); !isStatus(err, http.StatusServiceUnavailable) {
+	if _, err := client.KVv2("secret").Get(ctx, "0/a"); err == nil || errors.Is(err, api.ErrSecretNotFound) {
+		violation.Errorf(w.t, "a sealed node served a read: %v", err)
+	} else if !isStatus(err, http.StatusServiceUnavailable) {
 		w.t.Errorf("a sealed node answered a read with %v, want 503", err)
 	}
 	if err := w.Unseal(ctx, n); err != nil {
 		w.t.Error(err)
 	}
-	if _, err := client.KVv2("secret").Get(ctx, "0/a"); err != nil {
+	if _, err := client.KVv2("secret").Get(ctx, "0/a"); errors.Is(err, api.ErrSecretNotFound) {
+		violation.Errorf(w.t, "%s lacks a secret just after its unseal: %v", n.Name, err)
+	} else if err != nil {
 		w.t.Errorf("read through %s just after its unseal: %v", n.Name, err)
 	}
 }

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -18,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/violation"
 )
 
 const (
@@ -42,6 +44,7 @@ type world struct {
 	stop    context.CancelFunc
 	done    sync.WaitGroup
 	faults  []struck
+	checked bool         // whether end has checked the history
 	serial  atomic.Int64 // of the writes of secrets
 }
 
@@ -80,6 +83,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 		}
 	}
 	w.history = newHistory()
+	t.Cleanup(w.checkAborted) // runs after the clients have stopped
 	w.work(seed)
 	return w
 }
@@ -142,35 +146,59 @@ func (w *world) awaitWrites(n int, limit time.Duration) {
 	}
 }
 
-// end stops the clients and checks everything they were told.
+// end stops the clients and checks every response that they got.
 func (w *world) end() {
 	w.t.Helper()
 	w.stop()
 	w.done.Wait()
 	var all sync.WaitGroup
 	keys := w.history.keys()
-	for node := range w.Nodes { // all at once, as each of them serves
+	for node := range w.Nodes {
 		client := w.client(node)
-		all.Go(func() {
-			versions := map[string]map[int]string{}
-			for key := range keys {
-				var err error
-				if versions[key], err = versionsOf(client, key); err != nil {
-					w.t.Errorf("at %s: %v", w.Nodes[node].Name, err)
-				}
-				w.history.do(-node, action{kind: read, key: key, node: node}, func() outcome { return readKey(client, key) })
-			}
-			for _, lie := range w.history.settle(versions) {
-				w.t.Errorf("at %s: %s", w.Nodes[node].Name, lie)
-			}
-		})
+		all.Go(func() { w.checkVersions(node, client, keys) })
 	}
 	all.Wait()
 	began := time.Now()
-	for _, wrong := range w.history.check(2 * time.Minute) {
-		w.t.Error(wrong)
+	w.checked = true
+	illegal, undecided := w.history.check(2 * time.Minute)
+	for _, wrong := range slices.Concat(illegal, undecided) { // a correct history takes the checker seconds
+		violation.Errorf(w.t, "%s", wrong)
 	}
 	w.report(time.Since(began))
+}
+
+// checkVersions compares all versions of the keys on one node with the responses to their writes.
+func (w *world) checkVersions(node int, client *api.Client, keys map[string]bool) {
+	const timeout = time.Minute // so long that a slow machine does not look like lost data
+	name, versions := w.Nodes[node].Name, map[string]map[int]string{}
+	for key := range keys {
+		for deadline := time.Now().Add(timeout); ; <-time.After(5 * time.Second) {
+			var err error
+			if versions[key], err = versionsOf(client, key); err == nil {
+				break
+			}
+			if errors.Is(err, api.ErrSecretNotFound) || time.Now().After(deadline) {
+				violation.Errorf(w.t, "at %s: %v", name, err)
+				return
+			}
+			w.t.Errorf("at %s: %v", name, err)
+		}
+		w.history.do(-node, action{kind: read, key: key, node: node}, func() outcome { return readKey(client, key) })
+	}
+	for _, lie := range w.history.settle(versions) {
+		violation.Errorf(w.t, "at %s: %s", name, lie)
+	}
+}
+
+// checkAborted checks the history of a test that stopped before [world.end]. Otherwise a timeout could hide a stale read.
+func (w *world) checkAborted() {
+	if w.checked {
+		return
+	}
+	illegal, _ := w.history.check(20 * time.Second) // writes with unknown outcomes may leave it undecided
+	for _, wrong := range illegal {
+		violation.Errorf(w.t, "%s", wrong)
+	}
 }
 
 // report prints what was done, what struck, and for how long nothing was acknowledged.

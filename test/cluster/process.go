@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"syscall"
 	"time"
@@ -166,14 +167,19 @@ func (p *Process) Failure() error {
 	return fmt.Errorf("%s ended: %v; the end of %s:\n%s", p.Name, p.cmd.ProcessState, p.Log, p.Tail())
 }
 
-// Tail is the end of the log, at most 4 KiB, from the beginning of a line.
+// panicLine matches the first line of Go's report of a panic or fatal error.
+var panicLine = regexp.MustCompile(`(?m)^(panic|fatal error): .*\n|^.*http: panic serving .*\n`)
+
+// Tail is the last 4 KiB of the log, from the start of a line. It begins with the first line of an earlier panic,
+// because make test must not retry a test whose server panicked.
 func (p *Process) Tail() string {
 	log, err := os.ReadFile(p.Log)
 	if err != nil {
 		return err.Error()
 	}
-	if len(log) > tailSize {
-		_, log, _ = bytes.Cut(log[len(log)-tailSize:], []byte("\n"))
+	if len(log) <= tailSize {
+		return string(log)
 	}
-	return string(log)
+	_, tail, _ := bytes.Cut(log[len(log)-tailSize:], []byte("\n"))
+	return string(panicLine.Find(log[:len(log)-len(tail)])) + string(tail)
 }

@@ -9,6 +9,7 @@ package soak_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -22,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/test/stage"
+	"github.com/strongroom/strongroom/test/violation"
 )
 
 const (
@@ -58,9 +60,15 @@ func TestSoak(t *testing.T) {
 	t.Logf("SOAK_SEED=%d", seed)
 	w := newWorld(t, seed)
 	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
 	var work sync.WaitGroup
 	var seen witness
+	defer func() { // also after t.Fatal, so that a timeout cannot hide a wrong revision
+		stop()
+		work.Wait()
+		if len(seen.wrong) > 0 {
+			violation.Errorf(t, "%d wrong revisions, such as:\n%s", len(seen.wrong), seen.wrong[0])
+		}
+	}()
 	written := make(chan struct{})
 	writing, stopWriting := context.WithCancel(ctx)
 	defer stopWriting()
@@ -77,9 +85,6 @@ func TestSoak(t *testing.T) {
 	w.healed(t)
 	stop()
 	work.Wait()
-	if len(seen.wrong) > 0 {
-		t.Errorf("%d wrong revisions, such as:\n%s", len(seen.wrong), seen.wrong[0])
-	}
 	if seen.err != nil {
 		t.Error(seen.err)
 	}
@@ -217,30 +222,41 @@ func (w *world) healed(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), healing, fmt.Errorf("not well after %s", healing))
 	defer cancel()
 	began := time.Now()
+	var stale error // the latest mismatch, until all Secrets are equal
 	err := stage.Until(ctx, func(ctx context.Context) error {
 		select {
 		case <-w.Operator.Exited():
+			stale = nil // the exit explains it
 			return w.Operator.Failure()
 		default:
 		}
 		for tenant := range tenants {
 			for i := range perTenant {
 				if err := w.equal(ctx, namespaceOf(tenant), nameOf(i)); err != nil {
+					if errors.Is(err, errStale) {
+						stale = err
+					}
 					return err
 				}
 			}
 		}
+		stale = nil
 		counts, err := w.Statuses(ctx)
 		if err == nil && counts["Valid"] != tenants*perTenant {
 			err = fmt.Errorf("statuses are %v", counts)
 		}
 		return err
 	})
+	if stale != nil {
+		violation.Errorf(t, "%v", stale)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("every Secret equals its source %s after the last fault", time.Since(began).Round(time.Millisecond))
 }
+
+var errStale = errors.New("differs from its source")
 
 // equal compares a Secret with its source.
 func (w *world) equal(ctx context.Context, namespace, name string) error {
@@ -248,13 +264,16 @@ func (w *world) equal(ctx context.Context, namespace, name string) error {
 	if err != nil {
 		return err
 	}
+	if answer == nil {
+		return fmt.Errorf("Secret %s/%s %w, which is gone", namespace, name, errStale)
+	}
 	data, _ := answer.Data["data"].(map[string]any)
 	secret := &corev1.Secret{}
 	if err := w.Kube.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, secret); err != nil {
 		return err
 	}
 	if len(secret.Data) != len(data) || string(secret.Data["left"]) != data["left"] || string(secret.Data["right"]) != data["right"] {
-		return fmt.Errorf("Secret %s/%s holds %s, and its source %v", namespace, name, secret.Data["left"], data["left"])
+		return fmt.Errorf("Secret %s/%s %w: it has %s, want %v", namespace, name, errStale, secret.Data["left"], data["left"])
 	}
 	return nil
 }
