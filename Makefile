@@ -1,7 +1,7 @@
 # Strongroom's everyday commands. `make` alone lists them.
 
 .DEFAULT_GOAL := help
-.PHONY: help build ui licences ui-types demo test e2e lint fmt generate bench chaos soak image package terraform clean
+.PHONY: help build ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -14,6 +14,10 @@ export GOFLAGS     ?= -trimpath
 
 # A module of its own version, run from source: golangci-lint would bring several hundred modules for the same findings.
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+
+PACKAGES := ./...
+# Includes untracked files, and leaves out deleted ones.
+GO_FILES = $(wildcard $(shell git ls-files --cached --others --exclude-standard '*.go'))
 
 help: ## list these commands
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1|\2/p' Makefile | column -t -s '|' 2>/dev/null || grep '##' Makefile
@@ -51,7 +55,10 @@ demo: ## the walkthrough on three servers and a Kubernetes; KUBECONFIG=FILE uses
 	@[ -e bin/demo ] || echo "compiling the demo itself: half a minute when nothing is cached"
 	@GOGC=400 go build -ldflags '-s -w' -o bin/demo ./test/demo && exec bin/demo
 
-test: ## everything: vet, unit tests, and those on a real Kubernetes, which it builds meanwhile
+check: ## while you work: the linters and tests of the packages that you changed, and of their importers; BASE=COMMIT compares with that
+	@./.ci/test -check -base '$(BASE)'
+
+test: ## before you submit: the linters and every test; a failed package runs once more, alone
 	./.ci/test
 
 # KUBECONFIG=FILE make e2e: on that cluster, with three nodes or more that have the images (make image), in namespaces that it makes and removes again.
@@ -59,15 +66,18 @@ test: ## everything: vet, unit tests, and those on a real Kubernetes, which it b
 e2e: ## the production guide on real pods, typed into a terminal, and the days on which things break; needs root
 	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -count=1 -timeout 40m -v -run TestPods ./test/e2e
 
-lint: ui/node_modules/.package-lock.json ## gofmt, go vet and staticcheck; types, Biome and unit tests of the web UI
-	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
-	go vet ./...
-	go run $(STATICCHECK) ./...
+lint: lint-go lint-ui ## gofmt, go vet and staticcheck; types, Biome and unit tests of the web UI
+
+lint-go:
+	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
+	go vet $(PACKAGES)
+	go run $(STATICCHECK) $(PACKAGES)
+
+lint-ui: ui/node_modules/.package-lock.json
 	cd ui && npm run --silent check && npm run --silent lint && npm test --silent -- --reporter=dot
-	@echo "ok  	linters"
 
 fmt: ## format the Go code
-	gofmt -w $$(git ls-files '*.go')
+	@gofmt -l -w $(GO_FILES)
 
 generate: ## what is generated: deep copies, CRDs, RBAC
 	go generate ./...
@@ -82,9 +92,9 @@ chaos: ## break a cluster for CHAOS_MINUTES (10) while clients work, and check w
 soak: ## work the operator for SOAK_MINUTES (10) while everything around it fails, and look at every revision of every Secret
 	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -count=1 -timeout 0 -v ./test/soak
 
-terraform: ## apply, change, import and destroy one of everything with a real Terraform and PROVIDER=FILE, and record the requests for make test
-	@test -n "$(PROVIDER)" || { echo "PROVIDER=FILE names a terraform-provider-vault"; exit 2; }
-	TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test -count=1 -v -run TestTerraform ./test/terraform
+# Without PROVIDER=FILE, micromamba installs the provider, and Terraform too if it is not on the PATH.
+terraform: ## apply, change, import and destroy one of everything with a real Terraform, and record the requests for make test
+	TERRAFORM_RECORD=1 TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test -count=1 -timeout 30m -v -run TestTerraform ./test/terraform
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// job is one run of go test, or of the linters.
+type job struct {
+	id       string // names its directory of linked tests, so it is the same in every run
+	nice     int
+	race     bool
+	flags    string // of go test, separated by spaces
+	packages []string
+	lint     []string // arguments of make, for the job that runs the linters instead of tests
+}
+
+// lane is a queue of jobs, the longest first.
+type lane struct {
+	workers int
+	jobs    []job
+}
+
+// plan distributes the selected packages over jobs.
+//
+// The race detector slows tests five times and more. These run without it: packages that start no goroutines, packages
+// below test/ and build/, which drive binaries, and the tests of every crash, of costs at scale and of many clusters.
+// Samples of the crashes and the most concurrent tests of httpapi run with it.
+func plan(all packages, selected, lint []string) []lane {
+	const httpapi, raftstore, gateway = "./internal/server/httpapi", "./internal/storage/raftstore", "./internal/request/gateway"
+	tested := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return all[name].testSource == "" })
+	where := func(keep func(name string) bool) []string {
+		return slices.DeleteFunc(slices.Clone(tested), func(name string) bool { return !keep(name) })
+	}
+	only := func(names ...string) []string {
+		return slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(tested, name) })
+	}
+	below := func(parent string, except ...string) []string {
+		return where(func(name string) bool { return within(name, parent) && !slices.Contains(except, name) })
+	}
+	units := func(concurrent bool) []string {
+		return where(func(name string) bool {
+			return all[name].concurrent == concurrent && !within(name, "./test", "./build") &&
+				!slices.Contains([]string{"./operator", httpapi, raftstore, gateway}, name)
+		})
+	}
+	// Browsers and clusters use CPU time for as long as their test lasts, so they get priority.
+	driving := []job{
+		{flags: "-parallel 4", packages: only("./test/e2e")},
+		{packages: only("./test/ui")},
+		{packages: only("./test/compat")},
+		{flags: "-parallel 6", packages: only(httpapi)},
+		{packages: only("./test/chaos")},
+		{race: true, flags: "-parallel 2 -run ^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey)", packages: only(httpapi)},
+	}
+	// Jobs with niceness 19 have no deadlines. The operator's replicas exit if their API server is starved.
+	others := []job{
+		{nice: 5, race: true, flags: "-skip ^TestScaleOf", packages: units(true)},
+		{nice: 5, packages: below("./test", "./test/e2e", "./test/ui", "./test/chaos", "./test/compat", kubernetesHelper, "./test/install", "./test/charts")},
+		{nice: 19, packages: only("./build/package")},
+		{nice: 19, packages: below("./build", "./build/package")},
+		{nice: 5, race: true, flags: "-cpu 2 -skip ^TestScaleOf", packages: only(raftstore)}, // on one thread, Raft waits for its own disk
+		{race: true, flags: "-skip ^TestScaleOf", packages: only("./operator", gateway)},
+		{nice: 5, packages: only(kubernetesHelper, "./test/install")},
+		{nice: 19, lint: lint},
+		{nice: 5, packages: only("./test/charts")},
+		{nice: 5, flags: "-run ^Test(Exhaustive|ScaleOf)", packages: only(raftstore, "./internal/cluster/active", gateway)},
+		{nice: 19, packages: units(false)},
+	}
+	// Five jobs keep two cores busy. With more, servers under test miss their heartbeats.
+	return []lane{newLane("driving", 2, driving), newLane("others", 3, others)}
+}
+
+// newLane numbers the jobs, and drops those that have nothing to do.
+func newLane(name string, workers int, jobs []job) lane {
+	for i := range jobs {
+		jobs[i].id = fmt.Sprint(name, i+1)
+	}
+	return lane{workers, slices.DeleteFunc(jobs, func(j job) bool { return len(j.packages)+len(j.lint) == 0 })}
+}
+
+// commandLine returns the job's command and its additional environment. Linked tests are cached below binaries.
+func (j job) commandLine(binaries string) (args, env []string) {
+	if j.lint != nil {
+		return append([]string{"make", "-s"}, j.lint...), nil
+	}
+	args = []string{"go", "test", "-json", "-vet=off", "-count=1", "-timeout=45m", "-p=1", "-ldflags=-s -w", "-o", filepath.Join(binaries, j.id) + "/"}
+	env = []string{"CGO_ENABLED=0"}
+	if j.race {
+		// The detector finds races by the order of events, so one thread is enough, and takes a sixth less CPU time.
+		env = []string{"CGO_ENABLED=1", "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=50"}
+		// The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
+		args = append(args, "-race", "-gcflags=golang.org/x/crypto/blowfish=-race=false")
+		for name := range strings.FieldsSeq("bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem") {
+			args = append(args, "-gcflags=crypto/internal/fips140/"+name+"=-race=false")
+		}
+	}
+	return slices.Concat(args, strings.Fields(j.flags), j.packages), env
+}
+
+func (j job) String() string {
+	if j.lint != nil {
+		return "linters"
+	}
+	words := slices.Concat(strings.Fields(j.flags), j.packages)
+	if j.race {
+		words = slices.Insert(words, 0, "-race")
+	}
+	return strings.Join(words, " ")
+}
