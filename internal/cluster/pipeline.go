@@ -8,7 +8,7 @@ import (
 
 // pipeline closes itself when an answer makes Raft read no further one: a failure, a
 // refusal or a newer term. Raft would otherwise wait for ever to send into it, as
-// pipelineSend of hashicorp/raft 1.8 looks at nothing else. A node that has lost its
+// pipelineSend of hashicorp/raft 1.7 looks at nothing else. A node that has lost its
 // leadership could then not shut down.
 type pipeline struct {
 	raft.AppendPipeline

@@ -77,6 +77,12 @@ func repairTail(dir string, meta types.MetaStore, files types.VFS) (err error) {
 	if tail.index == 0 {
 		return nil
 	}
+	// The index frame may exist only in the page cache, and nothing syncs a sealed file later.
+	// A failed fsync can mark its pages as clean, so they are written again.
+	_, err = f.WriteAt(b[:tail.end], 0)
+	if err = errors.Join(err, f.Sync()); err != nil {
+		return fmt.Errorf("sync the sealed log file %s: %w", name, err)
+	}
 	next := *last
 	last.SealTime, last.MaxIndex, last.IndexStart = time.Now(), last.BaseIndex+uint64(len(tail.offsets))-1, tail.index
 	next.ID, next.BaseIndex, next.MinIndex, next.CreateTime = index.NextSegmentID, last.MaxIndex+1, last.MaxIndex+1, last.SealTime

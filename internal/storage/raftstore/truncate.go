@@ -13,7 +13,7 @@ import (
 )
 
 // raft-wal 0.4.0 has two bugs in DeleteRange that leave a log unreadable. This file works around both.
-// It keeps raft-wal's file format, and can be deleted once go.mod requires 0.4.1, which fixes them.
+// It keeps raft-wal's file format, and can be deleted once its tests pass without it on a later version.
 
 // DeleteRange implements raft.LogStore. It first waits for a pending rotation to the next segment,
 // which would otherwise run after the truncation and seal the wrong segment.
@@ -81,7 +81,7 @@ func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart u
 	if s.BaseIndex+uint64(len(tail.offsets)) <= s.MaxIndex {
 		return 0, fmt.Errorf("it is damaged near byte %d, before entry %d: %w", tail.stop, s.MaxIndex, errCorrupt)
 	}
-	if tail.index != 0 {
+	if tail.index != 0 { // synced by the append that filled the file; after a failed write, repairTail has run instead
 		return tail.index, nil
 	}
 	if _, err := f.WriteAt(indexBatch(tail.offsets), int64(tail.end)); err != nil {
