@@ -56,7 +56,7 @@ demo: ## the walkthrough on three servers and a Kubernetes; KUBECONFIG=FILE uses
 	@GOGC=400 go build -ldflags '-s -w' -o bin/demo ./test/demo && exec bin/demo
 
 check: ## while you work: the linters and tests of the packages that you changed, and of their importers; BASE=COMMIT compares with that
-	@./.ci/test -check -base '$(BASE)'
+	@./.ci/test -check -base "$${BASE:-}"
 
 test: ## before you submit: the linters and every test; a failed package runs once more, alone
 	./.ci/test

@@ -35,9 +35,11 @@ func changedFiles(ctx context.Context, dir, base string) (files []string, since 
 
 // affectedBy selects the packages to check after a change to files:
 //   - those that own one of the files;
-//   - those that import changed code, directly or not, or whose tests name one of the files, unless they are suites;
+//   - those that import changed code, directly or not, or whose tests name one of the files;
 //   - the root package, whose tests check the layers and the docs.
-func (all packages) affectedBy(files []string) []string {
+//
+// Suites of the second kind are linted, but not tested.
+func (all packages) affectedBy(files []string) (tested, linted []string) {
 	owners, changedCode := map[string]bool{".": true}, map[string]bool{}
 	var data []string
 	for _, file := range files {
@@ -54,13 +56,20 @@ func (all packages) affectedBy(files []string) []string {
 		}
 	}
 	modulesChanged := slices.Contains(files, "go.mod") || slices.Contains(files, "go.sum")
-	return slices.DeleteFunc(all.names(), func(name string) bool {
-		affected := modulesChanged || slices.ContainsFunc(data, func(file string) bool { return strings.Contains(all[name].testSource, file) })
+	for _, name := range all.names() {
+		affected := owners[name] || modulesChanged ||
+			slices.ContainsFunc(data, func(file string) bool { return strings.Contains(all[name].testSource, file) })
 		for dep := range all.testDeps(name) {
 			affected = affected || changedCode[dep]
 		}
-		return !owners[name] && (!affected || all.isSuite(name))
-	})
+		if affected {
+			linted = append(linted, name)
+		}
+		if owners[name] || affected && !all.isSuite(name) {
+			tested = append(tested, name)
+		}
+	}
+	return tested, linted
 }
 
 // owner is the package that a file belongs to: usually the nearest one above it.
@@ -93,8 +102,8 @@ func packageName(dir string) string {
 }
 
 // lintTargets are the arguments of make that lint a change.
-func lintTargets(files, selected []string) []string {
-	targets := []string{"lint-go", "PACKAGES=" + strings.Join(selected, " ")}
+func lintTargets(files, linted []string) []string {
+	targets := []string{"lint-go", "PACKAGES=" + strings.Join(linted, " ")}
 	if slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, "ui/") }) {
 		targets = append(targets, "lint-ui")
 	}

@@ -44,9 +44,12 @@ func TestAffectedBy(t *testing.T) {
 		"charts/vault/values.yaml":   ". ./test/charts",
 		"go.sum":                     ". ./low ./mid ./orphan ./overtester ./reader ./test/cluster ./tester ./top",
 	} {
-		if got := strings.Join(all.affectedBy(strings.Fields(files)), " "); got != want {
+		if got, _ := all.affectedBy(strings.Fields(files)); strings.Join(got, " ") != want {
 			t.Errorf("%s affects %q, want %q", files, got, want)
 		}
+	}
+	if _, linted := all.affectedBy([]string{"test/cluster/c.go"}); strings.Join(linted, " ") != ". ./test/charts ./test/cluster ./test/ui" {
+		t.Errorf("a change of the suites' helper lints %q", linted)
 	}
 }
 

@@ -52,8 +52,9 @@ func planAndRun(ctx context.Context, r *runner, check bool, base string) error {
 			fmt.Fprintf(r.out, "== nothing has changed since %s; to check the last commit: make check BASE=HEAD~1\n", since)
 			return nil
 		}
-		selected = all.affectedBy(changed)
-		lint = lintTargets(changed, selected)
+		var linted []string
+		selected, linted = all.affectedBy(changed)
+		lint = lintTargets(changed, linted)
 		fmt.Fprintf(r.out, "== files changed since %s: %d; packages to check: %d. Only make test runs all browser and cluster suites.\n",
 			since, len(changed), len(selected))
 	}

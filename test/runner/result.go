@@ -76,7 +76,7 @@ func (t *transcript) add(e event) {
 }
 
 func (t *transcript) result(name string) result {
-	r := result{name: name, passed: t.actions[""] == "pass"}
+	r := result{name: name, passed: t.actions[""] == "pass" || t.actions[""] == "skip"} // skip: build tags exclude all its tests
 	var everything strings.Builder
 	for _, test := range t.tests {
 		logged := testOutput{test, t.logs[test].String()}

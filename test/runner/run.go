@@ -90,6 +90,14 @@ func (r *runner) runAgain(ctx context.Context, o *outcome) {
 			o.second = &result
 		}
 	}
+	if o.second == nil || !o.second.passed {
+		return
+	}
+	for _, skipped := range o.second.skipped {
+		if slices.ContainsFunc(o.failed, func(failed testOutput) bool { return failed.name == skipped.name }) {
+			o.second.passed, o.second.failed = false, append(o.second.failed, skipped) // a skip is not a pass
+		}
+	}
 }
 
 // runJob runs a job and prints its output in one piece. If the job fails, so does at least one of its results.
@@ -103,12 +111,19 @@ func (r *runner) runJob(ctx context.Context, j job) []result {
 	}
 	results, other := parseResults(string(out))
 	failedPackage := slices.ContainsFunc(results, func(r result) bool { return !r.passed })
+	fail := func(reason string) {
+		text := fmt.Sprintf("%sFAIL\t%s: %v\n", other, j, err)
+		results, other = append(results, result{name: j.String(), output: text, noRetry: reason}), ""
+	}
 	switch {
 	case j.lint != nil && err == nil:
 		results, other = []result{{name: j.String(), passed: true, output: "ok  \tlinters\n"}}, ""
-	case j.lint != nil, !failedPackage && (err != nil || len(results) != len(j.packages)):
-		text := fmt.Sprintf("%sFAIL\t%s: %v\n", other, j, err)
-		results, other = append(results, result{name: j.String(), output: text, noRetry: "no test is at fault"}), ""
+	case j.lint != nil:
+		fail("linters are deterministic")
+	case len(results) != len(j.packages):
+		fail(fmt.Sprintf("go test started only %d of %d packages", len(results), len(j.packages)))
+	case err != nil && !failedPackage:
+		fail("go test itself failed")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

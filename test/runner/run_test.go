@@ -70,14 +70,15 @@ func TestRetry(t *testing.T) {
 		passes    bool
 		lastLines string
 	}{
-		"passes": {body: `t.Log("chatter")`, runs: 1, passes: true, lastLines: "== 2 packages passed, 0 of them flaky, 0 failed"},
-		"skips":  {body: `t.Skip("no tool")`, runs: 1, passes: true, lastLines: "== skipped: m/p TestIt: p_test.go:13: no tool\n== 2 packages passed"},
+		"passes": {body: `t.Log("chatter")`, runs: 1, passes: true, lastLines: "== 2 package runs passed, 0 of them flaky, 0 failed"},
+		"skips":  {body: `t.Skip("no tool")`, runs: 1, passes: true, lastLines: "== skipped: m/p TestIt: p_test.go:13: no tool\n== 2 package runs passed"},
 		"flaky": {body: `t.Run("sub", func(t *testing.T) { if first { t.Error("missed a deadline") } })`, runs: 2, passes: true,
 			lastLines: "== FLAKY: m/p TestIt passed on its second run. Its first failure:\n   --- TestIt\n   --- TestIt/sub\n" +
-				"       p_test.go:13: missed a deadline\n== 2 packages passed, 1 of them flaky, 0 failed"},
+				"       p_test.go:13: missed a deadline\n== 2 package runs passed, 1 of them flaky, 0 failed"},
 		"exits once":           {body: `if first { os.Exit(1) }`, runs: 2, passes: true, lastLines: "== FLAKY: m/p TestIt passed"},
 		"fails twice":          {body: `t.Error("wrong")`, runs: 2, lastLines: "== FAILED twice: m/p TestIt\n"},
 		"panics on second run": {body: `if first { t.Fatal("slow") }; panic("boom")`, runs: 2, lastLines: "panic: boom"},
+		"skips on second run":  {body: `if first { t.Fatal("slow") }; t.Skip("gone")`, runs: 2, lastLines: "== FAILED twice: m/p TestIt\n"},
 		"make check":           {body: `if first { t.Error("slow") }`, check: true, runs: 1, lastLines: "== FAILED: m/p TestIt\n"},
 		"data race":            {body: race, race: true, runs: 1, lastLines: "(not retried: a data race)"},
 		"panic":                {body: `if first { panic("boom") }`, runs: 1, lastLines: "(not retried: a panic)"},
@@ -138,6 +139,23 @@ func TestFailuresOutsideTestsAreFinal(t *testing.T) {
 		if !errors.Is(err, errFailed) || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "once more") {
 			t.Errorf("%s: %v\n%s", want, err, out)
 		}
+	}
+}
+
+// If go test dies, as by the OOM killer, a passed retry of the running package must not hide those that never ran.
+func TestPackagesThatNeverRanFail(t *testing.T) {
+	r, out := newRunner(t, map[string]string{"p": `if first { parent, _ := os.FindProcess(os.Getppid()); parent.Kill() }`, "q": ""})
+	err := r.run(t.Context(), []lane{{1, []job{{id: "job", packages: []string{"./p", "./q"}}}}})
+	if !errors.Is(err, errFailed) || !strings.Contains(out.String(), "of 2 packages)") {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func TestPackageWhoseTestsAreExcluded(t *testing.T) {
+	r, out := newRunner(t, nil)
+	writeFiles(t, r.dir, map[string]string{"p/p.go": "package p\n", "p/p_test.go": "//go:build never\n\npackage p\n"})
+	if err := r.run(t.Context(), []lane{{1, []job{{id: "job", packages: []string{"./p"}}}}}); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 

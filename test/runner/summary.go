@@ -26,13 +26,16 @@ func (r *runner) summarize() error {
 		fmt.Fprintf(r.out, "%4.0f s, %4.0f s of CPU time\t%.120s\n", c.wall.Seconds(), c.cpu.Seconds(), c.job)
 	}
 	var skipped, flaky, failed []string
+	passed := 0
 	for _, o := range r.outcomes {
 		for _, test := range o.skipped {
 			reason, _, _ := strings.Cut(strings.TrimSpace(test.text), "\n")
 			skipped = append(skipped, fmt.Sprintf("== skipped: %s %s: %s\n", o.name, test.name, reason))
 		}
 		switch {
+		case o.passed && o.job.lint != nil:
 		case o.passed:
+			passed++
 		case o.second != nil && o.second.passed:
 			flaky = append(flaky, fmt.Sprintf("== FLAKY: %s passed on its second run. Its first failure:\n%s", o.title(), o.excerpt()))
 		case o.second != nil:
@@ -45,8 +48,8 @@ func (r *runner) summarize() error {
 	}
 	fmt.Fprint(r.out, "\n", strings.Join(slices.Concat(skipped, flaky, failed), ""))
 	seconds := int(time.Since(r.began).Seconds())
-	fmt.Fprintf(r.out, "== %d packages passed, %d of them flaky, %d failed; %d min %d s\n",
-		len(r.outcomes)-len(failed), len(flaky), len(failed), seconds/60, seconds%60)
+	fmt.Fprintf(r.out, "== %d package runs passed, %d of them flaky, %d failed; %d min %d s\n",
+		passed+len(flaky), len(flaky), len(failed), seconds/60, seconds%60)
 	if len(failed) > 0 {
 		return errFailed
 	}
