@@ -112,8 +112,11 @@ func mountDisk(t *testing.T, path string) {
 	})
 }
 
-// keepLogs shows the ends of the servers' logs, and copies all of them where $CHAOS_LOGS says.
+// keepLogs checks the servers' logs for corrupt storage, prints their tails, and copies them to $CHAOS_LOGS.
 func (w *world) keepLogs() {
+	for _, n := range w.Nodes {
+		violation.CheckLog(w.t, n.Log())
+	}
 	w.t.Log(w.Tails())
 	if dir := os.Getenv("CHAOS_LOGS"); dir != "" {
 		if err := os.CopyFS(dir, os.DirFS(w.Logs)); err != nil {
@@ -170,23 +173,37 @@ func (w *world) end() {
 // checkVersions compares all versions of the keys on one node with the responses to their writes.
 func (w *world) checkVersions(node int, client *api.Client, keys map[string]bool) {
 	const timeout = time.Minute // so long that a slow machine does not look like lost data
-	name, versions := w.Nodes[node].Name, map[string]map[int]string{}
-	for key := range keys {
-		for deadline := time.Now().Add(timeout); ; <-time.After(5 * time.Second) {
-			var err error
-			if versions[key], err = versionsOf(client, key); err == nil {
-				break
-			}
-			if errors.Is(err, api.ErrSecretNotFound) || time.Now().After(deadline) {
-				violation.Errorf(w.t, "at %s: %v", name, err)
-				return
-			}
-			w.t.Errorf("at %s: %v", name, err)
+	deadline := time.Now().Add(timeout)
+	versions, err := allVersions(client, keys)
+	for err != nil {
+		if errors.Is(err, api.ErrSecretNotFound) || time.Now().After(deadline) {
+			violation.Errorf(w.t, "at %s: %v", w.Nodes[node].Name, err)
+			return
 		}
+		w.t.Errorf("at %s: %v", w.Nodes[node].Name, err)
+		<-time.After(5 * time.Second)
+		versions, err = allVersions(client, keys)
+	}
+	for key := range keys {
 		w.history.do(-node, action{kind: read, key: key, node: node}, func() outcome { return readKey(client, key) })
 	}
+	w.reportLies(node, versions)
+}
+
+func allVersions(client *api.Client, keys map[string]bool) (versions map[string]map[int]string, err error) {
+	versions = map[string]map[int]string{}
+	for key := range keys {
+		if versions[key], err = versionsOf(client, key); err != nil {
+			return nil, err
+		}
+	}
+	return versions, nil
+}
+
+// reportLies reports the responses to writes that the versions stored on a node contradict.
+func (w *world) reportLies(node int, versions map[string]map[int]string) {
 	for _, lie := range w.history.settle(versions) {
-		violation.Errorf(w.t, "at %s: %s", name, lie)
+		violation.Errorf(w.t, "at %s: %s", w.Nodes[node].Name, lie)
 	}
 }
 
@@ -194,6 +211,13 @@ func (w *world) checkVersions(node int, client *api.Client, keys map[string]bool
 func (w *world) checkAborted() {
 	if w.checked {
 		return
+	}
+	for node := range w.Nodes {
+		if versions, err := allVersions(w.client(node), w.history.keys()); err == nil {
+			w.reportLies(node, versions)
+		} else if errors.Is(err, api.ErrSecretNotFound) { // other errors: the node may still be down
+			violation.Errorf(w.t, "at %s: %v", w.Nodes[node].Name, err)
+		}
 	}
 	illegal, _ := w.history.check(20 * time.Second) // writes with unknown outcomes may leave it undecided
 	for _, wrong := range illegal {

@@ -107,6 +107,10 @@ func newWorld(t *testing.T, seed uint64) *world {
 		if t.Failed() && s.Operator != nil {
 			t.Logf("the end of the operator's log:\n%s", s.Operator.Tail())
 		}
+		if t.Failed() {
+			violation.CheckLog(t, s.Servers.Nodes[0].Log())
+			t.Log(s.Servers.Tails())
+		}
 		if err := s.Stop(); err != nil {
 			t.Error(err)
 		}

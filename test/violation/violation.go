@@ -4,6 +4,8 @@ package violation
 
 import (
 	"fmt"
+	"os"
+	"strings"
 	"testing"
 )
 
@@ -14,4 +16,20 @@ const Marker = "CONSISTENCY VIOLATION: "
 func Errorf(t testing.TB, format string, args ...any) {
 	t.Helper()
 	t.Error(Marker + fmt.Sprintf(format, args...))
+}
+
+// CheckLog reports a violation if a server's log says that its storage is corrupt.
+// Such a node does not restart, which a test would otherwise report as a timeout.
+func CheckLog(t testing.TB, path string) {
+	t.Helper()
+	log, err := os.ReadFile(path)
+	if err != nil {
+		t.Error(err)
+	}
+	for line := range strings.Lines(string(log)) {
+		if strings.Contains(line, "raftstore: corrupt data") || strings.Contains(line, "sealed segment has no index") {
+			Errorf(t, "%s: %s", path, line)
+			return
+		}
+	}
 }
