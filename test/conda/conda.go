@@ -60,6 +60,10 @@ func Install(ctx context.Context, progress io.Writer, packages ...string) (binDi
 	cmd := exec.CommandContext(ctx, micromamba, append(args, packages...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = 5 * time.Second
+	// It must not outlive the lock. The signal follows the thread that started it, so this goroutine keeps that thread.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("micromamba could not install %s: %w\n%s", names, errors.Join(context.Cause(ctx), err), strings.TrimSpace(string(out)))
 	}
