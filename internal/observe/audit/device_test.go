@@ -143,7 +143,7 @@ func TestDeviceBatches(t *testing.T) {
 		block := make(chan struct{})
 		sinks[0].set(nil, block)
 		var done sync.WaitGroup
-		for range 500 {
+		for i := range 500 {
 			done.Go(func() {
 				x, resp := sample()
 				x.Defer("")
@@ -151,6 +151,9 @@ func TestDeviceBatches(t *testing.T) {
 					t.Error(err)
 				}
 			})
+			if i == 0 {
+				synctest.Wait() // until the first write blocks; otherwise it could take all records, and none would be pending
+			}
 		}
 		synctest.Wait()
 		if b, room, err := d.list[0].device.submit(make([]byte, maxPending), 0); b != nil || room == nil || err != nil {
