@@ -104,7 +104,8 @@ func (t *transcript) result(name string) result {
 }
 
 // panicLine matches how Go reports a panic or a fatal error, also inside the log of a server that a test prints.
-var panicLine = regexp.MustCompile(`\b(panic|fatal error): |\bpanic serving |\bgoroutine \d+ \[running`)
+// A stack trace alone is not one: controller-runtime prints it with a warning.
+var panicLine = regexp.MustCompile(`\b(panic|fatal error): |\bpanic serving `)
 
 // noRetryReason names the failure in a package's output that a second run must not hide, if there is one.
 // It needs the output of passed tests too: go test attributes a line to whichever test reported last.

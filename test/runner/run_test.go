@@ -75,6 +75,7 @@ func TestRetry(t *testing.T) {
 		"flaky": {body: `t.Run("sub", func(t *testing.T) { if first { t.Error("missed a deadline") } })`, runs: 2, passes: true,
 			lastLines: "== FLAKY: m/p TestIt passed on its second run. Its first failure:\n   --- TestIt\n   --- TestIt/sub\n" +
 				"       p_test.go:13: missed a deadline\n== 2 package runs passed, 1 of them flaky, 0 failed"},
+		"prints a stack":       {body: `if first { t.Error("a warning\ngoroutine 7 [running]:") }`, runs: 2, passes: true, lastLines: "== FLAKY"},
 		"exits once":           {body: `if first { os.Exit(1) }`, runs: 2, passes: true, lastLines: "== FLAKY: m/p TestIt passed"},
 		"fails twice":          {body: `t.Error("wrong")`, runs: 2, lastLines: "== FAILED twice: m/p TestIt\n"},
 		"panics on second run": {body: `if first { t.Fatal("slow") }; panic("boom")`, runs: 2, lastLines: "panic: boom"},
