@@ -236,7 +236,7 @@ func (h *history) check(limit time.Duration) (illegal, undecided []string) {
 		case porcupine.Illegal:
 			illegal = append(illegal, fmt.Sprintf("%s: its %d operations are not linearizable", key, len(part))+excerpt(part))
 		case porcupine.Unknown:
-			undecided = append(undecided, fmt.Sprintf("%s: no valid order of its %d operations was found within %s", key, len(part), limit)+excerpt(part))
+			undecided = append(undecided, fmt.Sprintf("%s: no valid order of its %d operations was found within %s", key, len(part), limit))
 		}
 	}
 	return illegal, undecided
