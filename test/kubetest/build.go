@@ -230,15 +230,15 @@ func announce(progress io.Writer, what string, cpu time.Duration, packages int) 
 // goBuild builds packages of the module, or that it requires, at the path out: a folder if it ends with a slash.
 func (s source) goBuild(ctx context.Context, progress io.Writer, what, ldflags, out string, packages ...string) error {
 	args := []string{"build", "-v", "-trimpath", "-ldflags", ldflags, "-o", out}
-	return runGo(ctx, progress, what, s.dir, nil, append(args, packages...)...)
+	return runGo(ctx, progress, what, s.dir, append(args, packages...)...)
 }
 
-// runGo runs a go command in a directory, with more variables, and tells progress how far it is.
-func runGo(ctx context.Context, progress io.Writer, what, dir string, env []string, args ...string) error {
+// runGo runs a go command in dir, and reports its progress.
+func runGo(ctx context.Context, progress io.Writer, what, dir string, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
 	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a tenth less time, and up to 700 MB for a compiler
-	cmd.Env = append(append(cmd.Env, "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false"), env...)
+	cmd.Env = append(cmd.Env, "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = 5 * time.Second
 	stderr, err := cmd.StderrPipe()
