@@ -81,8 +81,8 @@ func Namespace(raw string) string {
 	return lease.Root
 }
 
-// canonical is raw with the prefix that tokens have since Vault 1.10; older
-// programs, and other servers of this API, say "s." and "b.".
+// canonical returns the one spelling of a token that is hashed. It has the prefix of Vault 1.10 and later, where older
+// versions and OpenBao use "s." and "b.", and it is never Vault's long form.
 func canonical(raw string) string {
 	if body, ok := strings.CutPrefix(raw, "s."); ok {
 		return Prefix + body
@@ -90,7 +90,7 @@ func canonical(raw string) string {
 	if body, ok := strings.CutPrefix(raw, "b."); ok {
 		return BatchPrefix + body
 	}
-	return raw
+	return shortForm(raw)
 }
 
 // hash is the ID of a token: HMAC-SHA256, so that not even a guessable token

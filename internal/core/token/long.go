@@ -1,0 +1,52 @@
+package token
+
+import (
+	"encoding/base64"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// Since 1.10, Vault stores a short token but gives its client a long one: "hvs." and the base64url of a protobuf message
+// around the short one (docs/format/token.md).
+const (
+	shortBody   = 24  // characters after the prefix
+	maxLongBody = 512 // Vault's have about 100
+
+	longPayloadField = 3
+	longTokenField   = 1 // within the payload
+)
+
+// shortForm returns the token inside one of Vault's long tokens, and any other token unchanged.
+//
+// The long form has a signature, which Vault does not require and this function ignores. The secret is the short token:
+// whoever can build a long token around it could just as well send it alone.
+func shortForm(raw string) string {
+	body, ok := strings.CutPrefix(raw, Prefix)
+	if !ok || len(body) <= shortBody || len(body) > maxLongBody || strings.ContainsAny(body, ".\r\n") { // base64 would skip line breaks
+		return raw
+	}
+	message, err := base64.RawURLEncoding.DecodeString(body)
+	if err != nil {
+		return raw
+	}
+	defer clear(message)
+	if short := string(bytesField(bytesField(message, longPayloadField), longTokenField)); strings.HasPrefix(short, Prefix) {
+		return short
+	}
+	return raw
+}
+
+// bytesField returns the last value of a field, or nil if the message lacks it or is malformed.
+func bytesField(message []byte, id int) (value []byte) {
+	err := takeover.Message(message, func(f takeover.Field) error {
+		if f.ID == id {
+			value = f.Bytes
+		}
+		return nil
+	})
+	if err != nil {
+		return nil
+	}
+	return value
+}
