@@ -2,16 +2,22 @@ package takeover
 
 import (
 	"fmt"
+	"slices"
+	"sort"
 	"strings"
 )
 
-// Report says what came along, or would, and what does not.
+// Report says what an import has imported, or would import, and what it has not.
+//
+// Each entry has a path of the API and a reason that says what stops working and what to do.
+// Entries with the same reason are printed as one line, so keep names and dates out of a reason that can repeat.
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
-	Counts map[string]int `json:"counts" help:"How much of what is no mount's came along, by what it is."`
-	Lost   []Loss         `json:"lost" help:"What did not, path by path."`
+	Counts map[string]int `json:"counts" help:"How many objects outside mounts were imported, by kind."`
+	Lost   []Loss         `json:"lost" help:"What was not imported, path by path. Dangerous losses come first."`
 	More   int            `json:"more_lost" help:"How many more there are than Lost lists."`
+	Notes  []Note         `json:"notes,omitempty" help:"Notes and next steps. They are not losses."`
 }
 
 // NewReport is an empty report.
@@ -19,42 +25,92 @@ func NewReport(dry bool) *Report {
 	return &Report{DryRun: dry, Mounts: []Mount{}, Counts: map[string]int{}, Lost: []Loss{}}
 }
 
-// Mount is a mount that came along.
+// Mount is an imported mount.
 type Mount struct {
 	Path    string `json:"path" help:"With its namespace."`
 	Type    string `json:"type"`
 	Records int    `json:"records" help:"How many records the old server had for it."`
 }
 
-// Loss is something that does not come along.
+// Loss is something that is not imported.
 type Loss struct {
-	Path   string `json:"path" help:"Of the API, with its namespace."`
-	Reason string `json:"reason"`
+	Path      string `json:"path" help:"Of the API, with its namespace."`
+	Reason    string `json:"reason"`
+	Dangerous bool   `json:"dangerous,omitempty" help:"It was withheld because its restriction cannot be imported, or its loss is a security risk."`
 }
 
-// maxLosses bounds the report. Beyond them losses are counted.
-const maxLosses = 50_000
+// Note is a remark or a next step.
+type Note struct {
+	Path string `json:"path" help:"Of the API, with its namespace."`
+	Text string `json:"text"`
+}
 
-// Lose notes a loss.
+// maxEntries bounds the losses of a report, and its notes. Further losses are only counted.
+const maxEntries = 50_000
+
+// Lose reports an ordinary loss.
 func (r *Report) Lose(path, reason string) {
-	if len(r.Lost) >= maxLosses {
+	if len(r.Lost) >= maxEntries {
 		r.More++
 		return
 	}
-	r.Lost = append(r.Lost, Loss{path, reason})
+	r.Lost = append(r.Lost, Loss{Path: path, Reason: reason})
 }
 
-// Whole says whether everything came along.
+// Alert reports a dangerous loss: something was withheld because its restriction cannot be imported,
+// or a safeguard stops, such as the revocation of a lease. In a full report it displaces an ordinary loss.
+func (r *Report) Alert(path, reason string) {
+	r.Lost = slices.Insert(r.Lost, len(r.Dangerous()), Loss{Path: path, Reason: reason, Dangerous: true})
+	if len(r.Lost) > maxEntries {
+		r.Lost = r.Lost[:maxEntries]
+		r.More++
+	}
+}
+
+// Note adds a remark or a next step. It is not a loss.
+func (r *Report) Note(path, text string) {
+	if len(r.Notes) < maxEntries {
+		r.Notes = append(r.Notes, Note{Path: path, Text: text})
+	}
+}
+
+// Dangerous is the start of Lost that Alert has added.
+func (r *Report) Dangerous() []Loss {
+	return r.Lost[:sort.Search(len(r.Lost), func(i int) bool { return !r.Lost[i].Dangerous })]
+}
+
+// Whole reports whether everything was imported.
 func (r *Report) Whole() bool { return len(r.Lost) == 0 }
 
-// Losses lists the losses, a line each, up to limit.
-func (r *Report) Losses(limit int) string {
-	var b strings.Builder
-	for _, l := range r.Lost[:min(limit, len(r.Lost))] {
-		fmt.Fprintf(&b, "  %s: %s\n", l.Path, l.Reason)
+// Losses lists the losses in at most limit lines, and one more that counts the rest.
+func (r *Report) Losses(limit int) string { return List(r.Lost, limit, r.More) }
+
+// foldedPaths is how many paths a folded line names.
+const foldedPaths = 3
+
+// List prints losses in at most limit lines. Many losses with the same reason are folded into one line.
+// A last line counts those that did not fit, plus more.
+func List(losses []Loss, limit, more int) string {
+	paths := map[string][]string{}
+	for _, l := range losses {
+		paths[l.Reason] = append(paths[l.Reason], l.Path)
 	}
-	if more := len(r.Lost) + r.More - limit; more > 0 {
-		fmt.Fprintf(&b, "  and %d more\n", more)
+	var lines []string
+	more += len(losses)
+	for _, l := range losses {
+		switch same := paths[l.Reason]; {
+		case len(lines) >= limit || same == nil:
+		case len(same) > foldedPaths+1:
+			lines = append(lines, fmt.Sprintf("  %s and %d more: %s", strings.Join(same[:foldedPaths], ", "), len(same)-foldedPaths, l.Reason))
+			more -= len(same)
+			delete(paths, l.Reason)
+		default:
+			lines = append(lines, fmt.Sprintf("  %s: %s", l.Path, l.Reason))
+			more--
+		}
 	}
-	return strings.TrimSuffix(b.String(), "\n")
+	if more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more", more))
+	}
+	return strings.Join(lines, "\n")
 }

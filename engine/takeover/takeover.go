@@ -14,7 +14,8 @@ import (
 // Importer is implemented by an engine that takes over another server's data.
 type Importer interface {
 	// Import writes into what it reads from. The mount serves nobody before it is
-	// over. What cannot come along is Lost and no error. An error ends the whole import.
+	// over. What cannot be imported is reported to into, and is not an error.
+	// WithholdMount and Malformed leave out the mount. Other errors fail the whole import.
 	Import(ctx context.Context, from Foreign, into Target) error
 }
 
@@ -38,10 +39,17 @@ type Target interface {
 	// Do runs do on the mount's data, once. Small writes are committed together.
 	Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error
 	// Write has the engine's own route at path store r, as a client's request would.
-	// What the route refuses or does not know is Lost.
+	// It fails closed: if r has a non-zero member that the route does not know, nothing is stored, because that
+	// member may be a restriction. Drop harmless members first. Write reports a refusal, and returns no error for it.
 	Write(ctx context.Context, path string, r Record) error
-	// Lost reports that what the API has at path, or a part of it, does not come along.
+	// TryWrite is Write, and also returns whether r was stored.
+	TryWrite(ctx context.Context, path string, r Record) (stored bool, err error)
+	// Lost reports an ordinary loss at path, which is relative to the mount.
 	Lost(path, reason string)
+	// Alert reports a dangerous loss (see Report.Alert).
+	Alert(path, reason string)
+	// Note adds a remark or a next step, which is not a loss.
+	Note(path, text string)
 }
 
 // Lender is implemented by an Importer whose leases end something elsewhere.

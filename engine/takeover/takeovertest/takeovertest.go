@@ -4,6 +4,7 @@ package takeovertest
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -15,24 +16,39 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import has the engine of m take over records, by their keys, and returns what did not come along: paths with reasons, in order.
+// Import has the engine of m import records, by their keys. It returns the losses as sorted "path: reason" lines.
 func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []string {
+	t.Helper()
+	var lost []string
+	for _, l := range Report(t, m, records).Lost {
+		lost = append(lost, l.Path+": "+l.Reason)
+	}
+	slices.Sort(lost)
+	return lost
+}
+
+// Report is Import with the whole report. A withheld mount is a dangerous loss at the path "".
+func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *takeover.Report {
 	t.Helper()
 	router, err := engine.NewRouter(m.Engine.Routes())
 	if err != nil {
 		t.Fatal(err)
 	}
-	from, into := foreign{maps.Clone(records), map[string]bool{}}, &target{m: m, router: router}
-	if err := m.Engine.(takeover.Importer).Import(t.Context(), from, into); err != nil {
+	from, into := foreign{maps.Clone(records), map[string]bool{}}, &target{Report: takeover.NewReport(false), m: m, router: router}
+	err = m.Engine.(takeover.Importer).Import(t.Context(), from, into)
+	if withheld, ok := errors.AsType[*takeover.Withheld](err); ok {
+		into.Alert("", withheld.Reason)
+		return into.Report
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
-	for key := range records {
+	for _, key := range slices.Sorted(maps.Keys(records)) {
 		if !from.read[key] {
 			into.Lost(key, "not read")
 		}
 	}
-	slices.Sort(into.lost)
-	return into.lost
+	return into.Report
 }
 
 // foreign is what the other server has stored.
@@ -72,29 +88,38 @@ func (f foreign) Backend() string         { return "" }
 
 // target is the mount that takes them.
 type target struct {
+	*takeover.Report
 	m      *enginetest.Mounted
 	router *engine.Router
-	lost   []string
 }
 
 func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error {
 	return t.m.Committer().Commit(ctx, do)
 }
 
-func (t *target) Lost(path, reason string) { t.lost = append(t.lost, path+": "+reason) }
+func (t *target) Lost(path, reason string) { t.Lose(path, reason) }
 
-func (t *target) Write(_ context.Context, path string, r takeover.Record) error {
+func (t *target) Write(ctx context.Context, path string, r takeover.Record) error {
+	_, err := t.TryWrite(ctx, path, r)
+	return err
+}
+
+func (t *target) TryWrite(_ context.Context, path string, r takeover.Record) (bool, error) {
 	route, _, ok := t.router.Match(engine.Update, path)
 	if !ok {
 		t.Lost(path, "no such path")
-		return nil
+		return false, nil
 	}
 	body, unknown := r.Fill(route.Fields)
 	for _, name := range unknown {
-		t.Lost(path, "no parameter "+name)
+		t.Alert(path, "no parameter "+name)
 	}
-	if _, err := t.m.Do(engine.Update, path, json.RawMessage(body)); err != nil {
+	if len(unknown) > 0 {
+		return false, nil
+	}
+	_, err := t.m.Do(engine.Update, path, json.RawMessage(body))
+	if err != nil {
 		t.Lost(path, err.Error())
 	}
-	return nil
+	return err == nil, nil
 }

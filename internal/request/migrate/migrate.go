@@ -34,6 +34,8 @@ type Options struct {
 	FailOnLoss bool // write nothing if anything cannot come along
 	// Namespace is the path of one of a running cluster that takes the old root namespace, with the others below it; "": the root of a new cluster.
 	Namespace string
+	// InPlace says that this cluster replaces the old one on the same machines, so its audit devices are imported too.
+	InPlace bool
 }
 
 // run is one import.

@@ -58,7 +58,11 @@ func (r *run) mount(ctx context.Context, in *realm, m *oldMount) error {
 		return r.from.Pass(data)
 	}
 	t := &target{run: r, in: in, mount: mounted, at: at, to: &writer{store: r.store}}
-	if err := importer.Import(ctx, &slice{r.from, data, m.Backend}, t); err != nil {
+	err = importer.Import(ctx, &slice{r.from, data, m.Backend}, t)
+	if withheld, ok := errors.AsType[*takeover.Withheld](err); ok {
+		return r.leaveOut(ctx, in, m, withheld.Reason)
+	}
+	if err != nil {
 		return err
 	}
 	if err := t.to.flush(ctx); err != nil {
@@ -77,7 +81,8 @@ func (r *run) mount(ctx context.Context, in *realm, m *oldMount) error {
 
 // leaveOut deletes what was written of m, of which a record cannot be read: half a mount must not look whole.
 func (r *run) leaveOut(ctx context.Context, in *realm, m *oldMount, why string) error {
-	r.report.Lose(in.path+m.apiPath(), "the mount does not come along: "+why)
+	r.report.Alert(in.path+m.apiPath(), "the mount is not imported: "+why)
+	delete(in.issuers, m.apiPath())
 	in.table.Entries = slices.DeleteFunc(in.table.Entries, func(x mount.Entry) bool { return x.UUID == m.UUID })
 	if err := r.erase(ctx, []string{m.UUID}); err != nil {
 		return err

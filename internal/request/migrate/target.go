@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"iter"
 	"strings"
 
@@ -97,16 +96,29 @@ func (c committer) Commit(ctx context.Context, do func(ctx context.Context, req 
 // Lost implements takeover.Target.
 func (t *target) Lost(path, reason string) { t.run.report.Lose(t.at+path, reason) }
 
+// Alert implements takeover.Target.
+func (t *target) Alert(path, reason string) { t.run.report.Alert(t.at+path, reason) }
+
+// Note implements takeover.Target.
+func (t *target) Note(path, text string) { t.run.report.Note(t.at+path, text) }
+
 // Write implements takeover.Target.
 func (t *target) Write(ctx context.Context, path string, r takeover.Record) error {
+	_, err := t.TryWrite(ctx, path, r)
+	return err
+}
+
+// TryWrite implements takeover.Target.
+func (t *target) TryWrite(ctx context.Context, path string, r takeover.Record) (bool, error) {
 	route, params, ok := t.mount.Router.Match(engine.Update, path)
 	if !ok || route.Write == nil {
-		t.Lost(path, "this server has no such path")
-		return nil
+		t.Lost(path, "not imported: this server has no such path")
+		return false, nil
 	}
 	body, unknown := r.Fill(route.Fields)
-	for _, name := range unknown {
-		t.Lost(path, fmt.Sprintf("this server has no parameter %q", name))
+	if len(unknown) > 0 {
+		t.Alert(path, takeover.UnknownParameters(unknown))
+		return false, nil
 	}
 	err := t.Do(ctx, func(ctx context.Context, req *engine.Request) (err error) {
 		req.Operation, req.Path, req.Body = engine.Update, path, json.RawMessage(body)
@@ -116,8 +128,8 @@ func (t *target) Write(ctx context.Context, path string, r takeover.Record) erro
 		return err
 	})
 	if refused, ok := errors.AsType[*engine.Error](err); ok {
-		t.Lost(path, refused.Error())
-		return nil
+		t.Lost(path, "not imported: "+refused.Error())
+		return false, nil
 	}
-	return err
+	return err == nil, err
 }
