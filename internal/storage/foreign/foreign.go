@@ -1,4 +1,4 @@
-// Package foreign reads Raft snapshots of Vault and OpenBao with the keys of
+// Package foreign reads Raft snapshots and data directories of Vault and OpenBao with the keys of
 // their owner. It gives what those servers have stored as keys and plain values,
 // and never interprets a value. It knows which records nobody has asked for.
 //
@@ -44,6 +44,8 @@ type Snapshot struct {
 	ring   keyring
 	keys   map[uint32]secret.Bytes
 	last   loaded
+
+	unsealKey secret.Bytes
 }
 
 // block is a run of records in the file.
@@ -64,6 +66,7 @@ func (s *Snapshot) Close() error {
 	for _, k := range s.keys {
 		k.Zero()
 	}
+	s.unsealKey.Zero()
 	clear(s.ring)
 	return s.file.Close()
 }

@@ -7,8 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"google.golang.org/protobuf/encoding/protowire"
-
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -18,6 +16,11 @@ const (
 	sealPath    = "core/seal-config"
 	storedPath  = "core/hsm/barrier-unseal-keys"
 	keyringPath = "core/keyring"
+
+	recoveryConfigPath = "core/recovery-config"
+	recoveryKeyPath    = "core/recovery-key"
+	clusterInfoPath    = "core/cluster/local/info"
+	clusterNamePath    = "core/cluster/local/name"
 )
 
 // Seal says how a snapshot is sealed.
@@ -32,15 +35,39 @@ func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
 // Seal reads how the snapshot is sealed.
 func (s *Snapshot) Seal() (Seal, error) {
-	r, found, err := s.raw(sealPath)
+	r, _, err := s.raw(sealPath)
 	if err != nil {
 		return Seal{}, err
 	}
-	var c Seal
-	if !found || json.Unmarshal(r.value, &c) != nil {
+	if r.key != sealPath {
+		r.value = nil
+	}
+	return parseSeal(r.value)
+}
+
+func parseSeal(value []byte) (c Seal, err error) {
+	if json.Unmarshal(value, &c) != nil {
 		return Seal{}, damaged("it does not say how it is sealed")
 	}
 	return c, nil
+}
+
+// combine returns the key that the first shares combine to.
+func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
+	if s.Threshold < 1 || s.Threshold > 255 {
+		return nil, damaged("it needs %d unseal keys", s.Threshold)
+	}
+	if len(shares) < s.Threshold {
+		return nil, fmt.Errorf("%w: %d of its %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
+	}
+	if s.Threshold == 1 {
+		return append(secret.Bytes{}, shares[0]...), nil
+	}
+	key, err := seal.Combine(shares[:s.Threshold])
+	if err != nil {
+		return nil, fmt.Errorf("%w (%v)", ErrKeys, err)
+	}
+	return key, nil
 }
 
 // Unseal opens the snapshot with shares of its cluster's unseal key.
@@ -50,28 +77,27 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return err
 	}
 	if !c.Shamir() {
-		return fmt.Errorf("%w: it is of the type %q; migrate the old cluster to Shamir keys ('operator unseal -migrate') and take another snapshot", ErrSeal, c.Type)
+		return fmt.Errorf("%w: it is an auto seal of type %q, which recovery keys cannot open. Run 'vault operator import' without keys: it says what it needs", ErrSeal, c.Type)
 	}
-	if c.Threshold < 1 || c.Threshold > 255 {
-		return damaged("it needs %d unseal keys", c.Threshold)
+	key, err := c.combine(shares)
+	if err != nil {
+		return err
 	}
-	if len(shares) < c.Threshold {
-		return fmt.Errorf("%w: %d of its %d unseal keys are needed, and %d were given", ErrKeys, c.Threshold, c.Shares, len(shares))
-	}
-	key := secret.Bytes(shares[0])
-	if c.Threshold > 1 {
-		if key, err = seal.Combine(shares[:c.Threshold]); err != nil {
-			return fmt.Errorf("%w (%v)", ErrKeys, err)
-		}
-		defer key.Zero()
-	}
+	defer key.Zero()
 	root, err := s.rootKey(key)
 	if err != nil {
 		return err
 	}
 	defer root.Zero()
-	return s.openRing(root)
+	if err := s.openRing(root); err != nil {
+		return err
+	}
+	s.unsealKey = append(secret.Bytes{}, key...)
+	return nil
 }
+
+// UnsealKey is the key that the shares given to Unseal combined to; nil under an auto seal. Close zeroes it.
+func (s *Snapshot) UnsealKey() secret.Bytes { return s.unsealKey }
 
 // rootKey is the key of the keyring, which since Vault 1.3 is stored under the unseal key. Before, it was the unseal key itself.
 func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
@@ -82,37 +108,25 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	if !found {
 		return append(secret.Bytes{}, key...), nil
 	}
-	box, err := sealedBlob(r.value)
+	w, err := parseWrapped(seal.Shamir, r.value)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := openBox(key, box, nil)
+	plain, err := openBox(key, w.Ciphertext, nil)
 	if err != nil {
 		return nil, ErrKeys
 	}
 	defer clear(plain)
+	return parseStoredKeys(plain)
+}
+
+// parseStoredKeys returns the root key in the plaintext of the record at storedPath.
+func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 	var keys [][]byte
 	if err := json.Unmarshal(plain, &keys); err != nil || len(keys) == 0 {
 		return nil, damaged("its root key is malformed")
 	}
 	return keys[0], nil
-}
-
-// sealedBlob is the ciphertext, field 1, of the message in which seals keep what they have encrypted.
-func sealedBlob(b []byte) ([]byte, error) {
-	for len(b) > 0 {
-		number, kind, n := protowire.ConsumeField(b)
-		if n < 0 {
-			break
-		}
-		if number == 1 && kind == protowire.BytesType {
-			_, _, tag := protowire.ConsumeTag(b)
-			box, _ := protowire.ConsumeBytes(b[tag:])
-			return box, nil
-		}
-		b = b[n:]
-	}
-	return nil, damaged("its root key is malformed")
 }
 
 // keyring has the encryption keys by their terms.

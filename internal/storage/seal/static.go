@@ -2,6 +2,8 @@ package seal
 
 import (
 	"context"
+	"crypto/aes"
+	"crypto/cipher"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -68,6 +70,29 @@ func (s *Static) Unwrap(_ context.Context, wrapped []byte) ([]byte, error) {
 		}
 	}
 	return nil, fmt.Errorf("seal: static: it was sealed with the key %q, which is neither current_key_id nor previous_key_id: %w", b.KeyID, secret.ErrOpen)
+}
+
+// OpenForeign decrypts what OpenBao's static seal has encrypted with the key called id: AES-GCM without associated data.
+func (s *Static) OpenForeign(id string, nonce, ciphertext []byte) ([]byte, error) {
+	for _, k := range []*StaticKey{&s.current, s.previous} {
+		if k == nil || k.ID != id {
+			continue
+		}
+		block, err := aes.NewCipher(k.Key)
+		if err != nil {
+			return nil, err
+		}
+		gcm, err := cipher.NewGCM(block)
+		if err != nil || len(nonce) != gcm.NonceSize() {
+			return nil, secret.ErrOpen
+		}
+		plain, err := gcm.Open(nil, nonce, ciphertext, nil)
+		if err != nil {
+			return nil, secret.ErrOpen
+		}
+		return plain, nil
+	}
+	return nil, fmt.Errorf("seal: static: the key %q is neither current_key_id nor previous_key_id: %w", id, secret.ErrOpen)
 }
 
 // Stale implements Auto.

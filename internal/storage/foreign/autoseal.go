@@ -1,0 +1,152 @@
+package foreign
+
+import (
+	"context"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+)
+
+// Wrapped is a value that an auto seal has encrypted.
+type Wrapped struct {
+	SealType   string // as in the seal stanza
+	KeyID      string // which key of the seal, in the seal's own notation
+	Ciphertext []byte
+	IV         []byte
+	DataKey    []byte // a cloud's key service encrypts only this key, which encrypts Ciphertext
+}
+
+// Unwrapper decrypts what the old cluster's auto seal has encrypted.
+type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
+
+// parseWrapped reads the message in which every seal stores what it has encrypted.
+func parseWrapped(sealType string, b []byte) (Wrapped, error) {
+	blob, ok1 := parseMessage(b)
+	key, ok2 := parseMessage(blob.field(5).bytes)
+	w := Wrapped{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes}
+	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
+		return Wrapped{}, damaged("a key that its seal has encrypted is malformed")
+	}
+	return w, nil
+}
+
+// WithSeal unwraps with a transit or static seal that has the old cluster's key.
+func WithSeal(auto seal.Auto) Unwrapper {
+	return func(ctx context.Context, w Wrapped) (plain secret.Bytes, err error) {
+		if auto.Type() != w.SealType {
+			return nil, fmt.Errorf("%w: it is of type %q, but the configured seal is of type %q", ErrSeal, w.SealType, auto.Type())
+		}
+		if static, ok := auto.(*seal.Static); ok {
+			plain, err = static.OpenForeign(w.KeyID, w.IV, w.Ciphertext)
+		} else {
+			plain, err = auto.Unwrap(ctx, w.Ciphertext)
+		}
+		if errors.Is(err, secret.ErrOpen) {
+			return nil, fmt.Errorf("%w: the configured %s seal does not have the key that the old cluster used (%w)", ErrSeal, w.SealType, err)
+		}
+		return plain, err
+	}
+}
+
+// WithKey unwraps the root key with what its seal has decrypted elsewhere: the data key if there is one, or else the ciphertext itself.
+func WithKey(unwrapped secret.Bytes) Unwrapper {
+	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
+		if len(w.DataKey) == 0 {
+			return append(secret.Bytes{}, unwrapped...), nil
+		}
+		plain, err := openBox(unwrapped, append(append([]byte{}, w.IV...), w.Ciphertext...), nil)
+		if err != nil {
+			return nil, errUnwrapped
+		}
+		return plain, nil
+	}
+}
+
+var errUnwrapped = fmt.Errorf("%w: the unwrapped key is not the one of this data. Unwrap the key that 'vault operator import' prints for it", ErrSeal)
+
+// wrapped reads the record at path, which the seal has encrypted.
+func (s *Snapshot) wrapped(path string) (Wrapped, error) {
+	c, err := s.Seal()
+	if err != nil {
+		return Wrapped{}, err
+	}
+	if c.Shamir() {
+		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Give %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
+	}
+	r, found, err := s.raw(path)
+	if err != nil {
+		return Wrapped{}, err
+	}
+	if !found {
+		return Wrapped{}, damaged("%s is missing", path)
+	}
+	return parseWrapped(c.Type, r.value)
+}
+
+// UnsealAuto opens a snapshot that is under an auto seal.
+func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
+	w, err := s.wrapped(storedPath)
+	if err != nil {
+		return err
+	}
+	plain, err := unwrap(ctx, w)
+	if err != nil {
+		return err
+	}
+	defer plain.Zero()
+	root, err := parseStoredKeys(plain)
+	if err != nil {
+		return errUnwrapped
+	}
+	defer root.Zero()
+	if err = s.openRing(root); errors.Is(err, ErrKeys) {
+		return errUnwrapped
+	}
+	return err
+}
+
+// Recovery returns the number and threshold of an auto seal's recovery shares. It is zero if the cluster has none.
+func (s *Snapshot) Recovery() (Seal, error) {
+	r, found, err := s.raw(recoveryConfigPath)
+	if err != nil || !found {
+		return Seal{}, err
+	}
+	return parseSeal(r.value)
+}
+
+// RecoveryKey returns the key that the recovery shares combine to. The caller zeroes it.
+func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.Bytes, error) {
+	w, err := s.wrapped(recoveryKeyPath)
+	if err != nil {
+		return nil, err
+	}
+	return unwrap(ctx, w)
+}
+
+// VerifyRecovery returns the recovery key if shares combine to it, and an ErrKeys if they do not. The caller zeroes it.
+func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares [][]byte) (secret.Bytes, error) {
+	c, err := s.Recovery()
+	if err != nil {
+		return nil, err
+	}
+	if c.Threshold == 0 {
+		return nil, fmt.Errorf("%w: the old cluster has no recovery keys", ErrSeal)
+	}
+	given, err := c.combine(shares)
+	if err != nil {
+		return nil, err
+	}
+	defer given.Zero()
+	key, err := s.RecoveryKey(ctx, unwrap)
+	if err != nil {
+		return nil, err
+	}
+	if subtle.ConstantTimeCompare(key, given) != 1 {
+		key.Zero()
+		return nil, ErrKeys
+	}
+	return key, nil
+}

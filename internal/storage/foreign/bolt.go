@@ -1,0 +1,214 @@
+package foreign
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/fnv"
+	"io"
+)
+
+// This file reads bbolt databases. The bbolt library maps the file and trusts it: a damaged page is a memory fault, a cycle of pages overflows the
+// stack, and every page that was read counts as the process's memory. This reader checks each offset and holds one path of pages at a time.
+
+const (
+	boltMagic     = 0xED0CDAED
+	boltVersion   = 2
+	boltHeader    = 16 // bytes of a page's header, of each element, and of a bucket's header
+	boltMetaSize  = 64
+	boltBranch    = 0x01
+	boltLeaf      = 0x02
+	boltMaxDepth  = 32
+	boltMaxPage   = 4 * maxRecord // a leaf with up to four elements is never split
+	boltMinPage   = 512
+	boltLargePage = 64 << 10
+)
+
+var le = binary.LittleEndian
+
+// boltFile is a bbolt database at its last commit.
+type boltFile struct {
+	name     string // for errors
+	from     io.ReaderAt
+	pageSize uint64
+	pages    uint64
+	root     uint64
+	txid     uint64
+}
+
+// pairFunc is called with a key and its value, and returns false to stop.
+type pairFunc func(key, value []byte) (bool, error)
+
+// openBolt picks the newer valid one of the two meta pages, as bbolt does.
+func openBolt(name string, from io.ReaderAt, size int64) (*boltFile, error) {
+	db := readBoltMeta(from, 0)
+	for at := uint64(boltMinPage); at <= boltLargePage; at *= 2 {
+		if second := readBoltMeta(from, at); second != nil && second.pageSize == at {
+			if db == nil || second.txid > db.txid {
+				db = second
+			}
+			break
+		}
+	}
+	if db == nil {
+		return nil, damagedDir("%s is not a bbolt database", name)
+	}
+	db.name = name
+	if db.pages > uint64(size)/db.pageSize {
+		return nil, damagedDir("%s is truncated", name)
+	}
+	return db, nil
+}
+
+// readBoltMeta returns nil if there is no valid meta page at offset.
+func readBoltMeta(from io.ReaderAt, offset uint64) *boltFile {
+	m := make([]byte, boltMetaSize)
+	if _, err := from.ReadAt(m, int64(offset)+boltHeader); err != nil {
+		return nil
+	}
+	sum := fnv.New64a()
+	sum.Write(m[:56])
+	pageSize := uint64(le.Uint32(m[8:]))
+	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() || pageSize < boltMinPage || pageSize > boltLargePage {
+		return nil
+	}
+	return &boltFile{from: from, pageSize: pageSize, root: le.Uint64(m[16:]), pages: le.Uint64(m[40:]), txid: le.Uint64(m[48:])}
+}
+
+func (db *boltFile) malformed() error { return damagedDir("%s has a malformed page", db.name) }
+
+// page reads a page with its overflow pages.
+func (db *boltFile) page(id uint64) ([]byte, error) {
+	if id < 2 || id >= db.pages {
+		return nil, db.malformed()
+	}
+	page := make([]byte, db.pageSize)
+	if _, err := db.from.ReadAt(page, int64(id*db.pageSize)); err != nil {
+		return nil, fmt.Errorf("read %s: %w", db.name, err)
+	}
+	count := uint64(le.Uint32(page[12:])) + 1
+	if le.Uint64(page) != id || count > db.pages-id || count*db.pageSize > boltMaxPage {
+		return nil, db.malformed()
+	}
+	if count > 1 {
+		page = make([]byte, count*db.pageSize)
+		if _, err := db.from.ReadAt(page, int64(id*db.pageSize)); err != nil {
+			return nil, fmt.Errorf("read %s: %w", db.name, err)
+		}
+	}
+	return page, nil
+}
+
+// scan calls visit with the pairs of a top-level bucket whose keys are not below start, in order. A missing bucket is empty.
+func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
+	var header []byte
+	find := boltWalk{db: db, start: []byte(bucket), visit: func(key, value []byte) (bool, error) {
+		if string(key) == bucket {
+			header = value
+		}
+		return false, nil
+	}}
+	if _, err := find.descend(db.root, 0); err != nil || header == nil {
+		return err
+	}
+	if len(header) < boltHeader {
+		return db.malformed()
+	}
+	w := boltWalk{db: db, start: start, visit: visit}
+	var err error
+	if root := le.Uint64(header); root != 0 {
+		_, err = w.descend(root, 0)
+	} else { // a small bucket has its only page inline
+		_, err = w.walk(header[boltHeader:], 0)
+	}
+	return err
+}
+
+// get returns nil if the bucket has no such key.
+func (db *boltFile) get(bucket, key string) (found []byte, err error) {
+	err = db.scan(bucket, []byte(key), func(k, value []byte) (bool, error) {
+		if string(k) == key {
+			found = value
+		}
+		return false, nil
+	})
+	return found, err
+}
+
+// boltWalk is one pass over a tree of pages.
+type boltWalk struct {
+	db    *boltFile
+	start []byte
+	visit pairFunc
+	last  []byte // the previous key
+	read  uint64 // pages so far: a tree cannot have more than the file
+}
+
+func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
+	page, err := w.db.page(id)
+	if err != nil {
+		return false, err
+	}
+	if w.read += uint64(len(page)) / w.db.pageSize; w.read > w.db.pages || depth > boltMaxDepth {
+		return false, w.db.malformed()
+	}
+	return w.walk(page, depth)
+}
+
+func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
+	elements, leaf := boltElements(page)
+	if elements == nil || len(elements) == 0 && (depth > 0 || !leaf) {
+		return false, w.db.malformed()
+	}
+	for i, e := range elements {
+		switch {
+		case !leaf && i+1 < len(elements) && bytes.Compare(elements[i+1].key, w.start) <= 0:
+			continue
+		case !leaf:
+			more, err = w.descend(e.child, depth+1)
+		case bytes.Compare(e.key, w.last) <= 0:
+			return false, w.db.malformed()
+		case bytes.Compare(e.key, w.start) < 0:
+			continue
+		default:
+			w.last = e.key
+			more, err = w.visit(e.key, e.value)
+		}
+		if err != nil || !more {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// boltElement is a pair of a leaf, or a branch's first key of a child.
+type boltElement struct {
+	key, value []byte
+	child      uint64
+}
+
+// boltElements returns nil if the page is malformed.
+func boltElements(page []byte) (elements []boltElement, leaf bool) {
+	if len(page) < boltHeader {
+		return nil, false
+	}
+	kind, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
+	if kind != boltLeaf && kind != boltBranch || boltHeader*(count+1) > len(page) {
+		return nil, false
+	}
+	elements = make([]boltElement, count)
+	for i := range elements {
+		e := page[boltHeader*(i+1):] // an element's offset is relative to itself
+		field := func(n int) uint64 { return uint64(le.Uint32(e[4*n:])) }
+		at, keySize, valueSize := field(1), field(2), field(3)
+		if kind == boltBranch {
+			at, keySize, valueSize = field(0), field(1), 0
+			elements[i].child = le.Uint64(e[8:])
+		}
+		if at+keySize+valueSize > uint64(len(e)) {
+			return nil, false
+		}
+		elements[i].key, elements[i].value = e[at:at+keySize], e[at+keySize:at+keySize+valueSize]
+	}
+	return elements, kind == boltLeaf
+}

@@ -1,0 +1,188 @@
+package foreign
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// Kind is a storage backend of Vault.
+type Kind string
+
+// The backends whose directories can be read.
+const (
+	Raft Kind = "raft"
+	File Kind = "file"
+)
+
+// Names in a data directory.
+const (
+	stateFile  = "vault.db"
+	logFile    = "raft/raft.db"
+	nodeIDFile = "node-id"
+	coreDir    = "core"
+)
+
+// ErrInUse means that a running server has the directory open.
+var ErrInUse = errors.New("a running Vault or OpenBao is using the data directory")
+
+// dirError is an ErrDamaged that speaks of a directory instead of a snapshot.
+type dirError string
+
+func (e dirError) Error() string        { return "Vault's data directory cannot be read: " + string(e) }
+func (e dirError) Is(target error) bool { return target == ErrDamaged }
+
+func damagedDir(format string, args ...any) error { return dirError(fmt.Sprintf(format, args...)) }
+
+// Detect returns the backend that has left data in dir, or "" if none has. It looks at file names only. If both have, it returns Raft.
+func Detect(dir string) Kind {
+	switch {
+	case exists(dir, stateFile) || exists(dir, logFile):
+		return Raft
+	case hasFileData(dir):
+		return File
+	}
+	return ""
+}
+
+func exists(dir, name string) bool {
+	_, err := os.Lstat(filepath.Join(dir, name))
+	return err == nil
+}
+
+func hasFileData(dir string) bool {
+	return exists(dir, "core/_keyring") || exists(dir, "core/_seal-config")
+}
+
+// Position identifies an entry of a Raft log.
+type Position struct{ Index, Term uint64 }
+
+// Server is a member of a Raft cluster.
+type Server struct {
+	ID, Address string
+	Voter       bool
+}
+
+// Info is what a data directory shows without keys.
+type Info struct {
+	Kind        Kind
+	Initialized bool
+	Seal        Seal      // zero unless Initialized
+	Recovery    Seal      // the recovery shares of an auto seal; zero if there are none
+	ClusterName string    // only newer versions store it unencrypted
+	Fingerprint string    // the same on all nodes of a cluster: a hash of its encrypted ID. "" before the first unseal
+	Modified    time.Time // of vault.db; zero for File
+
+	// The rest is for Raft.
+	NodeID  string   // "" if Vault's configuration set node_id, which Vault then does not store
+	Applied Position // the last entry that vault.db has applied
+	// Last is the last entry of raft/raft.db, or Applied if that is later. The records are read as of Last. Of a majority of voters,
+	// the one with the highest Last (by term, then index) has every acknowledged write.
+	Last    Position
+	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown
+	Pending int      // writes after Applied, which are replayed from the log
+	Servers []Server // as of Last
+}
+
+// backend reads the stored records of one kind of directory.
+type backend interface {
+	get(key string) ([]byte, error) // nil if there is none
+	each(visit func(key string, value []byte) error) error
+	close() error
+}
+
+// Dir is a data directory of Vault or OpenBao, opened read-only. While a Raft directory is open, Vault cannot start on it.
+type Dir struct {
+	Info
+	from backend
+}
+
+// Inspect reads what dir shows without keys. Like ReadDir, it changes nothing.
+func Inspect(dir string) (Info, error) {
+	d, err := ReadDir(dir)
+	if err != nil {
+		return Info{}, err
+	}
+	return d.Info, d.Close()
+}
+
+// ReadDir opens a data directory. path may also name its vault.db or its core directory, which selects the backend.
+// It fails with ErrInUse while Vault runs on Raft data; the file backend has no lock. Damage is an ErrDamaged.
+func ReadDir(path string) (*Dir, error) {
+	path = filepath.Clean(path)
+	stat, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case !stat.IsDir():
+		return readRaftDir(path)
+	case filepath.Base(path) == coreDir && hasFileData(filepath.Dir(path)):
+		return readFileDir(filepath.Dir(path))
+	case Detect(path) == File:
+		return readFileDir(path)
+	case Detect(path) == "":
+		return nil, damagedDir("%s has neither %s nor core/_keyring: name the path of Vault's storage stanza", path, stateFile)
+	}
+	d, err := readRaftDir(filepath.Join(path, stateFile))
+	if err != nil || !hasFileData(path) {
+		return d, err
+	}
+	d.Close()
+	if !d.Initialized { // Raft was only the ha_storage
+		return readFileDir(path)
+	}
+	return nil, damagedDir("%s has data of both the raft and the file backend, and only Vault's configuration says which is current: "+
+		"name %s for raft or %s for file, or move the other away", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
+}
+
+// Close releases the directory.
+func (d *Dir) Close() error { return d.from.close() }
+
+// describe fills in what the unencrypted records say.
+func (d *Dir) describe() error {
+	values := map[string][]byte{}
+	for _, key := range []string{keyringPath, sealPath, recoveryConfigPath, clusterInfoPath, clusterNamePath} {
+		var err error
+		if values[key], err = d.from.get(key); err != nil {
+			return err
+		}
+	}
+	if d.Initialized = values[keyringPath] != nil; !d.Initialized {
+		return nil
+	}
+	if json.Unmarshal(values[sealPath], &d.Seal) != nil {
+		return damagedDir("its seal configuration (%s) is missing or malformed", sealPath)
+	}
+	if !d.Seal.Shamir() && json.Unmarshal(values[recoveryConfigPath], &d.Recovery) != nil {
+		d.Recovery = Seal{}
+	}
+	var cluster struct{ Name string }
+	if json.Unmarshal(values[clusterNamePath], &cluster) == nil {
+		d.ClusterName = cluster.Name
+	}
+	if info := values[clusterInfoPath]; info != nil {
+		sum := sha256.Sum256(info)
+		d.Fingerprint = hex.EncodeToString(sum[:16])
+	}
+	return nil
+}
+
+// OpenDir copies the records of a data directory into an unnamed file in tempDir, as Open does with a snapshot.
+func OpenDir(dir, tempDir string) (*Snapshot, error) {
+	d, err := ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer d.Close()
+	stream, err := d.Stream()
+	if err != nil {
+		return nil, err
+	}
+	defer stream.Close()
+	return Open(stream, tempDir)
+}

@@ -1,0 +1,67 @@
+package foreign
+
+import "google.golang.org/protobuf/encoding/protowire"
+
+// message is a Protocol Buffers message, parsed one level deep.
+type message []messageField
+
+type messageField struct {
+	number protowire.Number
+	bytes  []byte
+	varint uint64
+}
+
+// maxFields bounds the memory that parsing a message takes.
+const maxFields = 1 << 17
+
+// parseMessage returns false if b is malformed.
+func parseMessage(b []byte) (message, bool) {
+	var m message
+	for len(b) > 0 {
+		number, kind, n := protowire.ConsumeTag(b)
+		if n < 0 || len(m) == maxFields {
+			return nil, false
+		}
+		b = b[n:]
+		f := messageField{number: number}
+		switch kind {
+		case protowire.BytesType:
+			f.bytes, n = protowire.ConsumeBytes(b)
+		case protowire.VarintType:
+			f.varint, n = protowire.ConsumeVarint(b)
+		default:
+			n = protowire.ConsumeFieldValue(number, kind, b)
+		}
+		if n < 0 {
+			return nil, false
+		}
+		m, b = append(m, f), b[n:]
+	}
+	return m, true
+}
+
+// field returns the last field with this number, or a zero field.
+func (m message) field(number protowire.Number) (found messageField) {
+	for _, f := range m {
+		if f.number == number {
+			found = f
+		}
+	}
+	return found
+}
+
+// repeated parses the messages in a repeated field.
+func (m message) repeated(number protowire.Number) ([]message, bool) {
+	var all []message
+	for _, f := range m {
+		if f.number != number {
+			continue
+		}
+		inner, ok := parseMessage(f.bytes)
+		if !ok {
+			return nil, false
+		}
+		all = append(all, inner)
+	}
+	return all, true
+}

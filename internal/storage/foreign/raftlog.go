@@ -1,0 +1,147 @@
+package foreign
+
+import (
+	"encoding/binary"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/hashicorp/raft"
+)
+
+// A follower learns that an entry is committed only from the leader's next message. So its log can hold acknowledged writes that its vault.db lacks.
+// Replaying the whole log gives the state that this node would have after winning an election. That may include a write whose client got no response.
+
+// Operations in an entry of the log.
+const (
+	opDelete  = 1
+	opPut     = 2
+	opRestore = 4 // follows a snapshot restore, and changes no record
+)
+
+const (
+	maxPending  = 64 << 20 // bytes of the entries that are replayed
+	chunkWindow = 128      // applied entries that are searched for the first chunks of a large write
+	chunkPrefix = "raftchunking/"
+)
+
+// logEntry is the part of raft.Log that matters here.
+type logEntry struct {
+	Index, Term      uint64
+	Type             raft.LogType
+	Data, Extensions []byte
+}
+
+// replayer collects the writes of a log that vault.db lacks.
+type replayer struct {
+	name   string
+	info   *Info
+	writes map[string][]byte
+	chunks map[uint64][][]byte // by the ID of their write
+	size   int
+}
+
+// replay returns the records that the log changes after info.Applied, and updates info.
+func replay(log *boltFile, info *Info) (map[string][]byte, error) {
+	r := replayer{name: log.name, info: info, writes: map[string][]byte{}, chunks: map[uint64][][]byte{}}
+	start := info.Applied.Index - min(info.Applied.Index, chunkWindow)
+	err := log.scan("logs", binary.BigEndian.AppendUint64(nil, start), func(key, value []byte) (bool, error) {
+		var e logEntry
+		if decodeMsgpack(value, &e) != nil || len(key) != 8 || binary.BigEndian.Uint64(key) != e.Index {
+			return false, damagedDir("%s has a malformed entry", r.name)
+		}
+		return r.add(e)
+	})
+	return r.writes, err
+}
+
+func decodeMsgpack(b []byte, into any) error {
+	handle := &codec.MsgpackHandle{}
+	handle.MaxInitLen, handle.MaxDepth = 1024, 16
+	return codec.NewDecoderBytes(b, handle).Decode(into)
+}
+
+// add takes the next entry, and returns false if the rest of the log is obsolete.
+func (r *replayer) add(e logEntry) (bool, error) {
+	last := r.info.Last
+	if e.Index == r.info.Applied.Index && e.Term != last.Term || e.Index > last.Index && e.Term < last.Term {
+		return false, nil // a snapshot from a later leader has replaced these entries
+	}
+	applied := e.Index <= last.Index
+	if !applied {
+		if e.Index != last.Index+1 {
+			return false, damagedDir("%s continues at entry %d, but %s ends at %d: copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
+		}
+		if r.size += len(e.Data) + 64; r.size > maxPending {
+			return false, r.cannotReplay(e)
+		}
+		r.info.Last = Position{e.Index, e.Term}
+	}
+	switch {
+	case e.Type == raft.LogConfiguration && !applied:
+		return true, r.configure(e)
+	case e.Type != raft.LogCommand:
+		return true, nil
+	}
+	data, complete, ok := r.assemble(e)
+	switch {
+	case applied || ok && !complete:
+		return true, nil
+	case !ok || !r.apply(data):
+		return false, r.cannotReplay(e)
+	}
+	r.info.Pending++
+	return true, nil
+}
+
+func (r *replayer) cannotReplay(e logEntry) error {
+	return damagedDir("entry %d of %s is not in %s yet, and cannot be replayed here. Use another node's directory, or start and unseal Vault, and stop it again", e.Index, r.name, stateFile)
+}
+
+func (r *replayer) configure(e logEntry) error {
+	var c raft.Configuration
+	if decodeMsgpack(e.Data, &c) != nil {
+		return r.cannotReplay(e)
+	}
+	r.info.Servers = nil
+	for _, s := range c.Servers {
+		r.info.Servers = append(r.info.Servers, Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
+	}
+	return nil
+}
+
+// assemble joins the chunks into which Vault splits a write of over 512 KiB.
+func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
+	if len(e.Extensions) == 0 {
+		return e.Data, true, true
+	}
+	chunk, ok := parseMessage(e.Extensions)
+	id, number, count := chunk.field(1).varint, chunk.field(2).varint, chunk.field(3).varint
+	if !ok || number >= count || number != uint64(len(r.chunks[id])) {
+		return nil, false, false
+	}
+	if r.chunks[id] = append(r.chunks[id], e.Data); number+1 < count {
+		return nil, false, true
+	}
+	for _, part := range r.chunks[id] {
+		data = append(data, part...)
+	}
+	delete(r.chunks, id)
+	return data, true, true
+}
+
+// apply returns false for an operation that it does not know, such as OpenBao's conditional transactions.
+func (r *replayer) apply(data []byte) bool {
+	entry, ok1 := parseMessage(data)
+	operations, ok2 := entry.repeated(1)
+	for _, op := range operations {
+		key := string(op.field(3).bytes)
+		switch kind := op.field(1).varint; {
+		case kind == opPut && key != "":
+			r.writes[key] = append([]byte{}, op.field(4).bytes...)
+		case kind == opDelete:
+			r.writes[key] = nil
+		case kind != opRestore:
+			return false
+		}
+	}
+	return ok1 && ok2
+}

@@ -1,0 +1,108 @@
+package foreign
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop that server first", ErrInUse)
+
+// Stream returns the records in the format of a Raft snapshot. Close it before the Dir.
+//
+// The records are read twice, because tar needs their size first. So damage is found before anything is sent,
+// and a server that still writes to the file backend is noticed: the stream then fails before its checksums.
+func (d *Dir) Stream() (io.ReadCloser, error) {
+	if !d.Initialized {
+		return nil, damagedDir("it was never initialized, or its node never joined the cluster")
+	}
+	size, sum, err := d.writeState(io.Discard)
+	if err != nil {
+		return nil, err
+	}
+	r, w := io.Pipe()
+	s := &stream{r, make(chan struct{})}
+	go func() {
+		defer close(s.done)
+		w.CloseWithError(d.writeSnapshot(w, size, sum))
+	}()
+	return s, nil
+}
+
+// stream is a pipe whose Close waits for the writer.
+type stream struct {
+	*io.PipeReader
+	done chan struct{}
+}
+
+func (s *stream) Close() error {
+	err := s.PipeReader.Close()
+	<-s.done
+	return err
+}
+
+// writeState writes state.bin, and returns its size and checksum.
+func (d *Dir) writeState(w io.Writer) (size int64, sum []byte, err error) {
+	hash := sha256.New()
+	w = io.MultiWriter(w, hash)
+	var entry, framed []byte
+	err = d.from.each(func(key string, value []byte) error {
+		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
+		entry = protowire.AppendBytes(protowire.AppendTag(entry, 2, protowire.BytesType), value)
+		if len(entry) > maxRecord {
+			return damagedDir("the record %q has over %d bytes", key, maxRecord)
+		}
+		framed = protowire.AppendBytes(framed[:0], entry)
+		size += int64(len(framed))
+		_, err := w.Write(framed)
+		return err
+	})
+	return size, hash.Sum(nil), err
+}
+
+// writeSnapshot writes the archive around a state of this size and checksum.
+func (d *Dir) writeSnapshot(w io.Writer, size int64, sum []byte) error {
+	buffered := bufio.NewWriterSize(w, 64<<10)
+	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // the level is valid; ciphertext does not compress
+	files := tar.NewWriter(gz)
+	modified := d.Modified
+	if modified.IsZero() {
+		modified = time.Now()
+	}
+	begin := func(name string, size int64) error {
+		return files.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: modified})
+	}
+	add := func(name string, content []byte) error {
+		if err := begin(name, int64(len(content))); err != nil {
+			return err
+		}
+		_, err := files.Write(content)
+		return err
+	}
+	meta := fmt.Appendf(nil, `{"Version":1,"Index":%d,"Term":%d,"Size":%d}`, d.Last.Index, d.Last.Term, size)
+	if err := add("meta.json", meta); err != nil {
+		return err
+	}
+	if err := begin("state.bin", size); err != nil {
+		return err
+	}
+	_, again, err := d.writeState(files)
+	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && !bytes.Equal(again, sum) {
+		return errChanged
+	}
+	if err != nil {
+		return err
+	}
+	if err := add("SHA256SUMS", fmt.Appendf(nil, "%x  meta.json\n%x  state.bin\n", sha256.Sum256(meta), sum)); err != nil {
+		return err
+	}
+	return errors.Join(files.Close(), gz.Close(), buffered.Flush())
+}
