@@ -93,6 +93,11 @@ func (m *Mem) Apply(ctx context.Context, batch Batch) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	return m.apply(batch)
+}
+
+// apply writes batch if its checks hold. m.mu is held.
+func (m *Mem) apply(batch Batch) error {
 	for _, c := range batch.Checks {
 		if m.entries[c.Key].Version != c.Version {
 			return ErrConflict

@@ -47,7 +47,7 @@ func (s *Store) Restore(ctx context.Context, open func() (io.Reader, error), kee
 }
 
 // restore does the work of Store.Restore.
-func (r *restorer) restore(ctx context.Context, open func() (io.Reader, error), keep func(key string) bool) (err error) {
+func (r *restorer) restore(ctx context.Context, open func() (io.Reader, error), keep func(key string) bool) error {
 	if err := r.proposals.peer.writable(); err != nil {
 		return err
 	}
@@ -58,24 +58,29 @@ func (r *restorer) restore(ctx context.Context, open func() (io.Reader, error), 
 	if keep == nil {
 		keep = func(string) bool { return false }
 	}
-	err = r.readStream(open, func([]byte, []byte) error { return nil })
-	if err != nil {
+	if err := r.readStream(open, func([]byte, []byte) error { return nil }); err != nil {
 		return fmt.Errorf("raftstore: restore: %w", err)
 	}
-	id, err := r.proposals.propose(ctx, encodeBegin(), nil)
-	if err != nil {
-		return fmt.Errorf("raftstore: begin the restore: %w", err)
-	}
-	defer func() {
-		if err != nil && r.proposals.peer.fsm.staging.Load() == id { // give the space back; the next leader does it if this one cannot
-			_, _ = r.proposals.propose(context.WithoutCancel(ctx), encodeAbort(id), nil)
+	return r.staged(ctx, func(id uint64) error {
+		count, err := r.sendPairs(ctx, open, id, keep)
+		if err != nil {
+			return notChanged(err)
 		}
-	}()
-	count, err := r.sendPairs(ctx, open, id, keep)
+		return r.end(ctx, id, count, keep)
+	})
+}
+
+// staged begins a restore or a merge, and runs send with its ID. If send fails, it frees the space of the staged pairs.
+// The next leader does that if this one cannot.
+func (r *restorer) staged(ctx context.Context, send func(id uint64) error) error {
+	id, err := r.proposals.propose(context.WithoutCancel(ctx), encodeBegin(), nil)
 	if err != nil {
 		return notChanged(err)
 	}
-	return r.end(ctx, id, count, keep)
+	if err = send(id); err != nil && r.proposals.peer.fsm.staging.Load() == id {
+		_, _ = r.proposals.propose(context.WithoutCancel(ctx), encodeAbort(id), nil)
+	}
+	return err
 }
 
 // notChanged is err of an entry that changes nothing by itself.
@@ -107,27 +112,42 @@ func (r *restorer) readStream(open func() (io.Reader, error), pair func(key, sto
 // sendPairs replicates the pairs of the stream but those that keep names, and
 // returns how many.
 func (r *restorer) sendPairs(ctx context.Context, open func() (io.Reader, error), id uint64, keep func(string) bool) (count uint64, err error) {
-	entry := encodePairs(id)
-	send := func() error {
-		_, err := r.proposals.propose(ctx, entry, nil)
-		entry = encodePairs(id) // Raft may still hold the one before
-		return err
-	}
+	to := r.newPairSender(id)
 	err = r.readStream(open, func(key, stored []byte) error {
 		if keep(string(key)) {
 			return nil
 		}
-		count++
-		entry = appendPair(entry, key, stored[versionSize:])
-		if len(entry) < restorePiece {
-			return nil
-		}
-		return send()
+		return to.add(ctx, key, stored[versionSize:])
 	})
 	if err != nil {
 		return 0, err
 	}
-	return count, send()
+	return to.count, to.flush(ctx)
+}
+
+// pairSender replicates the pairs of a restore or a merge, many in each entry.
+type pairSender struct {
+	proposals *proposals
+	id, count uint64
+	entry     []byte
+}
+
+func (r *restorer) newPairSender(id uint64) *pairSender {
+	return &pairSender{proposals: r.proposals, id: id, entry: encodePairs(id)}
+}
+
+func (p *pairSender) add(ctx context.Context, key, value []byte) error {
+	p.count++
+	if p.entry = appendPair(p.entry, key, value); len(p.entry) < restorePiece {
+		return nil
+	}
+	return p.flush(ctx)
+}
+
+func (p *pairSender) flush(ctx context.Context) error {
+	_, err := p.proposals.propose(ctx, p.entry, nil)
+	p.entry = encodePairs(p.id) // Raft may still hold the old one
+	return err
 }
 
 // end sends the last entry while no write is under way, so that the keys

@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -14,15 +15,18 @@ const (
 	restorePairs = 1
 	restoreEnd   = 2
 	restoreAbort = 3
+	restoreMerge = 4
 )
 
 // restoreEntry is an entry of a restore. ID is the index of the one that began it.
 type restoreEntry struct {
 	kind  byte
 	id    uint64
-	count uint64          // end: pairs in all
+	count uint64          // end and merge: the number of pairs
 	pairs []storage.Write // pairs
 	keep  []string        // end: keys that stay as they are
+	empty []string        // merge: prefixes that must have no keys
+	batch storage.Batch   // merge: checks and deletes
 }
 
 func encodeBegin() []byte { return []byte{restoreVersion, restoreBegin} }
@@ -33,6 +37,15 @@ func encodePairs(id uint64) []byte {
 
 func encodeEnd(id, count uint64) []byte {
 	return binary.AppendUvarint(binary.AppendUvarint([]byte{restoreVersion, restoreEnd}, id), count)
+}
+
+func encodeMerge(id, count uint64, m storage.Merge) []byte {
+	entry := binary.AppendUvarint(binary.AppendUvarint([]byte{restoreVersion, restoreMerge}, id), count)
+	entry = appendField(entry, encodeEntry(m.Batch()))
+	for _, prefix := range m.Empty {
+		entry = appendField(entry, prefix)
+	}
+	return entry
 }
 
 func encodeAbort(id uint64) []byte {
@@ -64,6 +77,14 @@ func decodeRestore(data []byte) (e restoreEntry, err error) {
 		e.id, e.count = d.uvarint(), d.uvarint()
 		for d.err == nil && len(d.buf) > 0 {
 			e.keep = append(e.keep, string(d.bytes()))
+		}
+	case restoreMerge:
+		e.id, e.count = d.uvarint(), d.uvarint()
+		if e.batch, err = decodeEntry(d.bytes()); err != nil || slices.ContainsFunc(e.batch.Writes, func(w storage.Write) bool { return !w.Delete }) {
+			d.fail("malformed conditions of a merge")
+		}
+		for d.err == nil && len(d.buf) > 0 {
+			e.empty = append(e.empty, string(d.bytes()))
 		}
 	case restoreAbort:
 		e.id = d.uvarint()

@@ -52,41 +52,50 @@ func (f *fsm) restore(s *state, data []byte, index uint64) (out, err error) {
 	case e.kind == restoreBegin:
 		now = staging{id: index}
 		err = errors.Join(clearPrefix(batch, at.other()), batch.Set(stagingKey, now.encode(), nil))
-	case e.id != now.id || e.kind == restoreEnd && e.count != now.count:
+	case e.id != now.id || (e.kind == restoreEnd || e.kind == restoreMerge) && e.count != now.count:
 		out = fmt.Errorf("%w: the restore has been given up", storage.ErrConflict)
 	case e.kind == restorePairs:
 		now.count += uint64(len(e.pairs))
 		err = stage(batch, at.other(), e.pairs)
 		err = errors.Join(err, batch.Set(stagingKey, now.encode(), nil))
 	case e.kind == restoreEnd:
-		now = staging{}
-		moved = true
-		err = errors.Join(f.carry(s, batch, e.keep), batch.Delete(stagingKey, nil),
-			batch.Set(placeKey, place{at.other(), index}.encode(), nil))
+		moved, err = true, f.carry(s, batch, e.keep)
+	case e.kind == restoreMerge:
+		out, err = f.merge(s, e)
+		moved = out == nil
 	case e.kind == restoreAbort:
 		now = staging{}
 		err = errors.Join(clearPrefix(batch, at.other()), batch.Delete(stagingKey, nil))
 	}
+	if moved {
+		now = staging{}
+		err = errors.Join(err, batch.Delete(stagingKey, nil), batch.Set(placeKey, place{at.other(), index}.encode(), nil))
+	}
+	if err == nil {
+		err = batch.Commit(pebble.NoSync)
+	}
+	if err == nil && moved {
+		err = f.switchPlace(s, index, e.kind == restoreEnd)
+	}
 	if err != nil {
 		return nil, err
-	}
-	if err := batch.Commit(pebble.NoSync); err != nil {
-		return nil, err
-	}
-	if moved {
-		// Readers look twice where the data lies, so what lay there before goes
-		// only after they can see that it does no more.
-		s.folders.replace(index, func() {
-			s.known.replace(func() { s.place.Store(&place{at.other(), index}) })
-		})
-		f.replaced.Add(1)
-		if err := clearPrefix(s.db, at.prefix); err != nil {
-			return nil, err
-		}
 	}
 	f.staging.Store(now.id)
 	f.advance(index)
 	return out, nil
+}
+
+// switchPlace makes the staged pairs the data, and deletes the old data. After a merge, what was made from the old data stays valid.
+func (f *fsm) switchPlace(s *state, index uint64, replaced bool) error {
+	at := *s.place.Load()
+	// Readers check the place again after each read, so the old data is deleted only after the switch.
+	s.folders.replace(index, func() {
+		s.known.replace(func() { s.place.Store(&place{at.other(), index}) })
+	})
+	if replaced {
+		f.replaced.Add(1)
+	}
+	return clearPrefix(s.db, at.prefix)
 }
 
 // stage adds pairs under prefix; version 0 stands for the index of the entry

@@ -1,0 +1,34 @@
+package barrier
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Merge implements storage.Merger. As in Apply, the keyring's version is one of the checks, so a rotation meanwhile is a conflict.
+func (b *Barrier) Merge(ctx context.Context, m storage.Merge) error {
+	if b.Sealed() {
+		return ErrSealed
+	}
+	r, err := b.refresh(ctx)
+	if err != nil {
+		return err
+	}
+	plain := m.Puts
+	m.Checks = r.sealBatch(storage.Batch{Checks: m.Checks}).Checks
+	m.Puts = func(yield func(storage.Write, error) bool) {
+		for w, err := range plain {
+			if err == nil && b.Sealed() {
+				err = ErrSealed
+			}
+			if err == nil {
+				w.Value = r.seal(w.Key, w.Value)
+			}
+			if !yield(w, err) || err != nil {
+				return
+			}
+		}
+	}
+	return storage.ApplyMerge(ctx, b.store, m)
+}

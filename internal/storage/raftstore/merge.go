@@ -1,0 +1,170 @@
+package raftstore
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// A merge is replicated like a restore: every node gathers the new pairs beside its data, where nothing reads them. The last entry
+// checks the conditions, copies the existing data to the new pairs, and switches over. Until that switch the data is unchanged.
+
+// Merge implements storage.Merger. Reads go on throughout. Writes wait while the last entry copies the existing data.
+// Only that entry can have an unknown outcome, and ctx does not interrupt it.
+func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
+	if err := m.Batch().Validate(); err != nil {
+		return err
+	}
+	r := s.restorer
+	if err := r.proposals.peer.writable(); err != nil {
+		return err
+	}
+	if !r.running.TryLock() {
+		return fmt.Errorf("%w: a restore or another import is in progress", storage.ErrConflict)
+	}
+	defer r.running.Unlock()
+	return r.staged(ctx, func(id uint64) error {
+		count, err := r.sendPuts(ctx, id, m)
+		if err != nil {
+			return notChanged(err)
+		}
+		if _, err := r.proposals.propose(context.WithoutCancel(ctx), encodeMerge(id, count, m), nil); err != nil {
+			return fmt.Errorf("raftstore: commit the merge: %w", err)
+		}
+		return nil
+	})
+}
+
+// sendPuts replicates the new pairs of m, and returns their number.
+func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (uint64, error) {
+	to, last := r.newPairSender(id), ""
+	for w, err := range m.Puts {
+		if err != nil {
+			return 0, err
+		}
+		if w.Key <= last || w.Delete {
+			return 0, fmt.Errorf("%w: the keys of a merge must ascend", storage.ErrMalformed)
+		}
+		if err := (storage.Batch{Writes: []storage.Write{w}}).Validate(); err != nil {
+			return 0, err
+		}
+		last = w.Key
+		if err := to.add(ctx, []byte(w.Key), w.Value); err != nil {
+			return 0, err
+		}
+	}
+	return to.count, errors.Join(to.flush(ctx), ctx.Err())
+}
+
+// merge prepares the last entry of a merge: it copies the existing data to the staged pairs. If a condition fails, it copies nothing
+// and returns a storage.ErrConflict as refusal.
+//
+// The copy takes several Pebble batches, which do not advance the applied index. After a crash the entry is replayed, and finds some
+// of its copies. It tells them from staged pairs by their versions, which are not 0.
+func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
+	defer f.absent.reset()
+	if err := f.check(s, e.batch.Checks); errors.Is(err, storage.ErrConflict) {
+		return err, nil
+	} else if err != nil {
+		return nil, err
+	}
+	for _, prefix := range e.empty {
+		if found, err := s.hasPrefix(prefix); err != nil {
+			return nil, err
+		} else if found {
+			return fmt.Errorf("%w: there are keys below %s", storage.ErrConflict, prefix), nil
+		}
+	}
+	checked := make(map[string]bool, len(e.batch.Checks))
+	for _, c := range e.batch.Checks {
+		checked[c.Key] = true
+	}
+	err = s.eachExisting(func(key, _ []byte, staged bool) error {
+		if staged && !checked[string(key)] {
+			return fmt.Errorf("%w: %s exists", storage.ErrConflict, key)
+		}
+		return nil
+	})
+	if errors.Is(err, storage.ErrConflict) {
+		return err, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return nil, s.copyExisting(e.batch.Writes)
+}
+
+// hasPrefix reports whether any key begins with prefix.
+func (s *state) hasPrefix(prefix string) (bool, error) {
+	it, err := s.iterate(context.Background(), prefix, "")
+	if err != nil {
+		return false, err
+	}
+	found := it.First()
+	return found, it.Close()
+}
+
+// eachExisting calls visit with each key of the data, its stored value, and whether a staged pair has the same key.
+func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) (err error) {
+	existing, err := s.iterate(context.Background(), "", "")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, existing.Close()) }()
+	other := s.place.Load().other()
+	staging, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{other}, UpperBound: []byte{other + 1}})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, staging.Close()) }()
+	var wanted []byte
+	for ok := existing.First(); ok; ok = existing.Next() {
+		key := existing.Key()[1:]
+		wanted = append(append(wanted[:0], other), key...)
+		staged := staging.SeekGE(wanted) && bytes.Equal(staging.Key(), wanted) && bytes.HasPrefix(staging.Value(), make([]byte, versionSize))
+		stored, err := existing.ValueAndErr()
+		if err = errors.Join(err, staging.Error()); err != nil {
+			return err
+		}
+		if len(stored) < versionSize {
+			return fmt.Errorf("a value of %d bytes: %w", len(stored), errCorrupt)
+		}
+		if err := visit(key, stored, staged); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyExisting copies the data to the staged pairs with its versions, except for keys that are staged or among deletes.
+func (s *state) copyExisting(deletes []storage.Write) error {
+	deleted := make(map[string]bool, len(deletes))
+	for _, w := range deletes {
+		deleted[w.Key] = true
+	}
+	at, batch := *s.place.Load(), s.db.NewBatch()
+	defer func() { _ = batch.Close() }() // frees memory; Commit has reported
+	var version [versionSize]byte
+	err := s.eachExisting(func(key, stored []byte, staged bool) error {
+		if staged || deleted[string(key)] {
+			return nil
+		}
+		binary.BigEndian.PutUint64(version[:], at.version(binary.BigEndian.Uint64(stored)))
+		if err := setDeferred(batch, at.other(), string(key), version[:], stored[versionSize:]); err != nil || batch.Len() < restorePiece {
+			return err
+		}
+		err := batch.Commit(pebble.NoSync)
+		_ = batch.Close()
+		batch = s.db.NewBatch()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return batch.Commit(pebble.NoSync)
+}

@@ -1,0 +1,183 @@
+package stage
+
+import (
+	"context"
+	"crypto/cipher"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+)
+
+const (
+	scratchPattern = ".import-stage-*"
+	memtableSize   = 8 << 20
+	cacheSize      = 4<<20 + 2*memtableSize // Pebble takes its memtables out of the cache
+	// reserve is the disk space that staging leaves to the running server, beyond the room that the commit will need.
+	reserve = 96 << 20
+)
+
+// NoRoomError says that the disk is too full to stage and commit the changes. Its sizes are bytes.
+type NoRoomError struct{ Free, Needed uint64 }
+
+func (e *NoRoomError) Error() string {
+	return fmt.Sprintf("%d MiB of disk space are free, and more than %d MiB are needed", e.Free>>20, e.Needed>>20)
+}
+
+// Scratch is a temporary storage.Store for staged changes. Its values are encrypted with a key that exists only in memory, so the
+// files that a crash leaves cannot be read. It ignores the checks of batches. One goroutine uses it at a time.
+type Scratch struct {
+	db      *pebble.DB
+	fs      vfs.FS
+	dir     string
+	aead    cipher.AEAD
+	version uint64
+	size    uint64 // bytes written
+}
+
+// OpenScratch creates a Scratch in a new folder inside dir. With "" it stays in memory.
+func OpenScratch(dir string) (s *Scratch, err error) {
+	key := secret.NewKey()
+	defer key.Zero()
+	s = &Scratch{fs: vfs.NewMem()}
+	if s.aead, err = secret.NewAEAD(key); err != nil {
+		return nil, err
+	}
+	if dir != "" {
+		if s.dir, err = os.MkdirTemp(dir, scratchPattern); err != nil {
+			return nil, fmt.Errorf("stage: %w", err)
+		}
+		s.fs = vfs.Default
+	}
+	opts := &pebble.Options{FS: s.fs, DisableWAL: true, CacheSize: cacheSize, MemTableSize: memtableSize, MaxOpenFiles: 200, Logger: quiet{}}
+	opts.L0CompactionThreshold, opts.L0StopWritesThreshold = 12, 36
+	opts.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
+	for i := range opts.Levels {
+		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+	}
+	if s.db, err = pebble.Open(s.dir, opts); err != nil {
+		return nil, fmt.Errorf("stage: %w", errors.Join(err, os.RemoveAll(s.dir)))
+	}
+	return s, nil
+}
+
+// Close deletes the Scratch.
+func (s *Scratch) Close() error { return errors.Join(s.db.Close(), os.RemoveAll(s.dir)) }
+
+// RemoveLeftovers deletes the scratch folders that a crash has left in dir.
+func RemoveLeftovers(dir string) error {
+	entries, _ := os.ReadDir(dir) // a missing folder has none
+	for _, e := range entries {
+		if left, _ := filepath.Match(scratchPattern, e.Name()); left {
+			if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
+				return fmt.Errorf("stage: delete the files of an interrupted import: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
+// Get implements storage.Store.
+func (s *Scratch) Get(ctx context.Context, key string) (storage.Entry, error) {
+	if err := ctx.Err(); err != nil {
+		return storage.Entry{}, fmt.Errorf("stage: read: %w", err)
+	}
+	stored, closer, err := s.db.Get([]byte(key))
+	if errors.Is(err, pebble.ErrNotFound) {
+		return storage.Entry{}, nil
+	}
+	if err != nil {
+		return storage.Entry{}, fmt.Errorf("stage: read: %w", err)
+	}
+	defer closer.Close()
+	version, n := binary.Uvarint(stored)
+	value, err := s.aead.Open([]byte{}, nil, stored[max(n, 0):], []byte(key))
+	if err != nil {
+		return storage.Entry{}, fmt.Errorf("stage: the staged value of %s is corrupt", key)
+	}
+	return storage.Entry{Value: value, Version: version}, nil
+}
+
+// Version implements storage.Store.
+func (s *Scratch) Version(ctx context.Context, key string) (uint64, error) {
+	e, err := s.Get(ctx, key)
+	clear(e.Value)
+	return e.Version, err
+}
+
+// FolderChanges implements storage.Store. It knows of none.
+func (s *Scratch) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
+	return storage.Changes{}, nil
+}
+
+// Keys implements storage.Store.
+func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		it, err := s.db.NewIterWithContext(ctx, nil)
+		if err != nil {
+			yield("", fmt.Errorf("stage: list: %w", err))
+			return
+		}
+		defer func() { _ = it.Close() }() // repeats it.Error
+		for ok := it.SeekGE([]byte(max(prefix, after))); ok && ctx.Err() == nil; ok = it.Next() {
+			key := string(it.Key())
+			if !strings.HasPrefix(key, prefix) || key != after && !yield(key, nil) {
+				return
+			}
+		}
+		if err := errors.Join(it.Error(), ctx.Err()); err != nil {
+			yield("", fmt.Errorf("stage: list: %w", err))
+		}
+	}
+}
+
+// Apply implements storage.Store.
+func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
+	if err := errors.Join(b.Validate(), ctx.Err()); err != nil {
+		return err
+	}
+	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
+	// The commit writes everything twice more: to the log, and to the state.
+	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < reserve+2*s.size {
+		return &NoRoomError{Free: usage.AvailBytes, Needed: reserve + 2*s.size}
+	}
+	s.version++
+	batch := s.db.NewBatch()
+	defer func() { _ = batch.Close() }() // frees memory; Commit has reported
+	var stored []byte
+	for _, w := range b.Writes {
+		var err error
+		if key := []byte(w.Key); w.Delete {
+			err = batch.Delete(key, nil)
+		} else {
+			stored = s.aead.Seal(binary.AppendUvarint(stored[:0], s.version), nil, w.Value, key)
+			err = batch.Set(key, stored, nil)
+		}
+		if err != nil {
+			return fmt.Errorf("stage: write: %w", err)
+		}
+	}
+	if err := batch.Commit(pebble.NoSync); err != nil {
+		return fmt.Errorf("stage: write: %w", err)
+	}
+	return nil
+}
+
+// quiet drops Pebble's log. Errors that matter reach the caller.
+type quiet struct{}
+
+func (quiet) Infof(string, ...any)  {}
+func (quiet) Errorf(string, ...any) {}
+
+// Fatalf must not return, by Pebble's contract.
+func (quiet) Fatalf(format string, args ...any) { panic("stage: " + fmt.Sprintf(format, args...)) }

@@ -1,0 +1,165 @@
+// Package stage owns changes that are too large for one batch. A Store collects them beside the real store, where nothing serves or
+// sweeps them. Commit makes all of them visible at once. A Store that is dropped has changed nothing.
+package stage
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// firstVersion is added to the versions of staged keys, so that they differ from all versions of the base.
+const firstVersion = 1 << 62
+
+// Store is a storage.Store that reads as base would after Commit. One goroutine uses it at a time.
+type Store struct {
+	base    storage.Store
+	staged  storage.Store
+	read    map[string]uint64 // the versions of the keys that were found in base
+	deleted map[string]bool   // keys of base
+	empty   []string
+}
+
+// New stages changes to base in staged, which is empty.
+func New(base, staged storage.Store) *Store {
+	return &Store{base: base, staged: staged, read: map[string]uint64{}, deleted: map[string]bool{}}
+}
+
+// ExistsError says that a staged key exists in the base, and that the writer did not know.
+type ExistsError struct{ Key string }
+
+func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s exists already", e.Key) }
+
+// Get implements storage.Store.
+func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
+	e, err := s.staged.Get(ctx, key)
+	if e.Exists() {
+		e.Version += firstVersion
+	}
+	if err != nil || e.Exists() || s.deleted[key] {
+		return e, err
+	}
+	if e, err = s.base.Get(ctx, key); err != nil {
+		return e, err
+	}
+	if before, ok := s.read[key]; ok && before != e.Version {
+		return storage.Entry{}, storage.ErrConflict
+	}
+	if e.Exists() {
+		s.read[key] = e.Version
+	}
+	return e, nil
+}
+
+// Version implements storage.Store.
+func (s *Store) Version(ctx context.Context, key string) (uint64, error) {
+	e, err := s.Get(ctx, key)
+	clear(e.Value)
+	return e.Version, err
+}
+
+// FolderChanges implements storage.Store. It knows of none.
+func (s *Store) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
+	return storage.Changes{}, nil
+}
+
+// Keys implements storage.Store.
+func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
+		defer stop()
+		existing, failed, more := next()
+		// upTo yields the keys of the base before key, and skips key itself. With "" it yields all that are left.
+		upTo := func(key string) bool {
+			for ; more && (failed != nil || key == "" || existing <= key); existing, failed, more = next() {
+				if failed != nil {
+					yield("", failed)
+					return false
+				}
+				if existing != key && !s.deleted[existing] && !yield(existing, nil) {
+					return false
+				}
+			}
+			return true
+		}
+		for key, err := range s.staged.Keys(ctx, prefix, after) {
+			if err != nil {
+				yield("", err)
+				return
+			}
+			if !upTo(key) || !yield(key, nil) {
+				return
+			}
+		}
+		upTo("")
+	}
+}
+
+// Apply implements storage.Store. It only stages the batch, so it never calls Applied.
+// It has one writer, and Commit checks what was read from the base, so it need not look at the batch's checks.
+func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
+	for _, w := range b.Writes {
+		if !w.Delete {
+			delete(s.deleted, w.Key)
+			continue
+		}
+		version, err := s.base.Version(ctx, w.Key)
+		if err != nil {
+			return err
+		}
+		if _, read := s.read[w.Key]; read {
+			s.deleted[w.Key] = true
+		} else if version != 0 {
+			return &ExistsError{w.Key}
+		}
+	}
+	return s.staged.Apply(ctx, storage.Batch{Writes: b.Writes})
+}
+
+// RequireEmpty makes Commit fail if the base has a key that begins with prefix by then.
+func (s *Store) RequireEmpty(prefix string) { s.empty = append(s.empty, prefix) }
+
+// Check returns an *ExistsError if Commit would overwrite a key of the base that was never read.
+func (s *Store) Check(ctx context.Context) error {
+	for key, err := range s.base.Keys(ctx, "", "") {
+		if err != nil {
+			return err
+		}
+		if _, read := s.read[key]; read {
+			continue
+		}
+		if version, err := s.staged.Version(ctx, key); err != nil {
+			return err
+		} else if version != 0 {
+			return &ExistsError{key}
+		}
+	}
+	return nil
+}
+
+// Commit applies all staged changes to the base, which must be a storage.Merger. It returns storage.ErrConflict, and changes nothing,
+// if a key that was read has changed, or if a staged key has appeared in the base.
+func (s *Store) Commit(ctx context.Context) error {
+	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.empty}
+	for _, key := range slices.Sorted(maps.Keys(s.read)) {
+		m.Checks = append(m.Checks, storage.Check{Key: key, Version: s.read[key]})
+	}
+	m.Puts = func(yield func(storage.Write, error) bool) {
+		for key, err := range s.staged.Keys(ctx, "", "") {
+			var e storage.Entry
+			if err == nil {
+				e, err = s.staged.Get(ctx, key)
+			}
+			more := yield(storage.Write{Key: key, Value: e.Value}, err)
+			clear(e.Value)
+			if !more || err != nil {
+				return
+			}
+		}
+	}
+	return storage.ApplyMerge(ctx, s.base, m)
+}
