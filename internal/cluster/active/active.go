@@ -42,6 +42,7 @@ type Config struct {
 	Metrics *metrics.Registry // nil: nothing is measured
 	Inspect sys.Inspect
 	Lockout lockout.Defaults
+	Scratch func() (Scratch, error) // opens the temporary store of an import
 	// Version and BuildDate are this server's own.
 	Version, BuildDate string
 	APIAddr            string // URL at which clients reach this node; "": nobody knows
@@ -93,7 +94,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
 	}
-	s := &Session{store: c.Store, mounts: deps.Mounts, browsers: deps.Browser, stop: func() {}, importing: importing{logger: c.Logger}}
+	s := &Session{store: c.Store, mounts: deps.Mounts, browsers: deps.Browser, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}

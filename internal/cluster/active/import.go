@@ -2,6 +2,7 @@ package active
 
 import (
 	"context"
+	"io"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
@@ -9,30 +10,47 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// importing sees that one import runs at a time.
+// Scratch is a temporary store that holds an import until it is committed.
+type Scratch interface {
+	storage.Store
+	io.Closer
+}
+
+// importing runs one import at a time.
 type importing struct {
-	busy   atomic.Bool
-	logger hclog.Logger
+	busy    atomic.Bool
+	scratch func() (Scratch, error)
+	logger  hclog.Logger
 }
 
-// Import takes over an opened snapshot of Vault or OpenBao.
+// Import imports an opened snapshot of Vault or OpenBao.
 func (s *Session) Import(ctx context.Context, from *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
-	return s.alone(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, from, o) })
+	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, from, o) })
 }
 
-// Place takes over an export into the namespace that o names.
+// Place imports an export into the namespace that o names.
 func (s *Session) Place(ctx context.Context, from migrate.Records, o migrate.Options) (*takeover.Report, error) {
-	return s.alone(func(c migrate.Config) (*takeover.Report, error) { return migrate.Place(ctx, c, from, o) })
+	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Place(ctx, c, from, o) })
 }
 
-// alone has one import run at a time.
-func (s *Session) alone(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
+// runImport gives run a scratch store, unless another import is in progress.
+func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
 	if !s.importing.busy.CompareAndSwap(false, true) {
-		return nil, engine.Errorf(engine.Unavailable, "another import is under way: wait until it is over")
+		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")
 	}
 	defer s.importing.busy.Store(false)
-	return run(migrate.Config{Store: s.store, Mounts: s.mounts, Logger: s.importing.logger})
+	scratch, err := s.importing.scratch()
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err := scratch.Close(); err != nil {
+			s.importing.logger.Warn("cannot delete the temporary files of an import; the next start deletes them", "error", err)
+		}
+	}()
+	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Logger: s.importing.logger})
 }

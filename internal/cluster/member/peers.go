@@ -27,6 +27,7 @@ type PeerState struct {
 	Hostname string `json:"hostname"`
 	APIAddr  string `json:"api_addr"`
 	Version  string `json:"version"`
+	Merges   bool   `json:"merges"` // it can apply the Raft entry of a merge
 
 	LastContact time.Duration `json:"last_contact"` // since the leader was heard, in ns; negative: never
 	LastTerm    uint64        `json:"last_term"`

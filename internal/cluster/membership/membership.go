@@ -93,7 +93,7 @@ func (m *Membership) Serve(mux *http.ServeMux) {
 func (m *Membership) state(of *member.Member) member.PeerState {
 	host, _ := os.Hostname() // "" is as good as anything
 	_, err := m.Roster.node.Active()
-	out := member.PeerState{NodeID: m.config.Files.NodeID, Sealed: of.Barrier.Sealed(), Active: err == nil, Leaving: m.Departure.leaving.Load(), Hostname: host, APIAddr: m.config.APIAddr, Version: m.config.Version}
+	out := member.PeerState{NodeID: m.config.Files.NodeID, Sealed: of.Barrier.Sealed(), Active: err == nil, Leaving: m.Departure.leaving.Load(), Hostname: host, APIAddr: m.config.APIAddr, Version: m.config.Version, Merges: true}
 	stats := of.Store.Stats()
 	out.LastTerm, out.LastIndex = lastTerm(of), stats.LastIndex
 	switch {

@@ -16,6 +16,9 @@ import (
 // Import takes over what r holds: a snapshot of Vault or OpenBao, which the shares of its cluster's unseal key open, or an export. It is received
 // whole and checked before anything changes. token is the caller's.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, shares [][]byte, o migrate.Options) (*takeover.Report, error) {
+	if err := s.checkMembersMerge(ctx); err != nil {
+		return nil, err
+	}
 	file := bufio.NewReader(r)
 	if head, _ := file.Peek(1); string(head) == "{" {
 		return s.importExport(ctx, session, file, token, o)
@@ -31,6 +34,18 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	s.logger.Info("importing a snapshot of another server", "records", from.Len(), "dry_run", o.DryRun)
 	report, err := session.Import(ctx, from, o)
 	return report, lost(refused(err))
+}
+
+// checkMembersMerge refuses an import while a member runs an earlier release, which would stop at the Raft entry that commits it.
+// A member that is down cannot be asked. If it is such a release, it stops at that entry until it is upgraded.
+func (s *Snapshots) checkMembersMerge(ctx context.Context) error {
+	m := s.node.Member()
+	for _, other := range m.Others() {
+		if state, err := m.AskState(ctx, other.Address); err == nil && !state.Merges {
+			return engine.Invalidf("nothing was imported: the node %q runs an earlier release; upgrade all nodes first", other.ID)
+		}
+	}
+	return nil
 }
 
 // refused is err, as an error of the request where the snapshot or its keys are at fault.

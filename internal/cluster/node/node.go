@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
 // Config describes a node.
@@ -101,6 +102,7 @@ func New(config Config) *Node {
 	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, lock: lock, auto: config.Unseal.Seal, targets: len(config.Join.Targets), logger: n.logger}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr = config.APIAddr
+	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(config.Dir) }
 	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, n.Unsealer}, n.logger
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { gauges(n.ctx, emit, n.State(), n.Member(), n.Session()) })
 	return n
@@ -119,6 +121,9 @@ func (n *Node) Start(forwarded http.Handler) error {
 	}
 	if identity != nil {
 		if _, err := n.Enter(identity); err != nil {
+			return err
+		}
+		if err := stage.RemoveLeftovers(n.config.Dir); err != nil { // now that this process has locked the folder
 			return err
 		}
 	} else if len(n.config.Join.Targets) > 0 {

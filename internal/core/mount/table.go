@@ -215,6 +215,12 @@ type doomed struct {
 	Entry     Entry  `json:"entry"`
 }
 
+// Disabled reports whether the mount with this UUID was disabled, and its data is still to be deleted.
+func Disabled(ctx context.Context, store storage.Store, uuid string) (bool, error) {
+	version, err := store.Version(ctx, doomedPrefix+uuid)
+	return version != 0, err
+}
+
 // Settle ends what a disabled mount has lent, as far as it can, and says whether
 // nothing is left: until then its data is kept, which ending may need.
 type Settle func(ctx context.Context, ns string, e Entry) (bool, error)

@@ -61,3 +61,16 @@ func (h *home) free(id, path string) error {
 	}
 	return nil
 }
+
+// describeKey names what is stored at key in the API's terms, where it can.
+func describeKey(key string) string {
+	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
+		_, rest, _ = strings.Cut(rest, "/")
+		for prefix, what := range map[string]string{"policy/": "policy", "password-policy/": "password policy", "token/role/": "token role"} {
+			if name, ok := strings.CutPrefix(rest, prefix); ok {
+				return fmt.Sprintf("the %s %q", what, name)
+			}
+		}
+	}
+	return fmt.Sprintf("the record %q", key)
+}

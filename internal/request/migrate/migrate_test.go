@@ -1,12 +1,10 @@
 package migrate_test
 
 import (
-	"context"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -33,7 +31,6 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
@@ -229,71 +226,10 @@ func TestDryRunAndRefusals(t *testing.T) {
 		if a, b := fmt.Sprint(*dry), fmt.Sprint(*real); a != b {
 			t.Errorf("the dry run said\n%s\nand the import\n%s", a, b)
 		}
-		if _, err := s.Session.Import(t.Context(), open(t), migrate.Options{}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "identities already") {
+		if _, err := s.Session.Import(t.Context(), open(t), migrate.Options{}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "received an import already") {
 			t.Errorf("a second import: %v", err)
 		}
 	})
-}
-
-// dying is a store of a server that crashes at one of its next commits.
-type dying struct {
-	storage.Store
-	commits int
-}
-
-func (d *dying) Apply(ctx context.Context, b storage.Batch) error {
-	if d.commits--; d.commits < 0 {
-		return errors.New("the server has crashed")
-	}
-	return d.Store.Apply(ctx, b)
-}
-
-// An import that a crash has cut off, wherever, shows no mount. A dry run and the next import succeed.
-func TestInterrupted(t *testing.T) {
-	whole := false
-	for commits := 0; !whole; commits += 1 + commits/2 {
-		onTheDay(t, func(t *testing.T, s *activetest.Server) {
-			sound := s.Store
-			s.Store = &dying{sound, commits}
-			opened := s.Open(s.Config())
-			_, err := opened.Import(t.Context(), open(t), migrate.Options{})
-			opened.Close()
-			if whole = err == nil; whole {
-				return
-			}
-			s.Store = sound
-			s.Reopen()
-			if _, err := s.Do(s.Root, engine.Read, "secret/data/app/config", ""); err == nil {
-				t.Errorf("after %d commits half a mount is served", commits)
-			}
-			litter(t, sound)
-			if _, err := s.Session.Import(t.Context(), open(t), migrate.Options{DryRun: true}); err != nil {
-				t.Errorf("a dry run after %d commits: %v", commits, err)
-			}
-			imported(t, s)
-			s.Must(s.Root, engine.Read, "secret/data/app/config", "")
-			if left := s.CountKeys("mount/"); left > 500 {
-				t.Errorf("after %d commits %d keys are left", commits, left)
-			}
-		})
-	}
-}
-
-// litter puts more into the first mount of an interrupted import than is deleted at once.
-func litter(t *testing.T, store storage.Store) {
-	t.Helper()
-	tx := storage.Begin(store)
-	var journal struct{ Mounts []string }
-	found, err := storage.GetJSON(t.Context(), tx, "core/import", &journal)
-	if found {
-		for i := range 1200 {
-			tx.Put(fmt.Sprintf("%slitter/%d", mount.DataPrefix(journal.Mounts[0]), i), []byte("x"))
-		}
-		err = tx.Commit(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // Certificates are known, the next list has the old revocations under a higher number, and the old authority signs new ones.

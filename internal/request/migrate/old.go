@@ -31,7 +31,6 @@ type realm struct {
 	moved    bool // it was the root, and is none here
 	mounts   []*oldMount
 	table    mount.Table // here, as it will be
-	version  uint64      // of the table that was here
 
 	tokens     *token.Store
 	identities *identity.Store

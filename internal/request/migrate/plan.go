@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/strongroom/strongroom/engine"
@@ -13,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// plan reads what there is, sees that there is room for it here, and fills the mount tables, which nobody sees before reveal.
+// plan reads what there is, checks that it collides with nothing here, and fills the mount tables in memory.
 func (r *run) plan(ctx context.Context) error {
 	if err := r.readRealms(); err != nil {
 		return err
@@ -39,109 +38,89 @@ func (r *run) plan(ctx context.Context) error {
 	return nil
 }
 
-// prepare gives in what every namespace has.
+// prepare opens the mount table, identities and tokens of the namespace that in becomes.
 func (r *run) prepare(ctx context.Context, in *realm) (err error) {
 	in.issuers = map[string]string{}
-	tx := storage.Begin(r.store)
 	if in.adopted == nil {
-		if in.table, err = mount.Load(ctx, tx, in.id); err != nil {
-			return err
-		}
-		if in.version, err = tx.Version(ctx, mount.Key(in.id)); err != nil {
-			return err
-		}
-		if err := r.vacant(ctx, tx, in); err != nil {
-			return err
-		}
+		err = r.openHome(ctx, in)
 	} else {
 		in.table = mount.System()
-		if version, err := tx.Version(ctx, token.HashKey(in.id)); err != nil {
-			return err
-		} else if version == 0 { // there is one if an import was interrupted
-			token.Initialize(tx, in.id)
-			if err := tx.Commit(ctx); err != nil {
-				return err
-			}
-		}
+		tx := storage.Begin(r.store)
+		token.Initialize(tx, in.id)
+		err = tx.Commit(ctx)
+	}
+	if err != nil {
+		return err
 	}
 	in.identities = identity.Open(in.id)
 	in.tokens, err = token.Open(ctx, r.store, in.id)
 	return err
 }
 
-// vacant refuses a namespace that has identities: their names and those that come could be one.
-func (r *run) vacant(ctx context.Context, tx *storage.Tx, in *realm) error {
-	left, err := r.leftover(ctx)
-	if err != nil || left != nil && left.Namespace == in.id {
+// openHome loads the mount table of the namespace that receives the import. It refuses one that has received an import's tokens,
+// since another import would revive those that were revoked. It also refuses one with identities, whose names could collide.
+func (r *run) openHome(ctx context.Context, in *realm) (err error) {
+	if in.table, err = mount.Load(ctx, storage.Begin(r.store), in.id); err != nil {
 		return err
 	}
-	for _, what := range []string{"entity", "group"} {
-		for _, err := range tx.Keys(ctx, "ns/"+in.id+"/identity/"+what+"/id/", "") {
-			if err == nil {
-				err = engine.Invalidf("%s has identities already (vault list identity/%s/id): import into a new one, before anybody logs in", r.home.called(), what)
-			}
+	for _, must := range []struct{ prefix, problem string }{
+		{"token/old-keys", "has received an import already: for another one, use a new cluster or namespace"},
+		{"identity/entity/id/", "has identities already (vault list identity/entity/id): import into a new one, before anybody logs in"},
+		{"identity/group/id/", "has identities already (vault list identity/group/id): import into a new one, before anybody logs in"},
+	} {
+		if empty, err := r.requireEmpty(ctx, "ns/"+in.id+"/"+must.prefix); err != nil {
 			return err
+		} else if !empty {
+			return engine.Invalidf("nothing was imported: %s %s", r.home.called(), must.problem)
 		}
 	}
 	return nil
 }
 
-// makeRoom takes an empty mount out of the way of e, and refuses one that holds something.
+// makeRoom removes an empty mount at the path of e. It refuses one with data, and an e whose data is in the cluster already.
 func (r *run) makeRoom(ctx context.Context, in *realm, e mount.Entry) error {
-	if at, ok := r.home.mounts[e.UUID]; ok && (in.moved || in.adopted != nil) {
-		return engine.Invalidf("the mount %s%s is here already, at %s: the same data can be in a cluster once", in.path, e.Path, at)
+	if at, ok := r.home.mounts[e.UUID]; ok {
+		return engine.Invalidf("nothing was imported: the mount %s%s is here already, at %s, and the same data can be in a cluster only once", in.path, e.Path, at)
 	}
-	if own, ok := in.table.Find(e.Path); ok && own.UUID != e.UUID {
-		used, err := r.used(ctx, own.UUID)
-		if err != nil {
+	if disabled, err := mount.Disabled(ctx, r.Store, e.UUID); err != nil {
+		return err
+	} else if disabled { // the sweeper would delete the imported data too
+		return engine.Invalidf("nothing was imported: an earlier copy of the mount %s%s is still being deleted; wait until its leases are revoked", in.path, e.Path)
+	}
+	if own, ok := in.table.Find(e.Path); ok {
+		if empty, err := r.requireEmpty(ctx, mount.DataPrefix(own.UUID)); err != nil {
 			return err
-		}
-		if used {
-			return engine.Invalidf("something is mounted at %s%s here, and it holds data: disable it, or import into a new cluster", in.path, e.Path)
+		} else if !empty {
+			return engine.Invalidf("nothing was imported: something is mounted at %s%s here, and it holds data: disable it, or import into a new cluster", in.path, e.Path)
 		}
 		in.table.Entries = slices.DeleteFunc(in.table.Entries, func(x mount.Entry) bool { return x.Path == e.Path })
 	}
 	return nil
 }
 
-// used says whether a mount here holds anything.
-func (r *run) used(ctx context.Context, uuid string) (bool, error) {
-	for _, err := range r.store.Keys(ctx, mount.DataPrefix(uuid), "") {
-		return true, err
+// saveTables writes the mount tables and the new namespaces. It comes last, so that other namespaces may change until then.
+func (r *run) saveTables(ctx context.Context) error {
+	var adopted []namespace.Adopted
+	w := &writer{store: r.store}
+	for _, in := range r.realms {
+		if in.adopted != nil {
+			adopted = append(adopted, *in.adopted)
+		}
+		if err := w.do(ctx, func(tx *storage.Tx) error { return in.table.Save(tx, in.id) }); err != nil {
+			return err
+		}
 	}
-	return false, nil
-}
-
-// reveal has the cluster serve what was written, in one commit that also has the keys in with.
-func (r *run) reveal(ctx context.Context, with []string) error {
-	for {
-		tx := storage.Begin(r.store)
+	if err := w.do(ctx, func(tx *storage.Tx) error {
 		tree, err := namespace.Load(ctx, tx)
 		if err != nil {
 			return err
 		}
-		var adopted []namespace.Adopted
-		for _, in := range r.realms {
-			if in.adopted != nil {
-				adopted = append(adopted, *in.adopted)
-			} else if version, err := tx.Version(ctx, mount.Key(in.id)); err != nil {
-				return err
-			} else if _, dry := r.store.(*rehearsal); version != in.version && !dry {
-				return engine.Invalidf("somebody has changed the mounts of %s during the import: nothing is served of it; start it again", r.home.called())
-			}
-			if err := in.table.Save(tx, in.id); err != nil {
-				return err
-			}
+		if home := tree.ByID(r.home.ID); home == nil || home.Deleting {
+			return storage.ErrConflict
 		}
-		if err := tree.Adopt(tx, adopted); err != nil {
-			return err
-		}
-		for _, key := range with {
-			tx.Put(key, nil)
-		}
-		tx.Delete(journalKey)
-		if err := tx.Commit(ctx); !errors.Is(err, storage.ErrConflict) {
-			return err
-		}
+		return tree.Adopt(tx, adopted)
+	}); err != nil {
+		return err
 	}
+	return w.flush(ctx)
 }

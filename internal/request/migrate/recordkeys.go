@@ -71,7 +71,7 @@ func (p *placement) inNamespace(ctx context.Context, w *writer, ns, rest string,
 	part, name, _ := strings.Cut(rest, "/")
 	switch part {
 	case "mounts", "audit":
-		return nil // reveal writes the tables
+		return nil // saveTables writes the tables
 	case "quota":
 		if name == "rules" && ns == namespace.RootID {
 			p.report.Lose("sys/quotas", "quotas are of the whole cluster: set them there")
@@ -202,10 +202,5 @@ func (p *placement) dueKey(ctx context.Context, w *writer, key string) error {
 		}
 		item = id + "/" + uuid + "/" + own
 	}
-	stored := lease.DueKey(at, kind, item)
-	if at < p.soon {
-		p.due = append(p.due, stored)
-		return nil
-	}
-	return w.put(ctx, stored, nil)
+	return w.put(ctx, lease.DueKey(at, kind, item), nil)
 }

@@ -5,16 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
-	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Records calls visit with all records of an export, in the order of their keys. It can be called again.
@@ -22,51 +19,21 @@ type Records func(visit func(key string, value []byte) error) error
 
 // Place imports an export into a namespace of a running cluster, which becomes what the root was there.
 func Place(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
-	if o.DryRun || o.FailOnLoss {
-		report, err := place(ctx, c, from, o.Namespace, true)
-		if err != nil || o.DryRun {
-			return report, err
+	return atomically(ctx, c, o, func(r *run) error {
+		p := &placement{run: r, mounts: map[string]*takeover.Mount{}, renamed: map[string]string{}, parents: map[string]string{}}
+		if err := p.survey(ctx, from); err != nil {
+			return err
 		}
-		if !report.Whole() {
-			return nil, engine.Invalidf("nothing was imported: fail_on_loss is set, and this would not come along:\n%s", report.Losses(shownLosses))
+		w := &writer{store: p.store}
+		if err := from(func(key string, value []byte) error { return p.write(ctx, w, key, value) }); err != nil {
+			return err
 		}
-	}
-	return place(ctx, c, from, o.Namespace, false)
-}
-
-func place(ctx context.Context, c Config, from Records, into string, dry bool) (*takeover.Report, error) {
-	home, err := findHome(ctx, c.Store, into)
-	if err != nil {
-		return nil, err
-	}
-	p := &placement{
-		run:     &run{Config: c, source: &source{home: home, report: takeover.NewReport(dry)}, store: c.Store},
-		mounts:  map[string]*takeover.Mount{},
-		renamed: map[string]string{}, parents: map[string]string{}, soon: time.Now().Add(time.Hour).Unix(),
-	}
-	if dry {
-		p.store = rehearse(c.Store)
-	}
-	if err := p.survey(ctx, from); err != nil {
-		return nil, err
-	}
-	if err := p.begin(ctx, p.uuids); err != nil {
-		return nil, err
-	}
-	w := &writer{store: p.store}
-	err = from(func(key string, value []byte) error { return p.write(ctx, w, key, value) })
-	if err == nil {
-		err = w.flush(ctx)
-	}
-	if err == nil {
+		if err := w.flush(ctx); err != nil {
+			return err
+		}
 		p.conclude()
-		err = p.reveal(ctx, p.due)
-	}
-	if err != nil {
-		p.abandon(ctx)
-		return nil, err
-	}
-	return p.report, nil
+		return p.saveTables(ctx)
+	})
 }
 
 // placement is one import of an export into a namespace.
@@ -77,8 +44,6 @@ type placement struct {
 	renamed map[string]string          // UUIDs of the server's own mounts in the old root: those here
 	parents map[string]string          // of tokens of the other namespaces: ID.namespace, both
 	tokens  int                        // of the old root
-	soon    int64                      // what is due before is served with the mounts: whoever sweeps does not know these until then
-	due     []string
 }
 
 // survey reads the namespaces and mount tables, and sees that there is room for them.
@@ -151,16 +116,8 @@ func (p *placement) parent(ns string, value []byte) error {
 
 // table fills the mount table of in with the entries of old.
 func (p *placement) table(ctx context.Context, in *realm, old mount.Table) (err error) {
-	tx := storage.Begin(p.store)
 	if in.moved {
-		in.identities = identity.Open(in.id)
-		if in.table, err = mount.Load(ctx, tx, in.id); err != nil {
-			return err
-		}
-		if in.version, err = tx.Version(ctx, mount.Key(in.id)); err != nil {
-			return err
-		}
-		if err := p.vacant(ctx, tx, in); err != nil {
+		if err := p.openHome(ctx, in); err != nil {
 			return err
 		}
 	}

@@ -76,8 +76,15 @@ func (s *Server) Config() active.Config {
 	types := map[string]mount.Type{"kv": {Factory: kv.Factory}, "login": {Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return login{}, nil }}}
 	maps.Copy(types, s.Types)
 	return active.Config{Store: s.Store, Node: &node{}, Logger: hclog.NewNullLogger(), Limits: mount.Limits{Default: 768 * time.Hour, Max: 768 * time.Hour},
-		Types: types, Lockout: s.Lockout, Audit: s.Audit, APIAddr: "https://vault.example.com:8200"}
+		Types: types, Lockout: s.Lockout, Audit: s.Audit, APIAddr: "https://vault.example.com:8200",
+		Scratch: func() (active.Scratch, error) { return scratch{NewLazy()}, nil }}
 }
+
+// scratch stages an import in memory, without goroutines, so that it works on a fake clock.
+type scratch struct{ *Lazy }
+
+// Close implements io.Closer.
+func (scratch) Close() error { return nil }
 
 // Open opens another Session, which ends with the test.
 func (s *Server) Open(c active.Config) *active.Session {

@@ -1,0 +1,44 @@
+package migrate
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// journalKey marks an import that an earlier release did not finish. Those wrote directly to the cluster's storage.
+const journalKey = "core/import"
+
+type journal struct {
+	Mounts    []string `json:"mounts"`    // UUIDs
+	Namespace string   `json:"namespace"` // ID of the target
+}
+
+// handleLeftovers refuses a target in which an earlier release has left half an import: nobody can tell its tokens and policies from
+// the cluster's own. For any other target it deletes that import's mount data, which nothing serves.
+func handleLeftovers(ctx context.Context, store storage.Store, h *home, dryRun bool) error {
+	left := journal{Namespace: namespace.RootID}
+	if found, err := storage.GetJSON(ctx, store, journalKey, &left); err != nil || !found {
+		return err
+	}
+	if left.Namespace == h.ID {
+		return engine.Invalidf("nothing was imported: an earlier release left half an import in %s, and its tokens and policies may be in force; import into a new cluster or namespace", h.called())
+	}
+	for _, uuid := range left.Mounts {
+		if _, served := h.mounts[uuid]; served || dryRun {
+			continue
+		}
+		if disabled, err := mount.Disabled(ctx, store, uuid); err != nil {
+			return err
+		} else if disabled { // its leases may still need the data
+			continue
+		}
+		if err := mount.Erase(ctx, store, uuid); err != nil {
+			return err
+		}
+	}
+	return nil
+}
