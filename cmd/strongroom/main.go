@@ -30,7 +30,9 @@ func main() {
 	}
 	programs["server"] = func(ctx context.Context, args []string) int { return server.Main(ctx, args, os.Stdout, os.Stderr) }
 	programs["tls"] = func(ctx context.Context, args []string) int { return tlssecret.Main(ctx, args, os.Stdout, os.Stderr) }
-	os.Exit(cli.Run(ctx, os.Args, cli.ProcessIO(), build, programs))
+	process := cli.ProcessIO()
+	process.UnwrapOldSeal = server.UnwrapOldSeal
+	os.Exit(cli.Run(ctx, os.Args, process, build, programs))
 }
 
 // isPlugin tells whether the program is called as kubectl calls its plugins.

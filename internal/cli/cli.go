@@ -20,6 +20,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 	"golang.org/x/term"
+
+	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
 // Exit codes. `status` and `operator init -status` give 2 a meaning of their own.
@@ -42,6 +44,8 @@ type IO struct {
 	ReadPassword func(ctx context.Context) ([]byte, error)
 	// OutIsTerminal and ErrIsTerminal allow a closing newline after -field, and colours.
 	OutIsTerminal, ErrIsTerminal bool
+	// UnwrapOldSeal decrypts a root key with the seal in a server's configuration file. It is passed in because only the server reads such files.
+	UnwrapOldSeal func(ctx context.Context, configPath string, root foreign.Wrapped) ([]byte, error)
 }
 
 // ProcessIO is the IO of the running process.

@@ -3,12 +3,12 @@ package cli
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"maps"
 	"mime/multipart"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,47 +16,56 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
+
+const importHelp = `
+Imports the data of a Vault or OpenBao cluster: secrets with all versions, policies, mounts, users, tokens, keys
+and certificates. This cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, the data
+directory of a stopped server (storage "raft" or "file"), a tar archive of one, or a file from 'operator export'.
+
+    $ {cmd} -dry-run old.snap
+    $ {cmd} old.snap
+    $ {cmd} /vault/data
+    $ {cmd} -identity=key.txt all.age
+    $ gpg -d all.gpg | {cmd} -
+
+-namespace imports into an existing, empty namespace of a running cluster.
+
+    $ {cmd} -namespace=team old.snap
+
+-from copies a running server through its API, and keeps syncing changes until it is interrupted. It copies what
+the token in VAULT_FROM_TOKEN may read, and reports what the API does not expose.
+
+    $ {cmd} -from=https://old:8200
+
+For a snapshot or directory, the command asks for the old cluster's unseal keys. Or pipe them in: one per line,
+or the output of 'operator init -format=json'. A transit or static seal opens with -seal-config. For any other
+auto seal, the command prints how to unwrap the key, and asks for the result.
+
+    $ {cmd} -seal-config=vault.hcl old.snap
+
+It needs a root token of this cluster, or sudo on sys/storage/raft/snapshot-import.`
 
 func importCommand() *command {
 	return &command{
 		name: "import", synopsis: "Move a whole Vault or OpenBao cluster in",
-		usage: "[options] FILE|-from=ADDRESS", max: 1, output: formatted,
-		help: `
-Takes over the data of a Vault or OpenBao cluster from its Raft snapshot: secrets with all versions, policies,
-mounts, users, tokens, keys and certificates. This cluster must be new. Clients go on with what they have.
-It does the same with a file of 'operator export'.
-
-    $ {cmd} -dry-run old.snap
-    $ {cmd} old.snap
-    $ {cmd} -identity=key.txt all.age
-    $ gpg -d all.gpg | {cmd} -
-
--namespace imports into a namespace of a running cluster, which has to be there, and be new.
-
-    $ {cmd} -namespace=team old.snap
-
--from copies a running server through its API, and goes on with what changes there until it is interrupted. It
-takes what the token in VAULT_FROM_TOKEN may read, and says what the API does not give.
-
-    $ {cmd} -from=https://old:8200
-
-For a snapshot, the command asks for the unseal keys of the old cluster. Or pipe them in: one a line, or what
-'operator init -format=json' answered there. It needs a root token of this cluster, or sudo on
-sys/storage/raft/snapshot-import.`,
+		usage: "[options] PATH|-from=ADDRESS", max: 1, output: formatted,
+		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
 			dry := f.Bool("dry-run", false, "Change nothing, and say what would come along and what would not.")
 			strict := f.Bool("fail-on-loss", false, "Change nothing if anything would not come along.")
 			identity := f.String("identity", "", "`File` with the private key of age that opens an export.")
+			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, whose transit or static seal opens the data.")
 			var old oldServer
 			old.declare(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				switch {
 				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Name the file of a snapshot or an export, or a running server with -from")
+					return usagef("Name a snapshot, a data directory or an export, or a running server with -from")
 				case old.address != "" && (*dry || *strict):
 					return usagef("-dry-run and -fail-on-loss are for files: with -from, copy to a server that you can throw away")
+				case old.address != "" && *sealConfig != "":
+					return usagef("-seal-config is for a snapshot or a data directory, not for -from")
 				case old.address != "":
 					report, err := c.copyFrom(ctx, client, &old)
 					if err != nil {
@@ -64,77 +73,42 @@ sys/storage/raft/snapshot-import.`,
 					}
 					return c.print(report, func() string { return describeImport(report) })
 				}
-				file, err := c.openImport(c.args[0], *identity)
-				if err != nil {
-					return err
-				}
-				defer file.Close()
-				var keys []string
-				if !file.export() {
-					if keys, err = c.foreignKeys(ctx, file); err != nil {
-						return err
-					}
-				}
-				report, err := sendImport(ctx, client, file, keys, map[string]string{"dry_run": strconv.FormatBool(*dry), "fail_on_loss": strconv.FormatBool(*strict), "namespace": client.Namespace()})
-				if err != nil {
-					return apiError("Error importing", err)
-				}
-				return c.print(report, func() string { return describeImport(report) })
+				options := url.Values{"dry_run": {strconv.FormatBool(*dry)}, "fail_on_loss": {strconv.FormatBool(*strict)}, "namespace": {client.Namespace()}}
+				return c.importFile(ctx, client, *identity, *sealConfig, options)
 			}).action()
 		},
 	}
 }
 
-// foreignKeys gets as many unseal keys as the snapshot in file needs.
-func (c *call) foreignKeys(ctx context.Context, file *importFile) ([]string, error) {
-	if file.opened == nil {
-		return nil, usagef("What is on stdin is no export. Name the file of a snapshot: stdin may have its keys")
-	}
-	seal, err := foreign.ReadSeal(file)
+// importFile imports the snapshot, data directory or export that the argument names.
+func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
+	file, err := c.openImport(c.args[0], identity)
 	if err != nil {
-		return nil, usagef("Error reading the snapshot: %w", err)
+		return err
 	}
-	if !seal.Shamir() {
-		return nil, usagef("The snapshot is under a seal of the type %q: migrate the old cluster to unseal keys, and take another one", seal.Type)
-	}
-	if c.ReadPassword == nil {
-		text, err := c.pipedSecret("Unseal Key")
+	defer file.Close()
+	if !file.export() {
+		keys, err := c.foreignKeys(ctx, file, sealConfig)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		return pipedKeys(text), nil
+		maps.Copy(fields, keys)
 	}
-	var keys []string
-	for n := range seal.Threshold {
-		key, err := c.secretInput(ctx, fmt.Sprintf("Unseal Key %d of %d of the old cluster", n+1, seal.Threshold))
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, key)
+	report, err := sendImport(ctx, client, file, fields)
+	if err != nil {
+		return apiError("Error importing", err)
 	}
-	return keys, nil
+	return c.print(report, func() string { return describeImport(report) })
 }
 
-// pipedKeys are the keys in text: one a line, or in the JSON of `operator init`.
-func pipedKeys(text string) []string {
-	var answer struct {
-		Keys []string `json:"unseal_keys_b64"`
-	}
-	if json.Unmarshal([]byte(text), &answer) == nil && len(answer.Keys) > 0 {
-		return answer.Keys
-	}
-	return strings.Fields(text)
-}
-
-// sendImport sends file with the keys and options before it.
-func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, keys []string, options map[string]string) (*takeover.Report, error) {
+// sendImport sends a form with the fields, and then file.
+func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fields url.Values) (*takeover.Report, error) {
 	var head bytes.Buffer
 	form := multipart.NewWriter(&head)
-	for _, key := range keys {
-		_ = form.WriteField("key", key) // a Buffer takes all
-	}
-	for name, value := range options {
-		_ = form.WriteField(name, value)
+	for name, values := range fields {
+		for _, value := range values {
+			_ = form.WriteField(name, value) // a Buffer never fails
+		}
 	}
 	if _, err := form.CreateFormFile("snapshot", "old.snap"); err != nil {
 		return nil, err

@@ -10,6 +10,8 @@ import (
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
+
+	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
 // The first bytes of the files that an import accepts.
@@ -19,11 +21,12 @@ const (
 	pgpArmorHead = "-----BEGIN PGP MESSAGE"
 )
 
-// importFile is what an import reads: a file, or stdin.
+// importFile is what an import reads: a file, a data directory, or stdin.
 type importFile struct {
 	io.ReadSeeker
-	head    []byte // its first bytes
-	opened  *os.File
+	head    []byte       // its first bytes
+	opened  io.Closer    // nil for stdin
+	dir     *foreign.Dir // nil unless it is a data directory
 	decrypt []age.Identity
 }
 
@@ -34,6 +37,8 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 		buffered := bufio.NewReader(c.Stdin)
 		f.head, _ = buffered.Peek(64)
 		f.ReadSeeker = &pipe{from: buffered}
+	} else if dir, err := c.openDataDir(name); dir != nil || err != nil {
+		return dir, err
 	} else {
 		file, err := os.Open(name)
 		if err != nil {
@@ -78,6 +83,14 @@ func (f *importFile) open(identity string) error {
 
 // export says whether the file is an export, and not a snapshot.
 func (f *importFile) export() bool { return f.decrypt != nil || bytes.HasPrefix(f.head, []byte("{")) }
+
+// sealing reads how a snapshot or data directory is sealed.
+func (f *importFile) sealing() (foreign.Sealing, error) {
+	if f.dir != nil {
+		return f.dir.Sealing()
+	}
+	return foreign.ReadSeal(f)
+}
 
 // Close closes the file.
 func (f *importFile) Close() error {

@@ -13,9 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import takes over what r holds: a snapshot of Vault or OpenBao, which the shares of its cluster's unseal key open, or an export. It is received
+// Import takes over what r holds: a snapshot of Vault or OpenBao, which keys open, or an export. It is received
 // whole and checked before anything changes. token is the caller's.
-func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, shares [][]byte, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersMerge(ctx); err != nil {
 		return nil, err
 	}
@@ -28,7 +28,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 		return nil, refused(err)
 	}
 	defer from.Close()
-	if err := from.Unseal(shares); err != nil {
+	if err := from.UnsealWith(ctx, keys); err != nil {
 		return nil, refused(err)
 	}
 	s.logger.Info("importing a snapshot of another server", "records", from.Len(), "dry_run", o.DryRun)

@@ -40,6 +40,7 @@ func snapshotRoutes() []engine.Route {
 func importFields() []engine.Field {
 	return []engine.Field{
 		{Name: "key", Type: engine.StringList, Help: "Form field: an unseal key of the snapshot. Repeat it for each key."},
+		{Name: "unwrapped_key", Help: "Form field: instead of key, for a snapshot under an auto seal: the key that the seal has unwrapped, in base64."},
 		{Name: "namespace", Help: "Form field: the namespace to import into."},
 		{Name: "dry_run", Type: engine.Bool, Help: "Form field: report only, and import nothing."},
 		{Name: "fail_on_loss", Type: engine.Bool, Help: "Form field: import nothing if anything would be left out."},

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
 // An import arrives as a form (multipart/form-data): the unseal keys and options first, the snapshot or export last, so that it is never held in memory.
@@ -39,7 +41,7 @@ type imported struct {
 
 // importForm has the fields before the snapshot.
 type importForm struct {
-	shares  [][]byte
+	keys    foreign.Credentials
 	options migrate.Options
 	fields  map[string]any // as policies and the audit log see them
 }
@@ -60,7 +62,7 @@ func (s *snapshots) take(x *exchange, session node.Session) error {
 	if formErr != nil {
 		return formErr
 	}
-	report, err := s.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.shares, form.options)
+	report, err := s.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
 	if err == nil {
 		writeJSON(x.w, http.StatusOK, imported{RequestID: x.id, Data: report, MountType: "system"})
 	}
@@ -102,11 +104,16 @@ func (f *importForm) read(part *multipart.Part) error {
 		keys, _ := f.fields["key"].([]string)
 		f.fields["key"] = append(keys, string(text))
 		share, err := decodeShare(string(text))
-		if err == nil && len(f.shares) == maxImportKeys {
+		if err == nil && len(f.keys.Shares) == maxImportKeys {
 			err = errors.New("too many keys")
 		}
-		f.shares = append(f.shares, share)
+		f.keys.Shares = append(f.keys.Shares, share)
 		return err
+	case "unwrapped_key":
+		f.fields["unwrapped_key"] = string(text)
+		if f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(text)); err != nil {
+			return engine.Invalidf("unwrapped_key must be base64")
+		}
 	case "namespace":
 		f.options.Namespace = string(text)
 		f.fields["namespace"] = f.options.Namespace
@@ -117,7 +124,7 @@ func (f *importForm) read(part *multipart.Part) error {
 		f.options.FailOnLoss, err = strconv.ParseBool(string(text))
 		f.fields["fail_on_loss"] = f.options.FailOnLoss
 	default:
-		return engine.Invalidf("the form has a field %q, which is not known: key, namespace, dry_run, fail_on_loss and snapshot are", part.FormName())
+		return engine.Invalidf("the form has a field %q, which is not known: key, unwrapped_key, namespace, dry_run, fail_on_loss and snapshot are", part.FormName())
 	}
 	if err != nil {
 		return engine.Invalidf("%s must be true or false", part.FormName())
@@ -126,7 +133,8 @@ func (f *importForm) read(part *multipart.Part) error {
 }
 
 func (f *importForm) forget() {
-	for _, share := range f.shares {
+	f.keys.Unwrapped.Zero()
+	for _, share := range f.keys.Shares {
 		clear(share)
 	}
 }

@@ -1,6 +1,7 @@
 package foreign
 
 import (
+	"bytes"
 	"context"
 	"crypto/subtle"
 	"errors"
@@ -19,6 +20,48 @@ type Wrapped struct {
 	DataKey    []byte // a cloud's key service encrypts only this key, which encrypts Ciphertext
 }
 
+// Sealed returns the part that the seal's key service must decrypt.
+func (w Wrapped) Sealed() []byte {
+	if len(w.DataKey) > 0 {
+		return w.DataKey
+	}
+	return w.Ciphertext
+}
+
+// Accepts reports whether unwrapped, the plaintext of Sealed, yields a root key.
+func (w Wrapped) Accepts(unwrapped []byte) bool {
+	plain, err := WithKey(unwrapped)(context.Background(), w)
+	defer plain.Zero()
+	if err != nil {
+		return false
+	}
+	root, err := parseStoredKeys(plain)
+	root.Zero()
+	return err == nil
+}
+
+// byAutoSeal tells the value from one under an unseal key, which has nothing but a ciphertext.
+func (w Wrapped) byAutoSeal() bool {
+	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
+}
+
+var errMigrating = fmt.Errorf("%w: its root key is not under the seal that its configuration names, so a seal migration was interrupted. "+
+	"Finish the migration in Vault and copy the data again, or use a snapshot from before it", ErrSeal)
+
+// Credentials open a snapshot: unseal keys, or the key that its auto seal has unwrapped.
+type Credentials struct {
+	Shares    [][]byte
+	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
+}
+
+// UnsealWith opens the snapshot with the kind of credentials that was given.
+func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
+	if len(c.Unwrapped) > 0 {
+		return s.UnsealAuto(ctx, WithKey(c.Unwrapped))
+	}
+	return s.Unseal(c.Shares)
+}
+
 // Unwrapper decrypts what the old cluster's auto seal has encrypted.
 type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
 
@@ -28,7 +71,7 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	key, ok2 := parseMessage(blob.field(5).bytes)
 	w := Wrapped{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes}
 	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
-		return Wrapped{}, damaged("a key that its seal has encrypted is malformed")
+		return Wrapped{}, damaged("a key that its seal has encrypted is missing or malformed")
 	}
 	return w, nil
 }
@@ -83,7 +126,8 @@ func (s *Snapshot) wrapped(path string) (Wrapped, error) {
 	if !found {
 		return Wrapped{}, damaged("%s is missing", path)
 	}
-	return parseWrapped(c.Type, r.value)
+	sealing, err := newSealing(c, r.value)
+	return sealing.Root, err
 }
 
 // UnsealAuto opens a snapshot that is under an auto seal.

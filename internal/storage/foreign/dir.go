@@ -99,7 +99,8 @@ type backend interface {
 // Dir is a data directory of Vault or OpenBao, opened read-only. While a Raft directory is open, Vault cannot start on it.
 type Dir struct {
 	Info
-	from backend
+	from     backend
+	unpacked string // a temporary directory that Close removes
 }
 
 // Inspect reads what dir shows without keys. Like ReadDir, it changes nothing.
@@ -141,7 +142,22 @@ func ReadDir(path string) (*Dir, error) {
 }
 
 // Close releases the directory.
-func (d *Dir) Close() error { return d.from.close() }
+func (d *Dir) Close() error {
+	err := d.from.close()
+	if d.unpacked != "" {
+		err = errors.Join(err, os.RemoveAll(d.unpacked))
+	}
+	return err
+}
+
+// Sealing reads how the data is sealed.
+func (d *Dir) Sealing() (Sealing, error) {
+	stored, err := d.from.get(storedPath)
+	if err != nil {
+		return Sealing{}, err
+	}
+	return newSealing(d.Seal, stored)
+}
 
 // describe fills in what the unencrypted records say.
 func (d *Dir) describe() error {

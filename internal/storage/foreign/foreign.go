@@ -46,6 +46,7 @@ type Snapshot struct {
 	last   loaded
 
 	unsealKey secret.Bytes
+	hidden    map[int]bool // numbers of the records that are temporary files
 }
 
 // block is a run of records in the file.
@@ -94,7 +95,7 @@ func (s *Snapshot) from(key string) iter.Seq2[record, error] {
 			for number := s.blocks[at-1].first; len(b) > 0; number++ {
 				name, value, rest := cutPair(b)
 				b = rest
-				if string(name) < key {
+				if string(name) < key || s.hidden[number] {
 					continue
 				}
 				if !yield(record{number, string(name), value}, nil) {

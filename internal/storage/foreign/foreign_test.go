@@ -50,7 +50,7 @@ func snapshot(t testing.TB) (file []byte, shares [][]byte) {
 
 func TestReadsARealSnapshot(t *testing.T) {
 	file, shares := snapshot(t)
-	if seal, err := ReadSeal(bytes.NewReader(file)); err != nil || seal != (Seal{"shamir", 5, 3}) {
+	if seal, err := ReadSeal(bytes.NewReader(file)); err != nil || seal.Seal != (Seal{"shamir", 5, 3}) {
 		t.Errorf("the seal is %v (%v)", seal, err)
 	}
 	s, err := Open(bytes.NewReader(file), t.TempDir())

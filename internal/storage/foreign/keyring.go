@@ -35,11 +35,11 @@ func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
 // Seal reads how the snapshot is sealed.
 func (s *Snapshot) Seal() (Seal, error) {
-	r, _, err := s.raw(sealPath)
+	r, found, err := s.raw(sealPath)
 	if err != nil {
 		return Seal{}, err
 	}
-	if r.key != sealPath {
+	if !found {
 		r.value = nil
 	}
 	return parseSeal(r.value)
@@ -113,6 +113,9 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 		return nil, err
 	}
 	plain, err := openBox(key, w.Ciphertext, nil)
+	if err != nil && w.byAutoSeal() {
+		return nil, errMigrating
+	}
 	if err != nil {
 		return nil, ErrKeys
 	}
@@ -169,7 +172,7 @@ func (s *Snapshot) openRing(root secret.Bytes) error {
 		}
 		s.keys[k.Term] = k.Value
 	}
-	return nil
+	return s.hideTempFiles()
 }
 
 func newCipher(key []byte) (cipher.AEAD, error) {

@@ -3,23 +3,41 @@ package foreign
 import (
 	"archive/tar"
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"encoding/binary"
-	"encoding/json"
 	"io"
 )
 
+// Sealing is what a client must know to ask for the right keys.
+type Sealing struct {
+	Seal
+	Root Wrapped // the root key under an auto seal
+}
+
+// newSealing takes the value at storedPath.
+func newSealing(c Seal, stored []byte) (Sealing, error) {
+	if c.Shamir() {
+		return Sealing{Seal: c}, nil
+	}
+	root, err := parseWrapped(c.Type, stored)
+	if err == nil && !root.byAutoSeal() {
+		err = errMigrating
+	}
+	return Sealing{c, root}, err
+}
+
 // ReadSeal reads how the snapshot in r is sealed, and no further. It checks nothing else.
-func ReadSeal(r io.Reader) (Seal, error) {
+func ReadSeal(r io.Reader) (Sealing, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
-		return Seal{}, damaged("%v", err)
+		return Sealing{}, damaged("%v", err)
 	}
 	files := tar.NewReader(gz)
 	for {
 		h, err := files.Next()
 		if err != nil {
-			return Seal{}, damaged("state.bin is missing")
+			return Sealing{}, damaged("state.bin is missing")
 		}
 		if h.Name == "state.bin" {
 			return readSeal(bufio.NewReader(files))
@@ -27,11 +45,11 @@ func ReadSeal(r io.Reader) (Seal, error) {
 	}
 }
 
-func readSeal(state *bufio.Reader) (c Seal, err error) {
+func readSeal(state *bufio.Reader) (c Sealing, err error) {
 	if head, _ := state.Peek(len(ours)); string(head) == ours {
 		return c, errOurs
 	}
-	var message []byte
+	var message, stored []byte
 	for {
 		size, err := binary.ReadUvarint(state)
 		if err != nil || size > maxRecord {
@@ -44,11 +62,14 @@ func readSeal(state *bufio.Reader) (c Seal, err error) {
 		if err != nil {
 			return c, err
 		}
-		if key == sealPath {
-			if json.Unmarshal(value, &c) != nil {
-				return c, damaged("it does not say how it is sealed")
+		switch key {
+		case storedPath: // sorts before sealPath
+			stored = bytes.Clone(value)
+		case sealPath:
+			if c.Seal, err = parseSeal(value); err != nil {
+				return c, err
 			}
-			return c, nil
+			return newSealing(c.Seal, stored)
 		}
 	}
 }

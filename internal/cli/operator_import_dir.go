@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+// openDataDir opens name if it is Vault's data directory, its vault.db, or a tar archive of it. Otherwise it returns nil.
+func (c *call) openDataDir(name string) (*importFile, error) {
+	dir, err := readDataDir(name)
+	if dir == nil && err == nil {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, usagef("Error reading %s: %w", name, err)
+	}
+	records := &dirSnapshot{dir: dir}
+	if _, err := records.Seek(0, io.SeekStart); err != nil {
+		dir.Close()
+		return nil, usagef("Error reading %s: %w", name, err)
+	}
+	for _, warning := range dirWarnings(dir.Info) {
+		fmt.Fprintln(c.Stderr, "Warning: "+warning)
+	}
+	return &importFile{ReadSeeker: records, opened: records, dir: dir}, nil
+}
+
+func readDataDir(name string) (*foreign.Dir, error) {
+	stat, err := os.Stat(name)
+	switch {
+	case err == nil && stat.IsDir():
+		return foreign.ReadDir(name)
+	case err != nil || !stat.Mode().IsRegular():
+		return nil, nil
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	head := make([]byte, 20)
+	_, _ = file.ReadAt(head, 0) // a shorter file is no database
+	switch {
+	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
+		return foreign.ReadDir(name)
+	case foreign.IsPacked(io.NewSectionReader(file, 0, stat.Size())):
+		return foreign.ReadPacked(file, "")
+	}
+	return nil, nil
+}
+
+// boltMagic follows the first page's header in a bbolt database.
+const boltMagic = "\xed\xda\x0c\xed"
+
+// dirWarnings says why a directory may lack writes that its cluster has acknowledged.
+func dirWarnings(info foreign.Info) (warnings []string) {
+	if info.Kind == foreign.Raft && !info.HasLog {
+		warnings = append(warnings, "raft/raft.db is not beside vault.db, so the node's last writes may be missing. Copy the whole data directory.")
+	}
+	if len(info.Servers) > 1 {
+		warnings = append(warnings, fmt.Sprintf("This is the data of one of %d nodes, up to term %d, index %d. Another node may have later writes: "+
+			"run -dry-run with each node's directory, and import the one with the highest term, then index.", len(info.Servers), info.Last.Term, info.Last.Index))
+	}
+	return warnings
+}
+
+// dirSnapshot reads a data directory as a snapshot.
+type dirSnapshot struct {
+	dir    *foreign.Dir
+	stream io.ReadCloser
+	used   bool
+}
+
+func (d *dirSnapshot) Read(b []byte) (int, error) {
+	d.used = true
+	return d.stream.Read(b)
+}
+
+// Seek always rewinds.
+func (d *dirSnapshot) Seek(int64, int) (int64, error) {
+	if d.stream != nil {
+		if !d.used {
+			return 0, nil
+		}
+		d.stream.Close()
+	}
+	stream, err := d.dir.Stream()
+	if err == nil {
+		d.stream, d.used = stream, false
+	}
+	return 0, err
+}
+
+func (d *dirSnapshot) Close() error {
+	d.stream.Close()
+	return d.dir.Close()
+}

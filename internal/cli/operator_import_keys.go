@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+// foreignKeys returns the form fields that open file: its unseal keys, or the key that its auto seal has unwrapped.
+func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
+	if file.opened == nil {
+		return nil, usagef("What is on stdin is no export. Name the file of a snapshot: stdin may have its keys")
+	}
+	sealing, err := file.sealing()
+	if err != nil {
+		return nil, usagef("Error reading the snapshot: %w", err)
+	}
+	if sealing.Shamir() {
+		if sealConfig != "" {
+			return nil, usagef("This data is not under an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys", sealing.Threshold)
+		}
+		keys, err := c.unsealKeys(ctx, sealing.Threshold)
+		return url.Values{"key": keys}, err
+	}
+	var key []byte
+	if sealConfig != "" && (sealing.Type == "transit" || sealing.Type == "static") {
+		if key, err = c.UnwrapOldSeal(ctx, sealConfig, sealing.Root); err != nil {
+			return nil, usagef("Error opening the old cluster's %s seal: %w", sealing.Type, err)
+		}
+	} else if key, err = c.unwrappedKey(ctx, sealing.Root); err != nil {
+		return nil, err
+	}
+	defer clear(key)
+	return url.Values{"unwrapped_key": {base64.StdEncoding.EncodeToString(key)}}, nil
+}
+
+func (c *call) unsealKeys(ctx context.Context, threshold int) ([]string, error) {
+	if c.ReadPassword == nil {
+		text, err := c.pipedSecret("Unseal Key")
+		if err != nil {
+			return nil, err
+		}
+		return pipedKeys(text), nil
+	}
+	var keys []string
+	for n := range threshold {
+		key, err := c.secretInput(ctx, fmt.Sprintf("Unseal Key %d of %d of the old cluster", n+1, threshold))
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// pipedKeys returns the keys in text: one per line, or the JSON of an init or rekey.
+// Recovery keys count too, because a migration away from an auto seal turns them into unseal keys.
+func pipedKeys(text string) []string {
+	var response map[string]json.RawMessage
+	if json.Unmarshal([]byte(text), &response) == nil {
+		for _, name := range []string{"unseal_keys_b64", "keys_base64", "recovery_keys_b64", "recovery_keys_base64"} {
+			var keys []string
+			if json.Unmarshal(response[name], &keys) == nil && len(keys) > 0 {
+				return keys
+			}
+		}
+	}
+	return strings.Fields(text)
+}
+
+// unwrappedKey reads the result of the command that unwrapHelp prints, and checks it.
+func (c *call) unwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, error) {
+	help := unwrapHelp(root)
+	if root.SealType == "static" {
+		return nil, usagef("%s", help)
+	}
+	prompts := c.ReadPassword != nil && !c.options.nonInteractive
+	if prompts {
+		fmt.Fprintf(c.Stderr, "%s\n\n", help)
+	}
+	text, err := c.secretInput(ctx, "Unwrapped Key")
+	if err != nil {
+		if prompts {
+			return nil, err
+		}
+		return nil, usagef("%s", help)
+	}
+	key := decodeAnyBase64(text)
+	if root.Accepts(key) {
+		return key, nil
+	}
+	clear(key)
+	const wrong = "That is not the unwrapped key of this data. Recovery keys and unseal keys cannot open an auto seal."
+	if prompts {
+		return nil, usagef("%s", wrong)
+	}
+	return nil, usagef("%s\n\n%s", wrong, help)
+}
+
+// decodeAnyBase64 takes both alphabets, with or without padding and line breaks. It returns nil for anything else.
+func decodeAnyBase64(text string) []byte {
+	text = strings.NewReplacer("-", "+", "_", "/", "=", "", `"`, "").Replace(strings.Join(strings.Fields(text), ""))
+	decoded, err := base64.RawStdEncoding.DecodeString(text)
+	if err != nil {
+		return nil
+	}
+	return decoded
+}

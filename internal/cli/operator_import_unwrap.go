@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"encoding/base64"
+	"fmt"
+	"regexp"
+
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+// People paste the printed command into a shell, and nothing has authenticated the data yet. So the command takes from it only what these patterns match.
+var (
+	awsKeyARN     = regexp.MustCompile(`^arn:[\w-]+:kms:(\w[\w-]*):`)
+	gcpKeyName    = regexp.MustCompile(`^projects/([\w.:-]+)/locations/([\w-]+)/keyRings/([\w-]+)/cryptoKeys/([\w-]+)(/|$)`)
+	azureVersion  = regexp.MustCompile(`^\w+$`)
+	azureValue    = regexp.MustCompile(`^[\w=-]+$`)
+	transitCipher = regexp.MustCompile(`^vault:v\d+:[\w+/=]+$`)
+)
+
+// unwrapHelp says how to get the key that opens data under an auto seal.
+func unwrapHelp(root foreign.Wrapped) string {
+	intro := fmt.Sprintf("This data is under an auto seal of type %q. ", root.SealType)
+	const (
+		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
+		then       = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
+	)
+	command, placeholders := kmsCommand(root)
+	switch {
+	case root.SealType == "static":
+		return intro + withConfig
+	case command == "":
+		return fmt.Sprintf("%sHave its key service decrypt this value, shown in base64, with the key %q, and encode the result in base64:\n\n    %s%s",
+			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), then)
+	case root.SealType == "transit":
+		intro += withConfig + "\nOr unwrap its key on the transit server"
+	default:
+		intro += "Unwrap its key with credentials that may use the seal's key"
+	}
+	if placeholders != "" {
+		intro += ". Replace " + placeholders + " with the values of the seal stanza"
+	}
+	return intro + ":\n\n    " + command + then
+}
+
+// kmsCommand returns the shell command that prints the unwrapped key in base64, and the words in it that the user must replace.
+// It returns "" if it knows no command.
+func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
+	sealed := root.Sealed()
+	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "
+	switch root.SealType {
+	case "awskms":
+		command = decode + "aws kms decrypt --ciphertext-blob fileb:///dev/stdin --query Plaintext --output text"
+		if m := awsKeyARN.FindStringSubmatch(root.KeyID); m != nil {
+			command += " --region " + m[1]
+		}
+	case "gcpckms":
+		m := gcpKeyName.FindStringSubmatch(root.KeyID)
+		if m == nil {
+			m, placeholders = []string{"", "PROJECT", "REGION", "KEY_RING", "CRYPTO_KEY"}, "PROJECT, REGION, KEY_RING and CRYPTO_KEY"
+		}
+		command = decode + fmt.Sprintf("gcloud kms decrypt --project=%s --location=%s --keyring=%s --key=%s --ciphertext-file=- --plaintext-file=- | base64", m[1], m[2], m[3], m[4])
+	case "azurekeyvault": // az has no command for unwrapKey, which is the permission that Vault's identity has
+		if azureVersion.MatchString(root.KeyID) && azureValue.Match(sealed) {
+			command = fmt.Sprintf(`az rest --method post --resource https://vault.azure.net --url 'https://VAULT_NAME.vault.azure.net/keys/KEY_NAME/%s/unwrapkey?api-version=7.4' `+
+				`--body '{"alg":"RSA-OAEP-256","value":"%s"}' --query value --output tsv`, root.KeyID, sealed)
+			placeholders = "VAULT_NAME and KEY_NAME"
+		}
+	case "transit":
+		if transitCipher.Match(sealed) {
+			command = fmt.Sprintf("vault write -field=plaintext MOUNT_PATH/decrypt/KEY_NAME ciphertext=%s", sealed)
+			placeholders = "MOUNT_PATH and KEY_NAME"
+		}
+	}
+	return command, placeholders
+}

@@ -1,0 +1,57 @@
+package foreign
+
+import "strings"
+
+// The file backend writes a record to a file whose name has a random number or ".temp" appended, and then renames it. A crash leaves that file behind,
+// and 'operator migrate' copies it to other backends. Its name could be a real record's, but its value is bound to the key without the suffix.
+
+// maxTempDigits is the length of the longest random number.
+const maxTempDigits = 10
+
+// hideTempFiles hides the records that are such files.
+func (s *Snapshot) hideTempFiles() error {
+	hidden := map[int]bool{}
+	for r, err := range s.from("") {
+		if err != nil {
+			return err
+		}
+		if s.isTempFile(r) {
+			hidden[r.number] = true
+		}
+	}
+	s.hidden = hidden
+	return nil
+}
+
+func (s *Snapshot) isTempFile(r record) bool {
+	opens := func(key string) bool {
+		plain, err := s.ring.open(key, r.value)
+		clear(plain)
+		return err == nil
+	}
+	targets := tempTargets(r.key)
+	if len(targets) == 0 || opens(r.key) {
+		return false
+	}
+	for _, key := range targets {
+		switch key {
+		case sealPath, storedPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // not under the keyring
+			return true
+		}
+		if opens(key) {
+			return true
+		}
+	}
+	return false
+}
+
+// tempTargets returns the keys of which key could be a temporary file.
+func tempTargets(key string) (targets []string) {
+	if target, ok := strings.CutSuffix(key, ".temp"); ok {
+		return []string{target}
+	}
+	for end := len(key) - 1; end > 0 && len(targets) < maxTempDigits && '0' <= key[end] && key[end] <= '9'; end-- {
+		targets = append(targets, key[:end])
+	}
+	return targets
+}
