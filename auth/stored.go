@@ -113,3 +113,16 @@ func (s *Stored[T]) Delete(_ context.Context, req *engine.Request) (*engine.Resp
 	req.Storage.Delete(s.folder + req.Data.String(s.param))
 	return nil, nil
 }
+
+// RenewByRole returns the grant of the named role as it is now, or refuses the renewal if the role was deleted.
+// An imported token has no Grant.Role, so methods take the name from the token's metadata then.
+func RenewByRole[T any](ctx context.Context, req *engine.Request, roles *Stored[T], name string, token func(*T) *Token) (*engine.Grant, error) {
+	r, err := roles.Load(ctx, req, name)
+	if err != nil {
+		return nil, err
+	}
+	if r == nil {
+		return nil, engine.Invalidf("role %q does not exist during renewal", name)
+	}
+	return token(r).Grant(), nil
+}

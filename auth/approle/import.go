@@ -6,7 +6,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"strings"
 	"time"
 
@@ -45,19 +44,43 @@ type oldSecretID struct {
 
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	for _, index := range []string{"accessor/", "accessor_local/", "role_id/", "salt"} {
-		if err := from.Pass(index); err != nil {
+	spellings, err := mixedCaseNames(ctx, from)
+	if err != nil {
+		return err
+	}
+	err = takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
+		key, ids, hashed := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/"), name
+		if r.Blank("lower_case_role_name") {
+			hashed = cmp.Or(spellings[name], name)
+		}
+		r.Set("local_secret_ids", ids == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name")
+		// Two older forms of secret_id_bound_cidrs: a list, and before that a string with commas.
+		r.Token("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
+		if stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period")); err != nil || !stored {
+			return err
+		}
+		return m.importSecretIDs(ctx, from, into, name, key, ids+oldHash(key, hashed)+"/")
+	})
+	if err != nil {
+		return err
+	}
+	// Indexes are rebuilt. The remaining secret IDs belong to roles that were deleted, or were reported as not imported.
+	for _, prefix := range []string{"accessor/", "accessor_local/", "role_id/", "salt", "secret_id/", "secret_id_local/"} {
+		if err := from.Pass(prefix); err != nil {
 			return err
 		}
 	}
-	return takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		key, ids := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/")
-		r.Set("local_secret_ids", ids == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name", "bound_cidr_list")
-		r.Token("policies", "token_policies", "period", "token_period", "bound_cidr_list_list", "secret_id_bound_cidrs")
-		if err := into.Write(ctx, "role/"+name, r); err != nil {
-			return err
+	return nil
+}
+
+// mixedCaseNames returns the role names that have capitals, by their lower case. Roles from before Vault 0.9.1 hash that spelling.
+func mixedCaseNames(ctx context.Context, from takeover.Foreign) (map[string]string, error) {
+	names := map[string]string{}
+	return names, takeover.Each(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
+		if name := r.Text("name"); name != strings.ToLower(name) {
+			names[strings.ToLower(name)] = name
 		}
-		return m.importSecretIDs(ctx, from, into, name, key, ids+oldHash(key, name)+"/")
+		return nil
 	})
 }
 
@@ -65,7 +88,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, into takeover.Target, name, key, folder string) error {
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		r, err := m.roles.Load(ctx, req, name)
-		if err != nil || r == nil { // it was refused
+		if err != nil {
 			return err
 		}
 		next := *r
@@ -84,11 +107,16 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, int
 			return err
 		}
 		var old oldSecretID
-		if err := json.Unmarshal(value, &old); err != nil {
-			return takeover.Malformed("the stored secret id at %s", at)
+		unknown, err := takeover.Decode(value, &old)
+		if err != nil {
+			return takeover.Malformed("a secret ID of the role %q", name)
+		}
+		if len(unknown) > 0 {
+			into.Alert("role/"+name+"/secret-id-accessor/"+old.Accessor, takeover.UnknownParameters(unknown))
+			continue
 		}
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-			return m.importSecretID(ctx, req, into, name, strings.TrimPrefix(at, folder), &old)
+			return m.importSecretID(ctx, req, name, strings.TrimPrefix(at, folder), &old)
 		}); err != nil {
 			return err
 		}
@@ -96,14 +124,10 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, int
 	return nil
 }
 
-func (m *Method) importSecretID(ctx context.Context, req *engine.Request, into takeover.Target, name, hashed string, old *oldSecretID) error {
+func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, hashed string, old *oldSecretID) error {
 	r, err := m.roles.Load(ctx, req, name)
 	if err != nil {
 		return err
-	}
-	if r == nil {
-		into.Lost("role/"+name+"/secret-id", "its role does not come along")
-		return nil
 	}
 	uses := old.Uses
 	if old.OlderUses > 0 && (uses == 0 || old.OlderUses < uses) {
@@ -114,7 +138,7 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, into t
 	if !old.Expires.IsZero() {
 		s.Expires = old.Expires.Unix()
 	}
-	if s.over(time.Now()) {
+	if s.Uses < 0 || s.over(time.Now()) {
 		return nil
 	}
 	key, err := m.key.make(ctx, req)

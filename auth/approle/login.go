@@ -1,9 +1,11 @@
 package approle
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/auth"
@@ -113,14 +115,7 @@ func (f found) use(req *engine.Request) error {
 	return storage.PutJSON(req.Storage, secretKey(f.uid, f.hash), next)
 }
 
-// Renew implements engine.Renewer: the role must be there, and its times count.
+// Renew implements engine.Renewer: the role must still exist, and its current TTLs apply.
 func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant) (*engine.Grant, error) {
-	r, err := m.roles.Load(ctx, req, g.Role)
-	if err != nil {
-		return nil, err
-	}
-	if r == nil {
-		return nil, engine.Invalidf("role %q does not exist during renewal", g.Role)
-	}
-	return r.Token.Grant(), nil
+	return auth.RenewByRole(ctx, req, m.roles, cmp.Or(g.Role, strings.ToLower(g.Metadata["role_name"])), func(r *role) *auth.Token { return &r.Token })
 }

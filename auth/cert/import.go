@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -14,50 +15,69 @@ import (
 
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record { return r }); err != nil {
-		return err
-	}
-	if err := takeover.Each(ctx, from, "cert/", func(name string, r takeover.Record) error {
-		r.Drop("Name").Rename("Certificate", "certificate", "DisplayName", "display_name", "AllowedNames", "allowed_names", "AllowedCommonNames", "allowed_common_names",
-			"AllowedDNSSANs", "allowed_dns_sans", "AllowedEmailSANs", "allowed_email_sans", "AllowedURISANs", "allowed_uri_sans",
-			"AllowedOrganizations", "allowed_organizations", "AllowedOrganizationalUnits", "allowed_organizational_units", "RequiredExtensions", "required_extensions",
-			"AllowedMetadataExtensions", "allowed_metadata_extensions", "OcspCaCertificates", "ocsp_ca_certificates", "OcspEnabled", "ocsp_enabled",
-			"OcspServersOverride", "ocsp_servers_override", "OcspFailOpen", "ocsp_fail_open", "OcspQueryAllServers", "ocsp_query_all_servers")
-		return into.Write(ctx, "certs/"+name, r.Token("Policies", "token_policies", "TTL", "token_ttl", "MaxTTL", "token_max_ttl", "Period", "token_period", "BoundCIDRs", "token_bound_cidrs"))
+	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
+		if !r.Blank("enable_metadata_on_failures") {
+			into.Lost("config", "enable_metadata_on_failures is not supported: failed logins do not show the certificate's metadata")
+		}
+		return r.Drop("enable_metadata_on_failures")
 	}); err != nil {
 		return err
 	}
-	return importCRLs(ctx, from, into)
+	complete, err := importCRLs(ctx, from, into)
+	if err != nil {
+		return err
+	}
+	return takeover.Each(ctx, from, "cert/", func(name string, r takeover.Record) error {
+		if !complete { // every CRL applies to every role
+			into.Alert("certs/"+name, "not imported: it would accept revoked certificates, because a CRL of this auth method cannot be imported in full. Write the CRL, then the role")
+			return nil
+		}
+		return into.Write(ctx, "certs/"+name, importedRole(r))
+	})
 }
 
-// importCRLs takes over the lists of revoked certificates: there too, only their serial numbers are stored.
-func importCRLs(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// importedRole converts a stored role into the parameters of a request.
+func importedRole(r takeover.Record) takeover.Record {
+	r.Drop("Name").Rename("Certificate", "certificate", "DisplayName", "display_name", "AllowedNames", "allowed_names", "AllowedCommonNames", "allowed_common_names",
+		"AllowedDNSSANs", "allowed_dns_sans", "AllowedEmailSANs", "allowed_email_sans", "AllowedURISANs", "allowed_uri_sans",
+		"AllowedOrganizations", "allowed_organizations", "AllowedOrganizationalUnits", "allowed_organizational_units", "RequiredExtensions", "required_extensions",
+		"AllowedMetadataExtensions", "allowed_metadata_extensions", "OcspCaCertificates", "ocsp_ca_certificates", "OcspEnabled", "ocsp_enabled",
+		"OcspServersOverride", "ocsp_servers_override", "OcspFailOpen", "ocsp_fail_open", "OcspQueryAllServers", "ocsp_query_all_servers",
+		"OcspThisUpdateMaxAge", "ocsp_this_update_max_age", "OcspMaxRetries", "ocsp_max_retries")
+	return auth.ImportToken(r, "Policies", "policies", "TTL", "ttl", "MaxTTL", "max_ttl", "Period", "period", "BoundCIDRs", "bound_cidrs")
+}
+
+// importCRLs imports the revoked serial numbers, which is all that Vault stores of a CRL.
+// It reports whether the CRLs will reject here all that they would have rejected there.
+func importCRLs(ctx context.Context, from takeover.Foreign, into takeover.Target) (complete bool, err error) {
+	complete = true
 	for key, err := range from.Keys("crls/") {
 		if err != nil {
-			return err
+			return false, err
 		}
 		value, err := from.Get(key)
 		if err != nil {
-			return err
+			return false, err
 		}
 		var old struct {
 			CDP     *struct{ URL string } `json:"cdp"`
 			Serials map[string]any        `json:"serials"`
 		}
-		if json.Unmarshal(value, &old) != nil {
-			return takeover.Malformed("the stored list at %s", key)
+		if json.Unmarshal(value, &old) != nil || old.Serials == nil && old.CDP == nil {
+			return false, takeover.Malformed("the CRL at %s", key)
 		}
 		name := strings.TrimPrefix(key, "crls/")
 		if old.CDP != nil && old.CDP.URL != "" {
-			into.Lost("crls/"+name, "its renewal from "+old.CDP.URL+": write the list as often as it changes")
+			complete = false
+			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. The current serial numbers are imported; write the CRL whenever it changes")
 		}
 		c := crl{Serials: slices.AppendSeq([]string{}, maps.Keys(old.Serials))}
 		slices.Sort(c.Serials)
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return storage.PutJSON(req.Storage, crlFolder+strings.ToLower(name), c)
 		}); err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return complete, nil
 }

@@ -1,11 +1,13 @@
 package cert
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -36,6 +38,17 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 func proof(c *x509.Certificate) string {
 	sum := sha256.Sum256(c.Raw)
 	return hex.EncodeToString(sum[:])
+}
+
+// issuedFor reports whether a token was issued for the certificate c. Vault stores no hash of the certificate, so an imported token
+// is compared by its metadata. A CA does not reuse a serial number, and the caller verifies that a CA of the role has signed c.
+func issuedFor(g *engine.Grant, c *x509.Certificate) bool {
+	if g.Proof != "" {
+		return g.Proof == proof(c)
+	}
+	had := g.Metadata
+	return had["serial_number"] == c.SerialNumber.String() && had["common_name"] == c.Subject.CommonName &&
+		had["subject_key_id"] == colons(c.SubjectKeyId) && had["authority_key_id"] == colons(c.AuthorityKeyId)
 }
 
 // match finds the role, the one called only or any, that takes the client's certificate.
@@ -98,7 +111,8 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if err != nil {
 		return nil, err
 	}
-	r, err := m.roles.Load(ctx, req, g.Role)
+	name := cmp.Or(g.Role, strings.ToLower(g.Metadata["cert_name"])) // an imported token has only the latter
+	r, err := m.roles.Load(ctx, req, name)
 	if err != nil {
 		return nil, err
 	}
@@ -108,10 +122,10 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if c.DisableBinding {
 		return r.Token.Renewed(g)
 	}
-	if len(req.Peer) == 0 || proof(req.Peer[0]) != g.Proof {
+	if len(req.Peer) == 0 || !issuedFor(g, req.Peer[0]) {
 		return nil, engine.Invalidf("client identity during renewal not matching client identity used during login: renew with the same certificate, or log in again")
 	}
-	if _, _, err := m.match(ctx, req, g.Role); err != nil {
+	if _, _, err := m.match(ctx, req, name); err != nil {
 		return nil, err
 	}
 	return r.Token.Renewed(g)

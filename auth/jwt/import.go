@@ -3,8 +3,8 @@ package jwt
 import (
 	"context"
 	"errors"
-	"fmt"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/engine/takeover"
@@ -21,8 +21,13 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 		if r.Text("callback_mode") != "direct" {
 			r.Drop("poll_interval")
 		}
-		return into.Write(ctx, "role/"+name, r.Token("policies", "token_policies", "num_uses", "token_num_uses", "ttl", "token_ttl", "max_ttl", "token_max_ttl",
-			"period", "token_period", "bound_cidrs", "token_bound_cidrs"))
+		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // roles older than these fields
+			if r.Blank(field) {
+				r.Set(field, oldDefault)
+			}
+		}
+		return into.Write(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "num_uses", "num_uses", "ttl", "ttl", "max_ttl", "max_ttl",
+			"period", "period", "bound_cidrs", "bound_cidrs"))
 	})
 }
 
@@ -39,10 +44,15 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	if r.Blank("provider_config") {
 		r.Drop("provider_config")
 	}
+	if !r.Blank("unsupported_critical_cert_extensions") { // it only relaxes a check
+		into.Lost("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has such an extension")
+		r.Drop("unsupported_critical_cert_extensions")
+	}
 	fields := param.Fields[config]()
 	body, unknown := r.Fill(fields)
-	for _, name := range unknown {
-		into.Lost("config", fmt.Sprintf("this server has no parameter %q", name))
+	if len(unknown) > 0 {
+		into.Alert("config", takeover.UnknownParameters(unknown))
+		return nil
 	}
 	d, _, err := engine.Decode(fields, body, nil, nil)
 	if err != nil {
@@ -50,7 +60,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	}
 	c, err := given(d)
 	if refused, ok := errors.AsType[*engine.Error](err); ok {
-		into.Lost("config", refused.Error())
+		into.Lost("config", "not imported, so nobody can log in: "+refused.Error())
 		return nil
 	}
 	if err != nil {

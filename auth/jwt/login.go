@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 )
 
@@ -148,14 +150,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	return &engine.Response{Grant: g}, nil
 }
 
-// Renew implements engine.Renewer: the role must be there, and its times count.
+// Renew implements engine.Renewer: the role must still exist, and its current TTLs apply.
 func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant) (*engine.Grant, error) {
-	r, err := m.roles.Load(ctx, req, g.Role)
-	if err != nil {
-		return nil, err
-	}
-	if r == nil {
-		return nil, engine.Invalidf("role %q does not exist during renewal", g.Role)
-	}
-	return r.Token.Grant(), nil
+	return auth.RenewByRole(ctx, req, m.roles, cmp.Or(g.Role, strings.ToLower(g.Metadata["role"])), func(r *role) *auth.Token { return &r.Token })
 }

@@ -3,18 +3,28 @@ package kubernetes
 import (
 	"context"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
+		if r.Blank("disable_iss_validation") { // absent before Vault 1.4, which checked the issuer; the API's default does not
+			r.Set("disable_iss_validation", false)
+		}
+		if !r.Blank("use_annotations_as_alias_metadata") {
+			into.Lost("config", "use_annotations_as_alias_metadata has no effect here: check the policy templates that use these annotations")
+		}
 		return r.Rename("host", "kubernetes_host", "ca_cert", "kubernetes_ca_cert")
 	}); err != nil {
 		return err
 	}
 	return takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		return into.Write(ctx, "role/"+name, r.Token("policies", "token_policies", "num_uses", "token_num_uses", "ttl", "token_ttl", "max_ttl", "token_max_ttl",
-			"period", "token_period", "bound_cidrs", "token_bound_cidrs"))
+		if r.Blank("alias_name_source") {
+			r.Set("alias_name_source", aliasByUID)
+		}
+		return into.Write(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "num_uses", "num_uses", "ttl", "ttl", "max_ttl", "max_ttl",
+			"period", "period", "BoundCIDRs", "bound_cidrs"))
 	})
 }

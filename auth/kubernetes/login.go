@@ -1,10 +1,12 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 )
 
@@ -67,4 +69,9 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		"service_account_secret_name": "",
 	}
 	return &engine.Response{Grant: g}, nil
+}
+
+// Renew implements engine.Renewer: the role must still exist, and its current TTLs apply. As in Vault, Kubernetes is not asked again.
+func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant) (*engine.Grant, error) {
+	return auth.RenewByRole(ctx, req, m.roles, cmp.Or(g.Role, strings.ToLower(g.Metadata["role"])), func(r *role) *auth.Token { return &r.Token })
 }

@@ -21,7 +21,10 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-const configKey = "config"
+const (
+	configKey = "config"
+	openLDAP  = "openldap" // the only schema
+)
 
 // config says which directory is asked, and how, as it is stored: the parameters
 // under their own names.
@@ -34,6 +37,7 @@ type config struct {
 	UsernameAlias bool       `json:"username_as_alias" help:"Know users by the name they log in with, though userattr is another."`
 	CaseSensitive bool       `json:"case_sensitive_names" help:"Tell Ada from ada in groups/ and users/."`
 	DenyNullBind  bool       `json:"deny_null_bind" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
+	Schema        string     `json:"schema,omitempty" param:",omitempty" enum:"openldap" help:"Only openldap: config/rotate-root uses LDAP's password change operation."`
 	Rotation      rotation   `json:"-"`
 	Token         auth.Token `json:"token" old:"-"`
 }
@@ -174,6 +178,9 @@ func (c *config) update(d engine.Data) error {
 	}
 	if err := c.Rotation.check(); err != nil {
 		return err
+	}
+	if c.Schema != "" && c.Schema != openLDAP { // "operator import -from" recognizes this wording
+		return engine.Invalidf("schema is not supported here, so leave it out: config/rotate-root uses LDAP's password change operation")
 	}
 	initial := fresh()
 	c.URL, c.TLSMin, c.TLSMax = cmp.Or(c.URL, initial.URL), cmp.Or(c.TLSMin, initial.TLSMin), cmp.Or(c.TLSMax, initial.TLSMax)

@@ -3,31 +3,89 @@ package ldap
 import (
 	"context"
 	"encoding/json"
+	"strings"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	caseSensitive := false
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		for _, name := range []string{"request_timeout", "connection_timeout"} { // seconds there too
-			var seconds json.Number
-			if json.Unmarshal(r[name], &seconds) == nil && seconds != "0" {
-				r.Set(name, seconds.String()+"s")
-			} else {
-				r.Drop(name)
+		r = importedConfig(r, into)
+		caseSensitive = !r.Blank("case_sensitive_names")
+		return r
+	}); err != nil {
+		return err
+	}
+	complete := true
+	for _, kind := range []string{"group", "user"} {
+		for key, err := range from.Keys(kind + "/") {
+			if err != nil {
+				return err
 			}
+			ok, err := importEntry(ctx, from, into, key, caseSensitive)
+			if err != nil {
+				return err
+			}
+			complete = complete && ok
 		}
-		return r.Rename("CaseSensitiveNames", "case_sensitive_names", "ClientTLSCert", "client_tls_cert", "ClientTLSKey", "client_tls_key").Token()
-	}); err != nil {
-		return err
 	}
-	if err := takeover.Each(ctx, from, "group/", func(name string, r takeover.Record) error {
-		return into.Write(ctx, "groups/"+name, r.Rename("Policies", "policies"))
-	}); err != nil {
-		return err
+	if complete {
+		return nil
 	}
-	return takeover.Each(ctx, from, "user/", func(name string, r takeover.Record) error {
-		return into.Write(ctx, "users/"+name, r.Rename("Policies", "policies", "Groups", "groups"))
+	// The missing policies could have denied something.
+	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that first, then the configuration")
+	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		req.Storage.Delete(configKey)
+		return nil
 	})
+}
+
+// importEntry imports a group or a user. It reports whether logins get the policies from it that they got in Vault.
+func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, caseSensitive bool) (bool, error) {
+	value, err := from.Get(key)
+	if err != nil {
+		return false, err
+	}
+	r, err := takeover.Parse(key, value)
+	if err != nil {
+		return false, err
+	}
+	kind, name, _ := strings.Cut(key, "/")
+	path := kind + "s/" + name
+	if !caseSensitive && name != strings.ToLower(name) { // stored while names were case-sensitive; here it would take effect
+		into.Note(path, "skipped: it had no effect, because its name has capitals and case_sensitive_names is off")
+		return true, nil
+	}
+	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
+}
+
+// importedConfig converts the stored configuration into the parameters of a request.
+func importedConfig(r takeover.Record, into takeover.Target) takeover.Record {
+	for _, name := range []string{"request_timeout", "connection_timeout"} { // seconds there too
+		var seconds json.Number
+		if json.Unmarshal(r[name], &seconds) == nil && seconds != "0" {
+			r.Set(name, seconds.String()+"s")
+		} else {
+			r.Drop(name)
+		}
+	}
+	if r.Text("schema") != openLDAP {
+		dropRotation(r, into, "schema")
+	}
+	dropRotation(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
+	return r.Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names", "ClientTLSCert", "client_tls_cert", "ClientTLSKey", "client_tls_key",
+		"EnableSamaccountnameLogin", "enable_samaccountname_login").Token()
+}
+
+// dropRotation drops settings that affect only the rotation of bindpass, and never a login.
+func dropRotation(r takeover.Record, into takeover.Target, names ...string) {
+	for _, name := range names {
+		if !r.Blank(name) {
+			into.Lost("config", name+" is not supported. Logins work; check that config/rotate-root suits your directory before you call it")
+		}
+		r.Drop(name)
+	}
 }

@@ -154,7 +154,7 @@ func (m *Method) entitle(ctx context.Context, req *engine.Request, c *config, na
 
 // proof is what a token remembers of the login, as JSON.
 type proof struct {
-	DN     string   `json:"dn"`               // of the user, folded
+	DN     string   `json:"dn"`               // of the user, folded; unknown for an imported token
 	Groups []string `json:"groups,omitempty"` // that gave policies
 }
 
@@ -166,11 +166,11 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if err != nil {
 		return nil, err
 	}
-	var had proof
-	if err := json.Unmarshal([]byte(g.Proof), &had); err != nil {
-		return nil, engine.Invalidf("the token does not say whose it is, not renewing: log in again")
+	had, err := m.proofOf(ctx, req, c, g)
+	if err != nil {
+		return nil, err
 	}
-	p := &person{name: g.Metadata["username"], groups: had.Groups}
+	p := &person{name: tidy(g.Metadata["username"]), groups: had.Groups}
 	if c.searches() {
 		if p, err = m.ask(ctx, c, func(d *directory) (*person, error) { return d.again(p.name, had) }); err != nil {
 			return nil, err
@@ -193,6 +193,33 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	return out, nil
 }
 
+// proofOf returns what a token remembers of its login.
+//
+// An imported token has no proof: Vault keeps the user's password instead, which is not imported. Where the directory cannot be asked for
+// the user's groups, these are taken to be the groups whose policies the token has. The renewal is refused once they no longer add up.
+func (m *Method) proofOf(ctx context.Context, req *engine.Request, c *config, g *engine.Grant) (had proof, err error) {
+	if g.Metadata["username"] == "" || g.Proof != "" && json.Unmarshal([]byte(g.Proof), &had) != nil {
+		return had, engine.Invalidf("the token does not say whose it is, not renewing: log in again")
+	}
+	if g.Proof != "" || c.searches() && c.regroups() {
+		return had, nil
+	}
+	for key, err := range req.Storage.Keys(ctx, groupFolder, "") {
+		if err != nil {
+			return had, err
+		}
+		name := strings.TrimPrefix(key, groupFolder)
+		group, err := m.groups.Load(ctx, req, name)
+		if err != nil {
+			return had, err
+		}
+		if group != nil && !slices.ContainsFunc(group.Policies, func(p string) bool { return !slices.Contains(g.Policies, p) }) {
+			had.Groups = append(had.Groups, name)
+		}
+	}
+	return had, nil
+}
+
 // regroups says whether groups can be searched for without the user's own password.
 func (c *config) regroups() bool { return c.AnonymousGroup || c.binds() }
 
@@ -206,7 +233,7 @@ func (d *directory) again(name string, had proof) (*person, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p == nil || fold(p.dn) != had.DN {
+	if p == nil || had.DN != "" && fold(p.dn) != had.DN {
 		return nil, engine.Invalidf("the directory no longer has this user, not renewing")
 	}
 	if !d.config.regroups() {

@@ -3,6 +3,7 @@ package userpass
 import (
 	"context"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
@@ -16,6 +17,6 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 			return nil
 		}
 		r.Rename("Password", "password").Drop("PasswordHash")
-		return into.Write(ctx, "users/"+name, r.Token("Policies", "token_policies", "TTL", "token_ttl", "MaxTTL", "token_max_ttl", "BoundCIDRs", "token_bound_cidrs"))
+		return into.Write(ctx, "users/"+name, auth.ImportToken(r, "Policies", "policies", "TTL", "ttl", "MaxTTL", "max_ttl", "BoundCIDRs", "bound_cidrs"))
 	})
 }

@@ -24,7 +24,6 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("cert"), []string{"lease"}, "", "use token_ttl"},
 		{on("jwt", "oidc"), []string{"distributed_claim_access_token"}, "", "have the provider put the groups into the token"},
 		{on("ldap"), []string{"password_policy"}, "", "config/rotate-root generates a random password"},
-		{on("ldap"), []string{"schema"}, "openldap", "config/rotate-root uses LDAP's password change operation"},
 		{on("ldap"), []string{"rotation_policy"}, "", "write to config/rotate-root on your own schedule"},
 		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "write to rotate-root on your own schedule"},
 		{on("database"), []string{"self_managed_password"}, "", "give the connection a user that may change the role's password"},

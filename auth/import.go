@@ -1,0 +1,27 @@
+package auth
+
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// ImportToken converts the token parameters of a role that Vault stored into those of a request.
+//
+// Vault also stores a parameter's legacy form if the role was written with it, and then shows both. legacy lists these in pairs:
+// the stored name, then the API name without "token_". As in Vault, the current form takes precedence if it is set.
+func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
+	for pair := range slices.Chunk(legacy, 2) {
+		stored, name, current := pair[0], pair[1], "token_"+pair[1]
+		if r.Blank(stored) {
+			r.Drop(stored)
+			continue
+		}
+		if r.Rename(stored, name); r.Blank(current) {
+			r.Drop(current)
+		} else {
+			r.Rename(current, name)
+		}
+	}
+	return r.Token()
+}

@@ -1,0 +1,28 @@
+package takeover
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Decode reads a stored JSON object into a struct whose fields all have JSON names. It returns the non-zero members that the struct lacks,
+// other than the harmless ones: each may be a restriction.
+func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string, err error) {
+	var r Record
+	if json.Unmarshal(value, &r) != nil || r == nil || json.Unmarshal(value, into) != nil {
+		return nil, Malformed("the record")
+	}
+	for field := range reflect.TypeFor[T]().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		delete(r, name)
+	}
+	for name := range r.Drop(harmless...) {
+		if !r.Blank(name) {
+			unknown = append(unknown, name)
+		}
+	}
+	slices.Sort(unknown)
+	return unknown, nil
+}
