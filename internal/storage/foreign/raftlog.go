@@ -35,20 +35,27 @@ type replayer struct {
 	name   string
 	info   *Info
 	writes map[string][]byte
-	chunks map[uint64][][]byte // by the ID of their write
+	chunks map[chunkedWrite][][]byte
 	size   int
+}
+
+// chunkedWrite identifies a write that spans several entries. It cannot span a change of leader.
+type chunkedWrite struct{ term, id uint64 }
+
+func newReplayer(name string, info *Info) *replayer {
+	return &replayer{name: name, info: info, writes: map[string][]byte{}, chunks: map[chunkedWrite][][]byte{}}
 }
 
 // replay returns the records that the log changes after info.Applied, and updates info.
 func replay(log *boltFile, info *Info) (map[string][]byte, error) {
-	r := replayer{name: log.name, info: info, writes: map[string][]byte{}, chunks: map[uint64][][]byte{}}
+	r := newReplayer(log.name, info)
 	start := info.Applied.Index - min(info.Applied.Index, chunkWindow)
 	err := log.scan("logs", binary.BigEndian.AppendUint64(nil, start), func(key, value []byte) (bool, error) {
 		var e logEntry
 		if decodeMsgpack(value, &e) != nil || len(key) != 8 || binary.BigEndian.Uint64(key) != e.Index {
 			return false, damagedDir("%s has a malformed entry", r.name)
 		}
-		return r.add(e)
+		return true, r.add(e)
 	})
 	return r.writes, err
 }
@@ -59,37 +66,37 @@ func decodeMsgpack(b []byte, into any) error {
 	return codec.NewDecoderBytes(b, handle).Decode(into)
 }
 
-// add takes the next entry, and returns false if the rest of the log is obsolete.
-func (r *replayer) add(e logEntry) (bool, error) {
+// add takes the next entry.
+func (r *replayer) add(e logEntry) error {
 	last := r.info.Last
-	if e.Index == r.info.Applied.Index && e.Term != last.Term || e.Index > last.Index && e.Term < last.Term {
-		return false, nil // a snapshot from a later leader has replaced these entries
+	if e.Index > last.Index && e.Term < last.Term {
+		return nil // a snapshot from a later leader has replaced this entry
 	}
 	applied := e.Index <= last.Index
 	if !applied {
 		if e.Index != last.Index+1 {
-			return false, damagedDir("%s continues at entry %d, but %s ends at %d: copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
+			return damagedDir("%s continues at entry %d, but %s ends at %d: copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
 		}
 		if r.size += len(e.Data) + 64; r.size > maxPending {
-			return false, r.cannotReplay(e)
+			return r.cannotReplay(e)
 		}
 		r.info.Last = Position{e.Index, e.Term}
 	}
 	switch {
 	case e.Type == raft.LogConfiguration && !applied:
-		return true, r.configure(e)
+		return r.configure(e)
 	case e.Type != raft.LogCommand:
-		return true, nil
+		return nil
 	}
 	data, complete, ok := r.assemble(e)
 	switch {
 	case applied || ok && !complete:
-		return true, nil
+		return nil
 	case !ok || !r.apply(data):
-		return false, r.cannotReplay(e)
+		return r.cannotReplay(e)
 	}
 	r.info.Pending++
-	return true, nil
+	return nil
 }
 
 func (r *replayer) cannotReplay(e logEntry) error {
@@ -114,7 +121,7 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 		return e.Data, true, true
 	}
 	chunk, ok := parseMessage(e.Extensions)
-	id, number, count := chunk.field(1).varint, chunk.field(2).varint, chunk.field(3).varint
+	id, number, count := chunkedWrite{e.Term, chunk.field(1).varint}, chunk.field(2).varint, chunk.field(3).varint
 	if !ok || number >= count || number != uint64(len(r.chunks[id])) {
 		return nil, false, false
 	}
