@@ -31,8 +31,8 @@ global:
 
 # The agent injector: pods with the annotation vault.hashicorp.com/agent-inject get an agent, which writes secrets into files in memory.
 injector:
-  # true, false, or "-" for what global.enabled says.
-  enabled: false
+  # true, false, or "-" for what global.enabled says. Empty is false, but an upgrade from HashiCorp's chart keeps the injector that it finds.
+  enabled: ""
 
   # Every replica renews the certificate: there is no leader, so that leaderElector.enabled changes nothing.
   replicas: 1

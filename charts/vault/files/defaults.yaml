@@ -92,7 +92,7 @@ injector:
     certName: tls.crt
     keyName: tls.key
     secretName: null
-  enabled: false
+  enabled: ""
   externalVaultAddr: ""
   extraEnvironmentVars: {}
   extraLabels: {}

@@ -1,5 +1,6 @@
 {{/* What values are refused, and what to do instead. The schema has refused what is of a wrong type before. */}}
 {{- define "vault.checks" -}}
+{{- include "vault.takeover.checks" . -}}
 {{- include "vault.injector.checks" . -}}
 {{- if hasSuffix "vault-csi-provider" (.Values.csi.image.repository | default "") -}}
   {{- fail "csi.image.repository: the provider is in the servers' image. Leave csi.image out" -}}

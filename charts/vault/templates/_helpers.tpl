@@ -70,6 +70,10 @@
 {{- eq (include "vault.mode" .) "ha" | ternary (.Values.server.ha.replicas | int) 1 -}}
 {{- end -}}
 
+{{- define "vault.updateStrategy" -}}
+{{- .Values.server.updateStrategyType | default (.Values.server.peerUnseal.enabled | ternary "RollingUpdate" "OnDelete") -}}
+{{- end -}}
+
 {{/* The labels that never change: what the StatefulSet and the Services select by. */}}
 {{- define "vault.selector" -}}
 app.kubernetes.io/name: {{ include "vault.name" . }}

@@ -1,7 +1,10 @@
 {{/* The agent injector: names, checks, and its pod. */}}
 
 {{- define "vault.injector.on" -}}
+{{- if ne (toString .Values.injector.enabled) "" -}}
 {{- include "vault.on" (dict "switch" .Values.injector.enabled "root" .) -}}
+{{- else if include "vault.takeover.injector" . -}}true
+{{- end -}}
 {{- end -}}
 
 {{- define "vault.injector.name" -}}

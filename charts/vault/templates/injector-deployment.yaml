@@ -4,7 +4,9 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "vault.injector.metadata" (dict "name" (include "vault.injector.name" .) "root" .) | nindent 2 }}
+  {{- $kept := include "vault.takeover.injector" . }}
+  {{- $annotations := empty $kept | ternary list (list (dict "strongroom/kept" "from HashiCorp's chart")) }}
+  {{- include "vault.injector.metadata" (dict "name" (include "vault.injector.name" .) "annotations" $annotations "root" .) | nindent 2 }}
 spec:
   replicas: {{ $injector.replicas }}
   selector:
@@ -13,6 +15,14 @@ spec:
   {{- with $injector.strategy }}
   strategy:
     {{- include "vault.yaml" (dict "value" . "root" $) | nindent 4 }}
+  {{- else }}
+  {{- if contains "\"agent-inject\"" $kept }}
+  # HashiCorp's pod does not share its node with another injector. Without a spare node, it must stop first.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxUnavailable: 1
+  {{- end }}
   {{- end }}
   template:
     metadata:

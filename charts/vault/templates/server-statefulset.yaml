@@ -18,7 +18,7 @@ spec:
   podManagementPolicy: {{ $server.podManagementPolicy }}
   replicas: {{ include "vault.replicas" . }}
   updateStrategy:
-    type: {{ $server.updateStrategyType | default ($server.peerUnseal.enabled | ternary "RollingUpdate" "OnDelete") }}
+    type: {{ include "vault.updateStrategy" . }}
   {{- with $server.persistentVolumeClaimRetentionPolicy }}
   persistentVolumeClaimRetentionPolicy:
     {{- toYaml . | nindent 4 }}
