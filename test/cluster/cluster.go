@@ -38,6 +38,9 @@ type Options struct {
 	Stderr io.Writer          // gets the output of go build; nil: os.Stderr
 	BinDir string             // with the server's programs; "": what Build makes
 
+	// TLSDir has tls.crt and tls.key, a self-signed certificate that every node serves; "": no TLS.
+	TLSDir string
+
 	// Patience is how many seconds a node waits for its leader; 0: the product's default, which a machine that
 	// runs other tests besides may exceed.
 	Patience int
@@ -135,6 +138,9 @@ func (c *Cluster) start(ctx context.Context, options Options) error {
 		}
 		n := newNode(c, i, p, options.Env)
 		n.patience = options.Patience
+		if options.TLSDir != "" {
+			n.tlsDir, n.Addr = options.TLSDir, "https://"+p.addr()
+		}
 		if options.Wrap != nil {
 			n.wrap = func(command []string) []string { return options.Wrap(i, command) }
 		}

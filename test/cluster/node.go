@@ -19,7 +19,7 @@ import (
 // it. Its methods are not for concurrent use, but for Running.
 type Node struct {
 	Name        string // its node_id: vault-0, vault-1, …
-	Addr        string // of its API: http://HOST:PORT
+	Addr        string // of its API: http://HOST:PORT, or https://
 	ClusterAddr string // of its port for peers: HOST:PORT
 	Config      string // path of its configuration file
 	Data        string // folder of its Raft storage
@@ -28,6 +28,7 @@ type Node struct {
 	home     string // of the command line, when it talks to this node
 	log      string
 	env      []string
+	tlsDir   string                          // as Options.TLSDir
 	patience int                             // as Options.Patience
 	wrap     func(command []string) []string // what Options.Wrap says; may be nil
 	proc     atomic.Pointer[Process]         // nil when it does not run
@@ -53,16 +54,22 @@ func (n *Node) configure(level, extra string) error {
 			return err
 		}
 	}
+	security, trust := "tls_disable     = true", ""
+	if n.tlsDir != "" {
+		security = fmt.Sprintf("tls_cert_file   = %q\n  tls_key_file    = %q", n.certificate(), filepath.Join(n.tlsDir, "tls.key"))
+		trust = fmt.Sprintf("    leader_ca_cert_file = %q\n", n.certificate())
+	}
+	_, address, _ := strings.Cut(n.Addr, "://")
 	var others strings.Builder
 	for _, o := range n.c.Nodes {
 		if o != n {
-			fmt.Fprintf(&others, "\n  retry_join {\n    leader_api_addr = %q\n  }\n", o.Addr)
+			fmt.Fprintf(&others, "\n  retry_join {\n    leader_api_addr = %q\n%s  }\n", o.Addr, trust)
 		}
 	}
 	text := fmt.Sprintf(`listener "tcp" {
   address         = %q
   cluster_address = %q
-  tls_disable     = true
+  %s
 }
 
 storage "raft" {
@@ -76,9 +83,11 @@ cluster_addr  = %q
 log_level     = %q
 disable_mlock = true
 %s
-`, strings.TrimPrefix(n.Addr, "http://"), n.ClusterAddr, n.Data, n.Name, n.patience, others.String(), n.Addr, "https://"+n.ClusterAddr, level, extra)
+`, address, n.ClusterAddr, security, n.Data, n.Name, n.patience, others.String(), n.Addr, "https://"+n.ClusterAddr, level, extra)
 	return os.WriteFile(n.Config, []byte(text), 0o600)
 }
+
+func (n *Node) certificate() string { return filepath.Join(n.tlsDir, "tls.crt") }
 
 // launch starts the process.
 func (n *Node) launch() error {
@@ -124,7 +133,15 @@ func (n *Node) get(ctx context.Context, path string) (status int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	client := http.DefaultClient
+	if n.tlsDir != "" {
+		trusting, err := n.Client("")
+		if err != nil {
+			return 0, err
+		}
+		client, req.Close = trusting.CloneConfig().HttpClient, true
+	}
+	resp, err := client.Do(req)
 	if err != nil {
 		return 0, err
 	}
@@ -214,6 +231,11 @@ func (n *Node) Client(token string) (*api.Client, error) {
 		return nil, config.Error
 	}
 	config.Address, config.MaxRetries = n.Addr, 0
+	if n.tlsDir != "" {
+		if err := config.ConfigureTLS(&api.TLSConfig{CACert: n.certificate()}); err != nil {
+			return nil, err
+		}
+	}
 	client, err := api.NewClient(config)
 	if err != nil {
 		return nil, err
@@ -227,7 +249,11 @@ func (n *Node) Client(token string) (*api.Client, error) {
 // its own, the programs first on the PATH, and the rest of this process's, but
 // for what the command line would read.
 func (n *Node) Env() []string {
-	return append(CleanEnv(), "VAULT_ADDR="+n.Addr, "HOME="+n.home, "PATH="+n.c.BinDir+":"+os.Getenv("PATH"))
+	env := append(CleanEnv(), "VAULT_ADDR="+n.Addr, "HOME="+n.home, "PATH="+n.c.BinDir+":"+os.Getenv("PATH"))
+	if n.tlsDir != "" {
+		env = append(env, "VAULT_CACERT="+n.certificate())
+	}
+	return env
 }
 
 // CleanEnv is this process's environment without what Vault's programs read.

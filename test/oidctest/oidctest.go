@@ -124,6 +124,7 @@ func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
 		if signed, err = p.signer.Sign(claims); err == nil {
 			var text string
 			text, err = signed.CompactSerialize()
+			w.Header().Set("Content-Type", "application/json")
 			json.NewEncoder(w).Encode(map[string]any{"access_token": rand.Text(), "token_type": "Bearer", "id_token": text})
 		}
 	}
