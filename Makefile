@@ -1,7 +1,7 @@
 # Strongroom's everyday commands. `make` alone lists them.
 
 .DEFAULT_GOAL := help
-.PHONY: help build ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform clean
+.PHONY: help build ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform takeover clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -95,6 +95,10 @@ soak: ## work the operator for SOAK_MINUTES (10) while everything around it fail
 # Without PROVIDER=FILE, micromamba installs the provider, and Terraform too if it is not on the PATH.
 terraform: ## apply, change, import and destroy one of everything with a real Terraform, and record the requests for make test
 	TERRAFORM_RECORD=1 TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test -count=1 -timeout 30m -v -run TestTerraform ./test/terraform
+
+# Without VAULT=FILE, micromamba installs Vault. RUN=TestInPlace runs one test; TestPods needs root.
+takeover: ## move a real Vault cluster to Strongroom as the guides say, while clients work; VAULT=FILE names the binary
+	TAKEOVER=1 TAKEOVER_VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 45m -v -run '$(RUN)' ./test/takeover
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

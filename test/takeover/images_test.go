@@ -1,0 +1,45 @@
+package takeover
+
+import (
+	"archive/tar"
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/v1/layout"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/static"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+	"sigs.k8s.io/yaml"
+)
+
+// buildImages returns the archives of Strongroom's image and of one for Vault. That is the same image with Vault's binary in it.
+func buildImages(t *testing.T, vault string) []string {
+	var chart struct{ AppVersion string }
+	check(t, yaml.Unmarshal(must(os.ReadFile("../../charts/vault/Chart.yaml"))(t), &chart))
+	dir := t.TempDir()
+	build := exec.CommandContext(t.Context(), "sh", "-ec", `go run ./build/image -version "$1" -arch "$2" -out "$3"; tar -xf "$3/strongroom.tar" -C "$3"`,
+		"sh", chart.AppVersion, runtime.GOARCH, dir)
+	build.Dir = "../.."
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build the images: %v\n%s", err, out)
+	}
+	outer := must(layout.ImageIndexFromPath(dir))(t)
+	platforms := must(outer.ImageIndex(must(outer.IndexManifest())(t).Manifests[0].Digest))(t)
+	image := must(platforms.Image(must(platforms.IndexManifest())(t).Manifests[0].Digest))(t)
+
+	var layer bytes.Buffer
+	binary, files := must(os.ReadFile(vault))(t), tar.NewWriter(&layer)
+	check(t, files.WriteHeader(&tar.Header{Name: "bin/vault", Mode: 0o755, Size: int64(len(binary))}))
+	must(files.Write(binary))(t)
+	check(t, files.Close())
+	image = must(mutate.AppendLayers(image, static.NewLayer(layer.Bytes(), types.OCIUncompressedLayer)))(t)
+	archive := filepath.Join(dir, "vault.tar")
+	check(t, tarball.WriteToFile(archive, must(name.NewTag("localhost/vault:real"))(t), image))
+	return []string{filepath.Join(dir, "strongroom.tar"), archive}
+}

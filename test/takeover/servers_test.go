@@ -1,0 +1,150 @@
+package takeover
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/cluster"
+)
+
+// servers are three nodes whose directories, configuration files and ports stay the same, whichever binary runs.
+type servers struct {
+	*cluster.Cluster
+	vault  string // Vault's binary
+	binary string // what the next start runs; "": Strongroom
+	tlsDir string
+}
+
+// startVault starts an unsealed Vault cluster with Raft and TLS.
+func startVault(t *testing.T) *servers {
+	s := &servers{vault: vaultBinary(t), tlsDir: selfSigned(t, "server")}
+	s.binary = s.vault
+	s.Cluster = cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, TLSDir: s.tlsDir, Wrap: func(_ int, command []string) []string {
+		if s.binary != "" {
+			command[0] = s.binary
+		}
+		return command
+	}})
+	must(s.Init(t.Context(), 5, 3))(t)
+	s.unseal(t)
+	s.awaitVoters(t)
+	return s
+}
+
+// unseal enters the keys on every node until it is unsealed. A node that is still joining forgets or rejects them.
+func (s *servers) unseal(t *testing.T) {
+	t.Helper()
+	for _, n := range s.Nodes {
+		unseal(t, must(n.Client(""))(t), s.Keys)
+	}
+	s.active(t)
+}
+
+func unseal(t *testing.T, client *api.Client, keys *cluster.Keys) {
+	t.Helper()
+	eventually(t, client.Address()+" is unsealed", func() error {
+		for _, share := range keys.Shares[:keys.Threshold] {
+			if status, err := client.Sys().Unseal(share); err != nil || !status.Sealed {
+				return err
+			}
+		}
+		time.Sleep(time.Second)
+		return errors.New("it is still sealed")
+	})
+}
+
+// active waits for the active node.
+func (s *servers) active(t *testing.T) (active *cluster.Node) {
+	t.Helper()
+	eventually(t, "a node is active", func() (err error) {
+		active, err = s.Leader(t.Context())
+		return err
+	})
+	return active
+}
+
+func (s *servers) awaitVoters(t *testing.T) {
+	t.Helper()
+	eventually(t, "all nodes vote", func() error { return s.AwaitVoters(t.Context(), len(s.Nodes)) })
+}
+
+// root returns a client of the active node with Vault's root token.
+func (s *servers) root(t *testing.T) *api.Client {
+	t.Helper()
+	return must(s.active(t).Client(s.Keys.Root))(t)
+}
+
+// stop stops the standbys and then the active node, which it returns.
+func (s *servers) stop(t *testing.T) *cluster.Node {
+	t.Helper()
+	active := s.active(t)
+	standbys := slices.DeleteFunc(slices.Clone(s.Nodes), func(n *cluster.Node) bool { return n == active })
+	for _, n := range append(standbys, active) {
+		if err := n.Terminate(); err != nil && s.binary == "" {
+			t.Error(err)
+		}
+	}
+	return active
+}
+
+// start starts all nodes with a binary; "" is Strongroom.
+func (s *servers) start(t *testing.T, binary string) {
+	t.Helper()
+	s.binary = binary
+	for _, n := range s.Nodes {
+		check(t, n.Restart(t.Context()))
+	}
+}
+
+// vaultFiles returns the mode and hash of every file in the data directories, outside Strongroom's own subdirectory.
+func (s *servers) vaultFiles(t *testing.T) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	for _, n := range s.Nodes {
+		check(t, filepath.WalkDir(n.Data, func(path string, entry fs.DirEntry, err error) error {
+			if path == filepath.Join(n.Data, "strongroom") {
+				return fs.SkipDir
+			}
+			if err == nil && !entry.IsDir() {
+				files[path] = fmt.Sprintf("%v %x", must(entry.Info())(t).Mode(), sha256.Sum256(must(os.ReadFile(path))(t)))
+			}
+			return err
+		}))
+	}
+	return files
+}
+
+// selfSigned returns a directory with tls.crt and tls.key, for a server on loopback or a client.
+func selfSigned(t *testing.T, name string) (dir string) {
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	dir = t.TempDir()
+	for file, block := range map[string]*pem.Block{
+		"tls.crt": {Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))(t)},
+		"tls.key": {Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))(t)},
+	} {
+		check(t, os.WriteFile(filepath.Join(dir, file), pem.EncodeToMemory(block), 0o600))
+	}
+	return dir
+}

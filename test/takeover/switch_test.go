@@ -1,0 +1,40 @@
+package takeover
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/test/cluster"
+)
+
+// TestSwitch types the guide's two ways to a new cluster, while clients work.
+func TestSwitch(t *testing.T) {
+	for _, source := range []string{"snapshot", "directory"} {
+		t.Run(source, func(t *testing.T) {
+			old := startVault(t)
+			w := startWorkload(t, old)
+			fresh := &servers{Cluster: cluster.NewWith(t, cluster.Options{Patience: 3, TLSDir: old.tlsDir}), vault: old.vault}
+			check(t, fresh.Ready(t.Context()))
+
+			lines, term := switchOver.lines(t), old.terminal(t, old.active(t))
+			term.env = append(term.env, "VAULT_TOKEN="+old.Keys.Root)
+			importLine := lines[1]
+			if source == "snapshot" {
+				w.balancer.route(nil)
+				term.run(t, strings.ReplaceAll(lines[0], "https://old:8200", old.active(t).Addr))
+				old.stop(t)
+			} else {
+				importLine = strings.ReplaceAll(lines[2], "/opt/vault/data", old.stop(t).Data)
+			}
+			term.env = append(term.env, "VAULT_TOKEN="+fresh.Keys.Root)
+			term.run(t, strings.ReplaceAll(importLine, "https://new:8200", fresh.Nodes[0].Addr))
+			w.balancer.route(fresh.Nodes)
+
+			w.awaitProgress(t)
+			w.stop()
+			expectWritten(t, fresh.root(t), w.writer.names())
+			w.checkNewLogins(t)
+			w.checkRevocation(t, fresh.root(t))
+		})
+	}
+}
