@@ -180,8 +180,16 @@ func (g *Gateway) Knows(ctx context.Context, raw string) bool {
 	return err == nil
 }
 
-// lookup finds a token by itself, whatever it is used for.
-func (g *Gateway) lookup(ctx context.Context, raw string) (*token.Token, error) {
+// lookup finds a token outside a request. A change of the mounts meanwhile must not make a valid token look unknown.
+func (g *Gateway) lookup(ctx context.Context, raw string) (t *token.Token, err error) {
+	err = retry(ctx, func() error {
+		t, err = g.lookupOnce(ctx, raw)
+		return err
+	})
+	return t, err
+}
+
+func (g *Gateway) lookupOnce(ctx context.Context, raw string) (*token.Token, error) {
 	tree, _, err := g.places.forest.Tree(ctx, g.store)
 	if err != nil {
 		return nil, err
