@@ -11,7 +11,6 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -32,14 +31,11 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 			return nil, err
 		}
 	}
-	file, err := os.CreateTemp(s.dir, ".import-*") // mode 0600
+	file, err := s.tempFile()
 	if err != nil {
-		return nil, fmt.Errorf("node: receive an export: %w", err)
+		return nil, err
 	}
 	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, fmt.Errorf("node: receive an export: %w", err)
-	}
 	report := takeover.NewReport(o.DryRun)
 	if err := s.encrypt(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
 		return nil, lost(refused(err))
@@ -51,6 +47,18 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 		err = s.become(ctx, m, file, raw)
 	}
 	return report, lost(err)
+}
+
+// tempFile creates a file without a name, which is gone with the process.
+func (s *Snapshots) tempFile() (*os.File, error) {
+	file, err := os.CreateTemp(s.dir, ".import-*") // mode 0600
+	if err != nil {
+		return nil, fmt.Errorf("node: receive an export: %w", err)
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, fmt.Errorf("node: receive an export: %w", errors.Join(err, file.Close()))
+	}
+	return file, nil
 }
 
 // decrypted are the records that encrypt has written to file.
@@ -70,12 +78,23 @@ func decrypted(m *member.Member, file *os.File) migrate.Records {
 	}
 }
 
-// become makes what encrypt has written to file the data of this new cluster, in one step as a restore does. The cluster keeps its members, its seal
-// and its keys, and the root token raw goes on being one.
+// become replaces the data of this new cluster with what encrypt has written to file, in one step. The cluster keeps its members,
+// its seal and its keys. If raw is a root token, it stays one.
 func (s *Snapshots) become(ctx context.Context, m *member.Member, file *os.File, raw string) error {
 	root, err := isRoot(ctx, m.Barrier, raw)
 	if err != nil {
 		return err
+	}
+	if root {
+		withToken, err := s.tempFile()
+		if err != nil {
+			return err
+		}
+		defer withToken.Close()
+		if err := addRootToken(ctx, m, decrypted(m, file), raw, withToken); err != nil {
+			return err
+		}
+		file = withToken
 	}
 	end, err := s.lock.Acquire(ctx)
 	if err != nil {
@@ -93,11 +112,7 @@ func (s *Snapshots) become(ctx context.Context, m *member.Member, file *os.File,
 		if err := vacant(ctx, m.Barrier); err != nil { // now that nobody writes any more
 			return err
 		}
-		if err := m.Store.Restore(ctx, open, func(key string) bool { return !plain.Holds(key) }); err != nil || !root {
-			return err
-		}
-		_, err := active.IssueRoot(ctx, m.Barrier, raw)
-		return err
+		return m.Store.Restore(ctx, open, func(key string) bool { return !plain.Holds(key) })
 	})
 	if err != nil {
 		return fmt.Errorf("node: import: %w", err)
@@ -150,24 +165,6 @@ func (s *Snapshots) pack(kind string, record json.RawMessage) ([]byte, error) {
 	}
 	return nil, fmt.Errorf("a %q mount has no records of this form", kind)
 }
-
-// isRoot says whether raw is a root token without an end.
-func isRoot(ctx context.Context, store storage.Store, raw string) (bool, error) {
-	tokens, err := token.Open(ctx, store, namespace.RootID)
-	if err != nil {
-		return false, err
-	}
-	t, err := tokens.Lookup(ctx, storage.Begin(store), raw, anyMount{})
-	if errors.Is(err, token.ErrInvalid) { // it had one use, and was just used
-		return false, nil
-	}
-	return err == nil && t.Root() && t.Expires == 0 && t.Uses == 0, err
-}
-
-// anyMount has all mounts: whoever authorized the request has looked.
-type anyMount struct{}
-
-func (anyMount) Has(string) bool { return true }
 
 // beginnings are what a cluster has before anybody uses it.
 func beginnings() []string {

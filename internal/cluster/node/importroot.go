@@ -1,0 +1,81 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
+)
+
+// isRoot reports whether raw is a root token that never expires.
+func isRoot(ctx context.Context, store storage.Store, raw string) (bool, error) {
+	tokens, err := token.Open(ctx, store, namespace.RootID)
+	if err != nil {
+		return false, err
+	}
+	t, err := tokens.Lookup(ctx, storage.Begin(store), raw, anyMount{})
+	if errors.Is(err, token.ErrInvalid) { // this request spent its last use
+		return false, nil
+	}
+	return err == nil && t.Root() && t.Expires == 0 && t.Uses == 0, err
+}
+
+// anyMount has all mounts: the authorization of the request has checked the token's.
+type anyMount struct{}
+
+// Has implements token.Mounts.
+func (anyMount) Has(string) bool { return true }
+
+// addRootToken writes the records of an export to w, as Store.Restore takes them, with those of the root token raw among them.
+// One commit then has both, so no crash can lock the importing operator out.
+func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, raw string, w io.Writer) error {
+	added := storage.NewMem()
+	err := export(func(key string, value []byte) error {
+		if key != mount.Key(namespace.RootID) && key != token.HashKey(namespace.RootID) {
+			return nil
+		}
+		return added.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: key, Value: value}}})
+	})
+	if err != nil {
+		return err
+	}
+	if _, err := active.IssueRoot(ctx, added, raw); err != nil {
+		return err
+	}
+	to, last := raftstore.NewStreamWriter(w), ""
+	put := func(key string, value []byte) error {
+		box, err := m.Barrier.Encrypt(key, value)
+		if last = key; err != nil {
+			return err
+		}
+		return to.Put(key, box)
+	}
+	// addUpTo writes the added records that are due before key, or at it. With "" it writes all that are left.
+	addUpTo := func(key string) error {
+		for next, err := range added.Keys(ctx, "", last) {
+			if err != nil || key != "" && next > key {
+				return err
+			}
+			e, err := added.Get(ctx, next)
+			if err = errors.Join(err, put(next, e.Value)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	err = export(func(key string, value []byte) error {
+		if err := addUpTo(key); err != nil || last == key {
+			return err
+		}
+		return put(key, value)
+	})
+	return errors.Join(err, addUpTo(""), to.Close())
+}
