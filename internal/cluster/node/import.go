@@ -33,6 +33,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	}
 	s.logger.Info("importing a snapshot of another server", "records", from.Len(), "dry_run", o.DryRun)
 	report, err := session.Import(ctx, from, o)
+	s.logger.Info("the import has finished", "succeeded", err == nil)
 	return report, lost(refused(err))
 }
 

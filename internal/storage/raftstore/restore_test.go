@@ -297,10 +297,11 @@ func TestExhaustiveCrashesWhileRestoring(t *testing.T) {
 func TestRestoreVectors(t *testing.T) {
 	doc := document(t)
 	for want, entry := range map[string][]byte{
-		"0200":           encodeBegin(),
-		"02010701610131": appendPair(encodePairs(7), []byte("a"), []byte("1")),
-		"02020701016b":   appendField(encodeEnd(7, 1), "k"),
-		"020307":         encodeAbort(7),
+		"0200":                               encodeBegin(),
+		"02010701610131":                     appendPair(encodePairs(7), []byte("a"), []byte("1")),
+		"02020701016b":                       appendField(encodeEnd(7, 1), "k"),
+		"020307":                             encodeAbort(7),
+		"020407010901010161050101016102622f": encodeMerge(7, 1, storage.Merge{Checks: []storage.Check{{Key: "a", Version: 5}}, Deletes: []string{"a"}, Empty: []string{"b/"}}),
 	} {
 		if got := hex.EncodeToString(entry); got != want || !strings.Contains(doc, "`"+want+"`") {
 			t.Errorf("%s, want %s, in the document too", got, want)
@@ -314,6 +315,7 @@ func FuzzDecodeRestore(f *testing.F) {
 	f.Add(appendPair(encodePairs(7), []byte("a"), []byte("1")))
 	f.Add(appendField(encodeEnd(7, 300), "core/node/a"))
 	f.Add(encodeAbort(7))
+	f.Add(encodeMerge(7, 1, storage.Merge{Checks: []storage.Check{{Key: "a", Version: 5}}, Deletes: []string{"a"}, Empty: []string{"b/"}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		e, err := decodeRestore(b)
 		if err != nil {
@@ -338,6 +340,12 @@ func FuzzDecodeRestore(f *testing.F) {
 			}
 		case restoreAbort:
 			again = encodeAbort(e.id)
+		case restoreMerge:
+			m := storage.Merge{Checks: e.batch.Checks, Empty: e.empty}
+			for _, w := range e.batch.Writes {
+				m.Deletes = append(m.Deletes, w.Key)
+			}
+			again = encodeMerge(e.id, e.count, m)
 		}
 		if !bytes.Equal(again, b) {
 			t.Fatalf("%x is decoded and encoded to %x", b, again)

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	scratchPattern = ".import-stage-*"
+	scratchPattern = ".import-*" // also that of the files that receive an import
 	memtableSize   = 8 << 20
 	cacheSize      = 4<<20 + 2*memtableSize // Pebble takes its memtables out of the cache
 	// reserve is the disk space that staging leaves to the running server, beyond the room that the commit will need.
@@ -74,7 +74,7 @@ func OpenScratch(dir string) (s *Scratch, err error) {
 // Close deletes the Scratch.
 func (s *Scratch) Close() error { return errors.Join(s.db.Close(), os.RemoveAll(s.dir)) }
 
-// RemoveLeftovers deletes the scratch folders that a crash has left in dir.
+// RemoveLeftovers deletes what an import had in dir when the server crashed.
 func RemoveLeftovers(dir string) error {
 	entries, _ := os.ReadDir(dir) // a missing folder has none
 	for _, e := range entries {

@@ -68,3 +68,5 @@ func TestTxUnderFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestMemMerge(t *testing.T) { TestMerge(t, storage.NewMem()) }

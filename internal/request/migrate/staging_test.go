@@ -1,0 +1,157 @@
+package migrate_test
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/storagetest"
+	"github.com/strongroom/strongroom/test/vaultdata"
+)
+
+// steppedScratch calls step before each batch that an import stages.
+type steppedScratch struct {
+	storage.Store
+	step func() error
+}
+
+func (s steppedScratch) Apply(ctx context.Context, b storage.Batch) error {
+	if err := s.step(); err != nil {
+		return err
+	}
+	return s.Store.Apply(ctx, b)
+}
+
+func (steppedScratch) Close() error { return nil }
+
+// importInSteps imports the cluster, and calls step before each batch.
+func importInSteps(t *testing.T, old *vaultdata.Cluster, s *activetest.Server, o migrate.Options, step func() error) error {
+	config := s.Config()
+	config.Scratch = func() (active.Scratch, error) { return steppedScratch{activetest.NewLazy(), step}, nil }
+	session := s.Open(config)
+	defer session.Close()
+	_, err := session.Import(t.Context(), old.Open(t), o)
+	return err
+}
+
+// Until the commit the store is unchanged, so nothing serves or sweeps the import. It stays unchanged if any step fails.
+func TestImportIsAllOrNothing(t *testing.T) {
+	old := vaultdata.Load(t, "atomic")
+	for _, o := range []migrate.Options{{}, {Namespace: "team"}} {
+		old.Run(t, func(t *testing.T, s *activetest.Server) {
+			s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
+			before, failure := storagetest.Dump(t, s.Store), errors.New("the step failed")
+			for failAt := 0; ; failAt++ {
+				step := 0
+				err := importInSteps(t, old, s, o, func() error {
+					if !reflect.DeepEqual(storagetest.Dump(t, s.Store), before) {
+						t.Fatalf("the store has changed by step %d", step)
+					}
+					if step++; step > failAt {
+						return failure
+					}
+					return nil
+				})
+				if err == nil && failAt > 3 {
+					break
+				}
+				if !errors.Is(err, failure) || !reflect.DeepEqual(storagetest.Dump(t, s.Store), before) {
+					t.Fatalf("a failure at step %d returned %v, or changed the store", failAt, err)
+				}
+			}
+			if _, err := s.In(o.Namespace, s.Root, engine.Read, "secret/data/app", ""); err != nil {
+				t.Errorf("after the import: %v", err)
+			}
+		})
+	}
+}
+
+// A request that collides with a running import wins, and the import changes nothing. Other requests do not disturb it.
+func TestRequestsDuringAnImport(t *testing.T) {
+	old := vaultdata.Load(t, "atomic")
+	for _, c := range []struct {
+		path, body string
+		collides   bool
+	}{
+		{"sys/mounts/other", `{"type":"kv"}`, true},
+		{"secret/written", `{"into":"the empty mount that the import replaces"}`, true},
+		{"sys/policies/password/long", `{"policy":"length = 9 rule \"charset\" { charset = \"ab\" }"}`, true},
+		{"auth/token/roles/app", `{}`, true},
+		{"identity/entity", `{"name":"mine"}`, true},
+		{"sys/policies/acl/mine", `{"policy":"# mine"}`, false},
+		{"team/sys/mounts/other", `{"type":"kv"}`, false},
+		{"sys/namespaces/another", `{}`, false},
+		{"auth/token/create", `{}`, false},
+	} {
+		old.Run(t, func(t *testing.T, s *activetest.Server) {
+			s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
+			s.Must(s.Root, engine.Update, "sys/mounts/secret", `{"type":"kv"}`)
+			var written map[string]storage.Entry
+			err := importInSteps(t, old, s, migrate.Options{}, func() error {
+				if written == nil {
+					s.Must(s.Root, engine.Update, c.path, c.body)
+					written = storagetest.Dump(t, s.Store)
+				}
+				return nil
+			})
+			after := storagetest.Dump(t, s.Store)
+			if c.collides && (engine.KindOf(err) != engine.Invalid || !reflect.DeepEqual(after, written)) || !c.collides && err != nil {
+				t.Errorf("%s: the import returned %v, and %d keys became %d", c.path, err, len(written), len(after))
+			}
+			for key, e := range written {
+				if after[key].Version != e.Version && !strings.Contains("ns/root/mounts ns/root/policy/default ns/root/quota/rules", key) {
+					t.Errorf("%s: the import changed %s", c.path, key)
+				}
+			}
+		})
+	}
+}
+
+// A second import would revive revoked tokens, also after the mounts and identities of the first are gone.
+func TestSecondImportIsRefused(t *testing.T) {
+	old := vaultdata.Load(t, "atomic")
+	old.Run(t, func(t *testing.T, s *activetest.Server) {
+		old.Import(t, s)
+		s.Must(old.RootToken, engine.Update, "auth/token/revoke-self", "")
+		s.Must(s.Root, engine.Delete, "sys/mounts/secret", "")
+		s.Must(s.Root, engine.Delete, "sys/auth/userpass", "")
+		for _, id := range activetest.Data(t, s.Must(s.Root, engine.List, "identity/entity/id", ""))["keys"].([]any) {
+			s.Must(s.Root, engine.Delete, "identity/entity/id/"+id.(string), "")
+		}
+		for _, o := range []migrate.Options{{DryRun: true}, {}} {
+			if _, err := s.Session.Import(t.Context(), old.Open(t), o); err == nil || !strings.Contains(err.Error(), "received an import already") {
+				t.Errorf("%+v: %v", o, err)
+			}
+		}
+		s.Fails(engine.Denied, "", old.RootToken, engine.Read, "sys/mounts", "")
+	})
+}
+
+// An earlier release's unfinished import blocks its own target. Another import deletes its unserved data, and no live mount's.
+func TestLeftoversOfAnEarlierRelease(t *testing.T) {
+	old := vaultdata.Load(t, "atomic")
+	old.Run(t, func(t *testing.T, s *activetest.Server) {
+		s.Prepare()
+		s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
+		live := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/mounts/secret", ""))["uuid"].(string)
+		if err := s.Store.Apply(t.Context(), storage.Batch{Writes: []storage.Write{
+			storagetest.Put("core/import", `{"mounts":["unserved","`+live+`"],"namespace":"root"}`), storagetest.Put("mount/unserved/x", "x"),
+		}}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "half an import") {
+			t.Errorf("into the same namespace: %v", err)
+		}
+		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{Namespace: "team"}); err != nil || s.CountKeys("mount/unserved/") != 0 {
+			t.Errorf("into another: %v, and %d keys are left", err, s.CountKeys("mount/unserved/"))
+		}
+		s.Must(s.Root, engine.Read, "secret/data/app/db", "")
+	})
+}
