@@ -212,6 +212,7 @@ type Grant struct {
 	DisplayName     string            // the mount's name is put before it
 	Metadata        map[string]string // shown with the token and in audit
 	Alias           string            // the name of the caller in this method
+	AliasMetadata   map[string]string // stored with the alias, for policy templates; nil: Metadata
 	Groups          []string          // the names in this method of the groups that the caller is in
 	TTL             time.Duration     // 0: the mount's default
 	MaxTTL          time.Duration     // 0: the mount's maximum
@@ -222,6 +223,14 @@ type Grant struct {
 	Type            string // "", "default", "service" or "batch"
 	Role            string // for auth/token and audit
 	Proof           string // kept with the token for the method's Renewer; no secret
+}
+
+// MetadataOfAlias is the metadata to store with the caller's alias.
+func (g *Grant) MetadataOfAlias() map[string]string {
+	if g.AliasMetadata != nil {
+		return g.AliasMetadata
+	}
+	return g.Metadata
 }
 
 // Revoker is implemented by an engine whose leases have an effect outside.

@@ -27,7 +27,7 @@ func TestLogin(t *testing.T) {
 	f.must(engine.Create, "users/Ada", object{"policies": "own", "groups": "friends"})
 	f.must(engine.Update, "config", object{"token_policies": "all", "token_ttl": "1h", "token_bound_cidrs": "192.0.2.0/24"})
 	g := f.enter("ADA", "ada")
-	want := &engine.Grant{Policies: []string{"all", "build", "deploy", "own", "pager", "party"}, DisplayName: "ada", Alias: "ada", Groups: []string{"Engineers", "friends", "ops"},
+	want := &engine.Grant{Policies: []string{"all", "build", "deploy", "own", "pager", "party"}, DisplayName: "ada", Alias: "ada", AliasMetadata: map[string]string{"username": "ada", "name": "ada"}, Groups: []string{"Engineers", "friends", "ops"},
 		Metadata: map[string]string{"username": "ada"}, TTL: time.Hour, BoundCIDRs: []string{"192.0.2.0/24"}, Type: "default",
 		Proof: `{"dn":"uid=ada,ou=people,dc=example,dc=com","groups":["Engineers","friends","ops"]}`}
 	if !reflect.DeepEqual(g, want) {

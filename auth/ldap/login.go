@@ -52,10 +52,15 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	g := c.Token.Grant()
 	g.Policies, g.Groups = e.policies, e.groups
 	g.Alias, g.DisplayName = p.alias, p.name
-	g.Metadata = map[string]string{"username": p.name}
+	g.Metadata, g.AliasMetadata = map[string]string{"username": p.name}, p.aliasMetadata()
 	proof, err := json.Marshal(proof{fold(p.dn), e.granting})
 	g.Proof = string(proof)
 	return &engine.Response{Grant: g}, err
+}
+
+// aliasMetadata has "name" too, because policy templates written for Vault use it.
+func (p *person) aliasMetadata() map[string]string {
+	return map[string]string{"username": p.name, "name": p.name}
 }
 
 // ask has do ask the directory, in its turn.
@@ -189,7 +194,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if out.Alias = p.alias; c.UsernameAlias {
 		out.Alias = p.name
 	}
-	out.Groups = e.groups
+	out.Groups, out.AliasMetadata = e.groups, p.aliasMetadata()
 	return out, nil
 }
 

@@ -20,6 +20,7 @@ cat >server.hcl <<END
 api_addr      = "http://127.0.0.1:$port"
 cluster_addr  = "https://127.0.0.1:$cluster"
 disable_mlock = true
+raw_storage_endpoint = true
 listener "tcp" {
   address         = "127.0.0.1:$port"
   cluster_address = "127.0.0.1:$cluster"

@@ -1,8 +1,6 @@
 package token
 
 import (
-	"strings"
-
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -22,13 +20,4 @@ func (s *Store) Adopt(tx *storage.Tx, raw string, t *Token, parent string, over 
 // AdoptAnswer stores what the adopted wrapping token t stands for; see Wrap.
 func (s *Store) AdoptAnswer(tx *storage.Tx, t *Token, payload []byte) {
 	tx.Put(s.wrapKey(t.ID), payload)
-}
-
-// OwnerOf is the token raw as a lease in namespace ns names its owner; see Lend. Nothing
-// ends with a batch token itself.
-func (s *Store) OwnerOf(raw, ns string) string {
-	if strings.HasPrefix(canonical(raw), BatchPrefix) {
-		return ""
-	}
-	return s.from(ns, s.hash(raw))
 }

@@ -44,7 +44,33 @@ func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (
 	if found, err := storage.GetJSON(ctx, tx, s.oldKeysKey(), &k); err != nil || !found {
 		return nil, orInvalid(err)
 	}
-	box, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(strings.TrimSuffix(body, s.suffix), "="))
+	t, err := k.open(strings.TrimSuffix(body, s.suffix))
+	if err != nil {
+		return nil, err
+	}
+	if t.ID = s.hash(raw); t.Parent != "" {
+		t.Parent = s.hash(t.Parent)
+	}
+	return t, nil
+}
+
+// BatchParent returns the parent ("" for an orphan) and the expiry of an old batch token. ok is false if raw is not one.
+func (k OldKeys) BatchParent(raw string) (parent string, expires int64, ok bool) {
+	body, ok := strings.CutPrefix(canonical(raw), BatchPrefix)
+	if !ok {
+		return "", 0, false
+	}
+	body, _, _ = strings.Cut(body, ".") // its namespace
+	t, err := k.open(body)
+	if err != nil {
+		return "", 0, false
+	}
+	return t.Parent, t.Expires, true
+}
+
+// open decrypts the body of an old batch token, or returns ErrInvalid. The record has no ID, and its Parent is the token itself, unhashed.
+func (k OldKeys) open(body string) (*Token, error) {
+	box, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(body, "="))
 	const head = 5 // the key's term and the version of the form
 	if err != nil || len(box) < head {
 		return nil, ErrInvalid
@@ -53,13 +79,13 @@ func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (
 	if err != nil {
 		return nil, ErrInvalid
 	}
-	t := &Token{ID: s.hash(raw), Type: Batch, Meta: map[string]string{}}
+	t := &Token{Type: Batch, Meta: map[string]string{}}
 	var ttl time.Duration
 	err = takeover.Message(plain, func(f takeover.Field) (err error) {
 		text := string(f.Bytes)
 		switch f.ID {
 		case 3:
-			t.Parent = s.hash(text)
+			t.Parent = text
 		case 4:
 			t.Policies = append(t.Policies, text)
 		case 5:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -32,6 +33,8 @@ type Role struct {
 	NumUses                int64    `json:"num_uses,omitempty" param:"token_num_uses" help:"Times that a token can be used; 0: no limit."`
 	NoDefaultPolicy        bool     `json:"no_default_policy,omitempty" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
 	Type                   string   `json:"type" param:"token_type" help:"\"service\" or \"batch\"; \"default-service\" or \"default-batch\" if the maker does not choose."`
+
+	Legacy param.OldNames `json:"legacy,omitempty"`
 }
 
 // Complete brings what was written of r into the form that is stored, and checks the whole; before is the type

@@ -30,6 +30,7 @@ type Token struct {
 	Mount          string            `json:"mount"`
 	DisplayName    string            `json:"display_name"`
 	Role           string            `json:"role,omitempty"`
+	FollowsRole    bool              `json:"follows_role,omitempty"` // imported: as in Vault, a renewal takes its limits from the token role
 	Meta           map[string]string `json:"meta,omitempty"`
 	Created        int64             `json:"created"`
 	Renewed        int64             `json:"renewed,omitempty"`

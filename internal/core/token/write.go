@@ -80,7 +80,7 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	}
 	var warnings []string
 	if t.Period > 0 {
-		ttl = t.Period
+		ttl = min(t.Period, t.Max)
 	} else if left := t.Created + t.Max - now; ttl > left {
 		if increment > 0 { // nobody who asks for nothing needs to hear that it was capped
 			warnings = append(warnings, fmt.Sprintf("TTL of %q exceeded the effective max_ttl of %q; TTL value is capped accordingly", seconds(ttl), seconds(left)))
@@ -89,6 +89,9 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	}
 	if t.ExplicitMaxTTL > 0 {
 		ttl = min(ttl, t.Created+t.ExplicitMaxTTL-now)
+	}
+	if ttl < 0 { // a limit was lowered, or is lower here than on the server that the token was imported from
+		return nil, nil, engine.Invalidf("the token is past its maximum TTL, so it cannot be renewed: log in again before it expires")
 	}
 	next.Expires, next.Renewed = now+ttl, now
 	tx.Delete(s.dueKey(t.Expires, t.ID))

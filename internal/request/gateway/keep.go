@@ -12,6 +12,7 @@ func Keep(body []byte) ([]byte, error) {
 	var in struct {
 		Data      json.RawMessage
 		Warnings  []string
+		MountType string `json:"mount_type"`
 		LeaseID   string `json:"lease_id"`
 		TTL       int64  `json:"lease_duration"`
 		Renewable bool
@@ -31,11 +32,15 @@ func Keep(body []byte) ([]byte, error) {
 		}
 	}
 	if json.Unmarshal(body, &in) != nil {
-		return nil, errors.New("it is no answer of the API")
+		return nil, errors.New("it is not a response of the API")
 	}
-	k := kept{Data: in.Data, Warnings: in.Warnings}
+	k := kept{Data: in.Data, Warnings: in.Warnings, MountType: in.MountType}
 	if string(k.Data) == "null" {
 		k.Data = nil
+	}
+	// Vault wraps a response that is not JSON, such as a PEM certificate, as these members of data.
+	if raw := new(keptRaw); json.Unmarshal(in.Data, raw) == nil && raw.ContentType != "" && raw.Status >= 200 && raw.Status < 600 {
+		k.Data, k.Raw = nil, raw
 	}
 	if in.LeaseID != "" || in.TTL != 0 {
 		k.Lease = &keptLease{in.LeaseID, in.TTL, in.Renewable}

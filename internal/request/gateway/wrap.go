@@ -21,6 +21,13 @@ type kept struct {
 	MountType string          `json:"mount_type,omitempty"`
 	Lease     *keptLease      `json:"lease,omitempty"`
 	Auth      *keptAuth       `json:"auth,omitempty"`
+	Raw       *keptRaw        `json:"raw,omitempty"` // only from an import
+}
+
+type keptRaw struct {
+	Status      int    `json:"http_status_code"`
+	ContentType string `json:"http_content_type"`
+	Body        []byte `json:"http_raw_body"`
 }
 
 type keptLease struct {
@@ -52,6 +59,9 @@ func pack(out *Response) ([]byte, error) {
 	if a := out.Auth; a != nil {
 		k.Auth = &keptAuth{a.ClientToken, a.Token, int64(a.LeaseDuration / time.Second), a.EntityID, a.IdentityPolicies}
 	}
+	if r := out.Raw; r != nil {
+		k.Raw = &keptRaw{r.Status, r.ContentType, r.Body}
+	}
 	return json.Marshal(k)
 }
 
@@ -76,6 +86,9 @@ func unpack(payload []byte) (*Response, error) {
 		}
 		out.Data = data
 	}
+	if r := k.Raw; r != nil {
+		out.Raw = &engine.Raw{Status: r.Status, ContentType: r.ContentType, Body: r.Body}
+	}
 	if l := k.Lease; l != nil {
 		out.LeaseID, out.Lease = l.ID, &engine.Lease{TTL: time.Duration(l.TTL) * time.Second, Renewable: l.Renewable}
 	}
@@ -99,7 +112,7 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 	switch {
 	case v.Wrap.TTL == 0, out.Missing, out.Empty && out.Auth == nil, out.MFA != nil: // the token that comes in the end can be wrapped
 		return out, nil
-	case out.Raw != nil:
+	case out.Raw != nil && v.Wrap.Unwrapped == nil:
 		return nil, engine.Errorf(engine.Invalid, "the answer of this path cannot be wrapped: ask without X-Vault-Wrap-TTL (-wrap-ttl)")
 	}
 	m, ok := v.Routing.All()["auth/token/"]

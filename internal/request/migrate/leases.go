@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -13,12 +14,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// leases takes over the leases of secrets. Those of tokens have been read with them.
+// leases imports the leases of secrets, expired and irrevocable ones too: their secrets still work until this server revokes them.
+// The leases of tokens have been read with the tokens.
 func (r holders) leases(ctx context.Context, in *realm) error {
 	if err := r.from.Pass(in.prefix + "sys/expire/token/"); err != nil {
 		return err
 	}
-	w := &writer{store: r.store}
+	w, keys := &writer{store: r.store}, r.oldKeys(in)
 	defer func() {
 		for _, m := range r.lenders {
 			m.Release()
@@ -33,30 +35,32 @@ func (r holders) leases(ctx context.Context, in *realm) error {
 		if _, err := r.json(key, &old); err != nil {
 			return err
 		}
+		if old.Secret == nil { // of a token that is gone
+			continue
+		}
 		at := in.path + "sys/leases/lookup/" + old.ID
 		l, err := r.lease(in, &old)
 		if err != nil {
-			r.report.Lose(at, err.Error())
+			r.report.Alert(at, "nothing will revoke this lease, so revoke its secret yourself: "+err.Error())
 			continue
 		}
-		if l == nil {
-			continue
-		}
-		if err := r.count("leases", at, w.do(ctx, func(tx *storage.Tx) error { return lease.Open(in.id).Adopt(tx, l) })); err != nil {
+		if err := r.count("leases", at, w.do(ctx, func(tx *storage.Tx) error {
+			if err := r.tieToToken(ctx, tx, in, l, old.Token, keys); err != nil {
+				return err
+			}
+			return lease.Open(in.id).Adopt(tx, l)
+		})); err != nil {
 			return err
 		}
 	}
 	return w.flush(ctx)
 }
 
-// lease is old as it is stored here; nil if nothing is to be ended with it.
+// lease converts old, except for its owner.
 func (r holders) lease(in *realm, old *oldLease) (*lease.Lease, error) {
-	if old.Secret == nil { // of a token that is gone
-		return nil, nil
-	}
 	e := in.mounted(old.Path)
 	if e == nil {
-		return nil, fmt.Errorf("what lent it does not come along: nobody ends what was lent until %s", old.Expires.UTC().Format(time.RFC3339))
+		return nil, errors.New("its mount is not imported")
 	}
 	m := r.lenders[e.UUID]
 	if m == nil {
@@ -68,26 +72,49 @@ func (r holders) lease(in *realm, old *oldLease) (*lease.Lease, error) {
 	}
 	lender, ok := m.Engine.(takeover.Lender)
 	if !ok {
-		return nil, fmt.Errorf("leases of a %q mount cannot be taken over", e.Type)
+		return nil, fmt.Errorf("leases of a %q mount cannot be imported", e.Type)
 	}
 	revoke, err := lender.Lent(old.Secret.Internal)
 	if err != nil {
 		return nil, err
 	}
-	l := &lease.Lease{ID: old.ID, Mount: e.UUID, Issued: old.Issued.Unix(), Expires: old.Expires.Unix(), TTL: seconds(old.Secret.TTL), Renewable: old.Secret.Renewable, Revoke: revoke}
+	l := &lease.Lease{ID: old.ID, Mount: e.UUID, Issued: old.Issued.Unix(), Renewed: unixOrZero(old.Renewed), Expires: max(old.Expires.Unix(), 1),
+		TTL: seconds(old.Secret.TTL), Renewable: old.Secret.Renewable, Revoke: revoke}
 	if in.moved {
 		l.ID += lease.Suffix(in.id)
 	}
-	if !old.Renewed.IsZero() {
-		l.Renewed = old.Renewed.Unix()
-	}
-	if l.Max = seconds(m.Mount.MaxTTL); old.Secret.MaxTTL > 0 {
-		l.Max = min(l.Max, seconds(old.Secret.MaxTTL))
-	}
-	if owner := r.byID[token.Namespace(old.Token)]; owner != nil && old.Token != "" && !owner.moved {
-		l.Owner = owner.tokens.OwnerOf(old.Token, in.id)
-	}
+	l.Max = r.maxTTL(e, l.Expires-l.Issued, seconds(old.Secret.MaxTTL))
 	return l, nil
+}
+
+// tieToToken makes l end when the old server would have revoked it with the token raw.
+func (r holders) tieToToken(ctx context.Context, tx *storage.Tx, in *realm, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
+	if parent, expires, ok := keys.BatchParent(raw); ok {
+		raw = parent
+		endBy(l, expires)
+	}
+	switch node := r.tokenTree[r.tokenKey(raw)]; {
+	case node == nil:
+	case node.state == tokenRevoked:
+		endBy(l, time.Now().Unix())
+	case node.state == tokenWithheld:
+		endBy(l, node.expires) // its client can still use the secret until then
+	default:
+		tokens := node.realm.tokens
+		l.Owner, err = tokens.Lend(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, in.id)
+		if err == token.ErrInvalid { // it expired during the import
+			l.Owner, err = "", nil
+			endBy(l, time.Now().Unix())
+		}
+	}
+	return err
+}
+
+// endBy keeps l from lasting beyond a Unix time, even if it is renewed. 0 sets no limit.
+func endBy(l *lease.Lease, limit int64) {
+	if limit != 0 {
+		l.Expires, l.Max = min(l.Expires, limit), min(l.Max, limit-l.Issued)
+	}
 }
 
 // mounted is the mount that answers path, or nil.

@@ -16,11 +16,12 @@ import (
 
 // source is the old cluster.
 type source struct {
-	from   *foreign.Snapshot
-	home   *home
-	report *takeover.Report
-	realms []*realm
-	byID   map[string]*realm // by the IDs that they had
+	from      *foreign.Snapshot
+	home      *home
+	report    *takeover.Report
+	realms    []*realm
+	tokenTree tokenTree
+	byID      map[string]*realm // by the IDs that they had
 }
 
 // realm is a namespace of the old cluster, on its way here.

@@ -3,7 +3,7 @@ package migrate
 import "strings"
 
 // withholdToken returns why a token that was issued at path must not be imported, or "" if it may be.
-// Report the reason with Alert.
+// Such a token counts as revoked, and so do its children and leases.
 //
 // A token's policies and entity never require this, and batch tokens could not be withheld anyway. A policy that cannot
 // be imported denies instead, and a token whose entity is missing is refused when it is used.

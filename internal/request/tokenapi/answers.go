@@ -41,6 +41,7 @@ type tokenRole struct {
 	DisallowedPolicies     []string `json:"disallowed_policies"`
 	DisallowedPoliciesGlob []string `json:"disallowed_policies_glob"`
 	AllowedEntityAliases   []string `json:"allowed_entity_aliases"`
+	OldBoundCIDRs          []string `json:"bound_cidrs,omitempty"`
 	BoundCIDRs             []string `json:"token_bound_cidrs"`
 	OldExplicitMaxTTL      int64    `json:"explicit_max_ttl"`
 	ExplicitMaxTTL         int64    `json:"token_explicit_max_ttl"`

@@ -2,6 +2,7 @@ package tokenapi
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -20,7 +21,8 @@ func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.P
 	}
 	method, ok := m.Engine.(engine.Renewer)
 	if !ok {
-		return t, 0, nil
+		t, err := currentLimits(ctx, c, p, m, t)
+		return t, 0, err
 	}
 	asked := &engine.Request{Operation: req.Operation, Namespace: p.Here.ID, Mount: m.Mount, Storage: c.Tx.View(m.Prefix), Remote: req.Remote, Peer: req.Peer}
 	now, err := method.Renew(ctx, asked, &engine.Grant{Role: t.Role, Policies: t.Policies, Metadata: t.Meta, Proof: t.Proof})
@@ -44,6 +46,25 @@ func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.P
 	return &next, now.TTL, nil
 }
 
+// currentLimits returns t, whose method has no checks of its own, with the limits that apply to it today.
+func currentLimits(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mounted, t *token.Token) (*token.Token, error) {
+	next := *t
+	if t.FollowsRole {
+		role, err := p.Tokens.Role(ctx, c.Tx, strings.ToLower(t.Role))
+		if err != nil {
+			return nil, err
+		}
+		if role == nil {
+			return nil, engine.Invalidf("the token's role %q no longer exists, so it cannot be renewed: create a new token", t.Role)
+		}
+		next.Period, next.ExplicitMaxTTL = role.Period, role.ExplicitMaxTTL
+	}
+	if next.Period > 0 { // the mount's maximum caps each period
+		next.Max = int64(m.Mount.MaxTTL / time.Second)
+	}
+	return &next, nil
+}
+
 // refreshGroups updates the caller's external groups from what the method says now, as a login does
 // (https://developer.hashicorp.com/vault/docs/concepts/identity#external-vs-internal-groups). It makes no entity: an alias
 // that was deleted stays deleted until the next login.
@@ -56,7 +77,7 @@ func refreshGroups(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mo
 	if err != nil || known == nil {
 		return err
 	}
-	metadata := now.Metadata
+	metadata := now.MetadataOfAlias()
 	if metadata == nil {
 		metadata = t.Meta
 	}

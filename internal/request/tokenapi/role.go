@@ -2,6 +2,7 @@ package tokenapi
 
 import (
 	"context"
+	"slices"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -48,14 +49,18 @@ func readTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if r == nil {
 		return nil, engine.ErrNotFound
 	}
-	return &engine.Response{Data: map[string]any{
+	data := map[string]any{
 		"name": name, "orphan": r.Orphan, "renewable": r.Renewable, "path_suffix": r.PathSuffix,
 		"allowed_policies": auth.Shown(r.AllowedPolicies), "allowed_policies_glob": auth.Shown(r.AllowedPoliciesGlob),
 		"disallowed_policies": auth.Shown(r.DisallowedPolicies), "disallowed_policies_glob": auth.Shown(r.DisallowedPoliciesGlob),
 		"allowed_entity_aliases": auth.Shown(r.AllowedEntityAliases), "token_bound_cidrs": auth.Shown(r.BoundCIDRs),
 		"explicit_max_ttl": r.ExplicitMaxTTL, "token_explicit_max_ttl": r.ExplicitMaxTTL, "period": r.Period, "token_period": r.Period,
 		"token_no_default_policy": r.NoDefaultPolicy, "token_num_uses": r.NumUses, "token_type": r.Type,
-	}}, nil
+	}
+	if slices.Contains(r.Legacy, "bound_cidrs") {
+		data["bound_cidrs"] = data["token_bound_cidrs"]
+	}
+	return &engine.Response{Data: data}, nil
 }
 
 func writeTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -1,0 +1,133 @@
+package migrate
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/core/token"
+)
+
+// oldToken mirrors the document in which the old server stores a token. Durations are nanoseconds.
+type oldToken struct {
+	ID             string            `json:"id"` // the token itself
+	Accessor       string            `json:"accessor"`
+	Parent         string            `json:"parent"`
+	Policies       []string          `json:"policies"`
+	Path           string            `json:"path"`
+	Meta           map[string]string `json:"meta"`
+	DisplayName    string            `json:"display_name"`
+	NumUses        int               `json:"num_uses"`      // negative: it is being revoked
+	Created        int64             `json:"creation_time"` // Unix seconds
+	TTL            time.Duration     `json:"ttl"`
+	ExplicitMaxTTL time.Duration     `json:"explicit_max_ttl"`
+	Role           string            `json:"role"` // of auth/token/; a login's role is in Meta
+	Period         time.Duration     `json:"period"`
+	EntityID       string            `json:"entity_id"`
+	BoundCIDRs     []string          `json:"bound_cidrs"`
+	CubbyholeID    string            `json:"cubbyhole_id"`
+
+	// The names of Vault 0.6.
+	LegacyDisplayName    string        `json:"DisplayName"`
+	LegacyNumUses        int           `json:"NumUses"`
+	LegacyCreated        int64         `json:"CreationTime"`
+	LegacyExplicitMaxTTL time.Duration `json:"ExplicitMaxTTL"`
+}
+
+// oldLease is a lease as the old server stores it: of a token, or of a secret.
+type oldLease struct {
+	ID     string `json:"lease_id"`
+	Token  string `json:"client_token"`
+	Path   string `json:"path"`
+	Secret *struct {
+		TTL       time.Duration   `json:"lease"`
+		MaxTTL    time.Duration   `json:"max_ttl"`
+		Renewable bool            `json:"renewable"`
+		Internal  takeover.Record `json:"internal_data"`
+	} `json:"secret"`
+	Auth struct {
+		MaxTTL         time.Duration `json:"max_ttl"`
+		ExplicitMaxTTL time.Duration `json:"explicit_max_ttl"`
+		Renewable      bool          `json:"renewable"`
+	} `json:"auth"`
+	Issued  time.Time `json:"issue_time"`
+	Expires time.Time `json:"expire_time"`
+	Renewed time.Time `json:"last_renewal_time"`
+}
+
+// storedToken is a token with all else that the old server stores about it.
+type storedToken struct {
+	oldToken
+	name    string   // of its record: a salted hash of the token
+	unknown []string // members that are set and not supported, such as inline_policy
+	lease   oldLease
+	leased  bool
+}
+
+// eachToken calls visit with every token of in.
+func (r *source) eachToken(in *realm, visit func(*storedToken) error) error {
+	for key, err := range r.from.Names(in.prefix + "sys/token/id/") {
+		if err != nil {
+			return err
+		}
+		t, err := r.readToken(in, key)
+		if err != nil {
+			return err
+		}
+		if err := visit(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *source) readToken(in *realm, key string) (*storedToken, error) {
+	value, err := r.from.Get(key)
+	if err != nil {
+		return nil, err
+	}
+	t := &storedToken{name: path.Base(key)}
+	// Only service tokens are stored, the key names the namespace, external_id is the long form, and internal_meta only informs.
+	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
+		return nil, takeover.Malformed("the record at %s", key)
+	}
+	t.DisplayName, t.Created = cmp.Or(t.DisplayName, t.LegacyDisplayName), cmp.Or(t.Created, t.LegacyCreated)
+	t.NumUses, t.ExplicitMaxTTL = tighter(t.NumUses, t.LegacyNumUses), tighter(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
+	id := path.Join(t.Path, t.name)
+	if in.adopted != nil {
+		id += "." + in.id
+	}
+	t.leased, err = r.json(in.prefix+"sys/expire/id/"+id, &t.lease)
+	return t, err
+}
+
+// tighter returns the lower of two limits, where 0 means no limit.
+func tighter[T ~int | ~int64](a, b T) T {
+	if a == 0 || b == 0 {
+		return cmp.Or(a, b)
+	}
+	return min(a, b)
+}
+
+// revoked reports whether the old server would refuse the token at now, and revoke it with its children and leases.
+func (t *storedToken) revoked(now time.Time) bool {
+	switch {
+	case t.NumUses < 0:
+		return true
+	case !t.leased: // only a root token without a TTL needs no lease
+		return t.TTL != 0 || !slices.Equal(t.Policies, []string{"root"})
+	}
+	return !t.lease.Expires.IsZero() && !now.Before(t.lease.Expires)
+}
+
+func (t *storedToken) wraps() bool { return slices.Equal(t.Policies, []string{token.WrappingPolicy}) }
+
+// unixOrZero is t in Unix seconds, or 0 for the zero time.
+func unixOrZero(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.Unix()
+}

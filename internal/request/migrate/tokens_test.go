@@ -1,0 +1,252 @@
+package migrate_test
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net/netip"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/test/ldaptest"
+	"github.com/strongroom/strongroom/test/vaultdata"
+)
+
+// vaultClients is what test/vaultdata/tokens printed, and the server that it was imported into.
+type vaultClients struct {
+	Tokens map[string]struct {
+		Token, Cert string
+		Lookup      map[string]any
+		Renewal     int64 // seconds that Vault granted when asked for a year; 0: it refused
+	}
+	Wrapped map[string]struct {
+		Token            string
+		Lookup, Response map[string]any
+	}
+	Leases      map[string]struct{ ID, Serial, Token string }
+	Reads       map[string]map[string]any
+	Logins      map[string]json.RawMessage
+	Certs       map[string]string
+	Cubbyholes  []string
+	BatchParent string `json:"batch_parent"`
+
+	t      *testing.T
+	s      *activetest.Server
+	report *takeover.Report
+}
+
+func withVaultClients(t *testing.T, test func(t *testing.T, v *vaultClients)) {
+	c := vaultdata.Load(t, "tokens")
+	c.Run(t, func(t *testing.T, s *activetest.Server) { test(t, importClients(t, c, s)) })
+}
+
+func importClients(t *testing.T, c *vaultdata.Cluster, s *activetest.Server) *vaultClients {
+	v := &vaultClients{t: t, s: s, report: c.Import(t, s)}
+	if err := json.Unmarshal(c.Values, v); err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// post sends a request from the loopback address, with the named client certificate if there is one.
+func (v *vaultClients) post(token, cert, path, body string) (*gateway.Response, error) {
+	req := &gateway.Request{Operation: engine.Update, Path: path, Token: token, Body: []byte(body), Remote: netip.MustParseAddrPort("127.0.0.1:1")}
+	if block, _ := pem.Decode([]byte(v.Certs[cert])); block != nil {
+		peer, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			v.t.Fatal(err)
+		}
+		req.Peer = []*x509.Certificate{peer}
+	}
+	return v.s.Serve(v.t.Context(), req)
+}
+
+func (v *vaultClients) renew(name, cert string) (*gateway.Response, error) {
+	return v.post(v.Tokens[name].Token, cert, "auth/token/renew-self", `{"increment":"8760h"}`)
+}
+
+func tokenBody(token string) string { return fmt.Sprintf(`{"token":%q}`, token) }
+
+// sameMembers compares the members of want with those of got. Missing, null and empty are the same.
+func sameMembers(t *testing.T, what string, want, got map[string]any, except ...string) {
+	t.Helper()
+	empty := func(v any) bool {
+		return slices.Contains([]string{"<nil>", "", "0", "false", "[]", "map[]"}, fmt.Sprint(v))
+	}
+	for name, value := range want {
+		if !slices.Contains(except, name) && !reflect.DeepEqual(value, got[name]) && !(empty(value) && empty(got[name])) {
+			t.Errorf("%s: %s is %v, and was %v in Vault", what, name, got[name], value)
+		}
+	}
+}
+
+func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
+	directory := ldaptest.New(t)
+	withVaultClients(t, func(t *testing.T, v *vaultClients) {
+		v.s.Must(v.s.Root, engine.Update, "auth/ldap/config", fmt.Sprintf(`{"url":%q}`, directory.URL))
+		for name, c := range v.Tokens {
+			got := activetest.Data(t, v.s.Must(v.s.Root, engine.Update, "auth/token/lookup", tokenBody(c.Token)))
+			except := []string{"ttl", "issue_time", "expire_time", "external_namespace_policies"}
+			if name == "parent's record missing" {
+				except = append(except, "orphan")
+			}
+			sameMembers(t, name, c.Lookup, got, except...)
+			if was, is := c.Lookup["expire_time"].(string), got["expire_time"].(string); was[:len("2006-01-02T15:04:05")]+"Z" != is {
+				t.Errorf("%s expires at %s, and did at %s in Vault", name, is, was)
+			}
+			resp, err := v.renew(name, c.Cert)
+			if (err == nil) != (c.Renewal != 0) {
+				t.Errorf("%s: the renewal gives error %v, and Vault granted %d s", name, err, c.Renewal)
+			}
+			if err != nil {
+				continue
+			}
+			// A limit that counts from the token's creation has come closer by the token's age.
+			age := time.Now().Unix() - int64(c.Lookup["creation_time"].(float64))
+			if granted := int64(resp.Auth.LeaseDuration.Seconds()); granted > c.Renewal || granted < c.Renewal-age || resp.Auth.ClientToken != c.Token {
+				t.Errorf("%s: renewed by %d s as %s, and Vault granted %d s", name, granted, resp.Auth.ClientToken, c.Renewal)
+			}
+			if was := c.Lookup["identity_policies"]; was != nil && fmt.Sprint(was) != fmt.Sprint(resp.Auth.IdentityPolicies) {
+				t.Errorf("%s: the renewal leaves the identity policies %v of %v", name, resp.Auth.IdentityPolicies, was)
+			}
+		}
+	})
+}
+
+func TestImportedLoginsAreCheckedAtRenewal(t *testing.T) {
+	directory := ldaptest.New(t)
+	withVaultClients(t, func(t *testing.T, v *vaultClients) {
+		refused := func(name, cert, text string) {
+			t.Helper()
+			if _, err := v.renew(name, cert); err == nil || !strings.Contains(err.Error(), text) {
+				t.Errorf("%s: got error %v, want %q", name, err, text)
+			}
+		}
+		refused("cert", "", "same certificate")
+		refused("cert", "other", "same certificate") // of the same CA and name
+		v.s.Must(v.s.Root, engine.Update, "auth/cert/certs/web", `{"allowed_organizations":"Theirs"}`)
+		refused("cert", "web", "no chain matching")
+
+		v.s.Must(v.s.Root, engine.Update, "auth/ldap/config", fmt.Sprintf(`{"url":%q}`, directory.URL))
+		resp, err := v.renew("ldap", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if entity := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, "identity/entity/id/"+resp.Auth.EntityID, "")); !strings.Contains(fmt.Sprint(entity["aliases"]), "map[name:ada ") {
+			t.Errorf("the alias has lost the metadata that policy templates use: %v", entity["aliases"])
+		}
+		for _, mount := range []string{"ldap", "ldap-direct"} {
+			v.s.Must(v.s.Root, engine.Update, "auth/"+mount+"/groups/engineers", `{"policies":"app,more"}`)
+			refused(mount, "", "policies have changed")
+		}
+		v.s.Must(v.s.Root, engine.Update, "auth/ldap/config", `{"userfilter":"(&(uid={{.Username}})(sn=Other))"}`)
+		refused("ldap", "", "no longer has this user")
+
+		time.Sleep(30 * time.Minute)
+		v.s.Must(v.s.Root, engine.Update, "auth/approle/role/app", `{"token_ttl":"1m","token_max_ttl":"1m"}`)
+		refused("approle", "", "past its maximum TTL")
+		v.s.Must(v.Tokens["approle"].Token, engine.Read, "auth/token/lookup-self", "")
+	})
+}
+
+func TestTokensOfAMissingAuthMethodAreNotRenewed(t *testing.T) {
+	c := vaultdata.Load(t, "tokens")
+	c.Run(t, func(t *testing.T, _ *activetest.Server) {
+		types := vaultdata.Types()
+		delete(types, "approle")
+		s := activetest.StartWith(t, types)
+		defer s.Session.Close()
+		v := importClients(t, c, s)
+		old := v.Tokens["approle"]
+		s.Must(old.Token, engine.Read, "auth/token/lookup-self", "")
+		s.Fails(engine.Invalid, "not renewable", old.Token, engine.Update, "auth/token/renew-self", "")
+		if !slices.ContainsFunc(v.report.Lost, func(l takeover.Loss) bool {
+			return l.Path == fmt.Sprint("auth/token/accessors/", old.Lookup["accessor"])
+		}) {
+			t.Errorf("the report does not name the token:\n%s", v.report.Losses(100))
+		}
+	})
+}
+
+func TestLongTokensWorkInEveryParameter(t *testing.T) {
+	withVaultClients(t, func(t *testing.T, v *vaultClients) {
+		for path, name := range map[string]string{"revoke": "plain", "revoke-orphan": "periodic"} {
+			long := v.Tokens[name].Token
+			if !strings.HasPrefix(long, "hvs.CAES") {
+				t.Fatalf("%s is not a long token", long)
+			}
+			got := activetest.Data(t, v.s.Must(v.s.Root, engine.Update, "sys/capabilities", fmt.Sprintf(`{"token":%q,"path":"pki/issue/a"}`, long)))
+			if fmt.Sprint(got["capabilities"]) != "[update]" {
+				t.Errorf("capabilities: %v", got)
+			}
+			v.s.Must(v.s.Root, engine.Update, "auth/token/renew", tokenBody(long))
+			v.s.Must(v.s.Root, engine.Update, "auth/token/"+path, tokenBody(long))
+			v.s.Fails(engine.Denied, "invalid token", long, engine.Read, "auth/token/lookup-self", "")
+		}
+	})
+}
+
+func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
+	withVaultClients(t, func(t *testing.T, v *vaultClients) {
+		for _, token := range v.Cubbyholes {
+			if got := activetest.Data(t, v.s.Must(token, engine.Read, "cubbyhole/deep/note", "")); got["a"] != "b" {
+				t.Errorf("the cubbyhole of %s has %v", token, got)
+			}
+		}
+		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // a wrapping token does not belong to the mount whose response it wraps
+		for name, c := range v.Wrapped {
+			sameMembers(t, name, c.Lookup, activetest.Data(t, v.s.Must("", engine.Update, "sys/wrapping/lookup", tokenBody(c.Token))), "creation_time")
+			again := v.s.Must(v.s.Root, engine.Update, "sys/wrapping/rewrap", tokenBody(c.Token)).WrapInfo.Token
+			v.s.Fails(engine.Invalid, "not valid", c.Token, engine.Update, "sys/wrapping/unwrap", "")
+			resp := v.s.Must(again, engine.Update, "sys/wrapping/unwrap", "")
+			switch {
+			case c.Response["body"] != nil:
+				if resp.Raw == nil || string(resp.Raw.Body) != c.Response["body"] || resp.Raw.ContentType != c.Response["content_type"] {
+					t.Errorf("%s: got %+v", name, resp.Raw)
+				}
+			case c.Response["auth"] != nil:
+				if _, err := v.post(resp.Auth.ClientToken, "", "auth/token/renew-self", ""); err != nil || resp.Auth.LeaseDuration != time.Hour {
+					t.Errorf("%s: the token inside lasts %v, and its renewal gives %v", name, resp.Auth.LeaseDuration, err)
+				}
+			default:
+				sameMembers(t, name, c.Response, map[string]any{"data": activetest.Data(t, resp), "mount_type": resp.MountType}, "request_id", "lease_duration")
+			}
+		}
+	})
+}
+
+// A lease ends when Vault would have revoked it, whatever becomes of its token.
+func TestLeasesFollowTheirVaultTokens(t *testing.T) {
+	withVaultClients(t, func(t *testing.T, v *vaultClients) {
+		wantLive := func(when string, live ...string) {
+			t.Helper()
+			activetest.Settle()
+			for name, l := range v.Leases {
+				cert := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, "pki/cert/"+l.Serial, ""))
+				if revoked := cert["revocation_time"] != 0.0; revoked == slices.Contains(live, name) {
+					t.Errorf("%s: the certificate of the lease %q: revoked is %v", when, name, revoked)
+				}
+			}
+		}
+		for name, l := range v.Leases {
+			if _, err := v.s.Do(l.Token, engine.Read, "auth/token/lookup-self", ""); (err == nil) != slices.Contains([]string{"live", "batch", "irrevocable"}, name) {
+				t.Errorf("%s: a lookup of the token gives error %v", name, err)
+			}
+		}
+		wantLive("after the import", "live", "batch", "token not imported", "parent not imported")
+		v.s.Must(v.s.Root, engine.Update, "auth/token/revoke", tokenBody(v.BatchParent))
+		wantLive("without the batch token's parent", "live", "token not imported", "parent not imported")
+		v.s.Must(v.Leases["live"].Token, engine.Update, "auth/token/revoke-self", "")
+		wantLive("without the token", "token not imported", "parent not imported")
+		time.Sleep(2 * time.Hour)
+		wantLive("when the token would have expired")
+	})
+}

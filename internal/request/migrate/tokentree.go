@@ -1,0 +1,85 @@
+package migrate
+
+import "time"
+
+// tokenState says what becomes of an old token. A child is never better off than its parent, and the later states are the worse.
+type tokenState uint8
+
+const (
+	tokenImported tokenState = iota
+	tokenWithheld            // it is valid there, and not imported
+	tokenRevoked             // it has expired, or was being revoked
+)
+
+// tokenKey identifies an old token in less memory than its ID.
+type tokenKey [16]byte
+
+// tokenNode is what children and leases need to know of a token.
+type tokenNode struct {
+	realm       *realm
+	parent      tokenKey // zero: an orphan
+	expires     int64    // Unix seconds; 0: never. After resolve, the earliest among the token and its ancestors
+	state       tokenState
+	hasChildren bool
+	visiting    bool
+	resolved    bool
+}
+
+// tokenTree holds the tokens of all namespaces, because a parent may be stored after its child, or in another namespace.
+type tokenTree map[tokenKey]*tokenNode
+
+func (r *source) tokenKey(raw string) (key tokenKey) {
+	if raw != "" {
+		copy(key[:], r.realms[0].tokens.IDOf(raw))
+	}
+	return key
+}
+
+// readTokenTree fills r.tokenTree, unless it is filled already.
+func (r *source) readTokenTree() error {
+	if r.tokenTree != nil {
+		return nil
+	}
+	tree, now := tokenTree{}, time.Now()
+	for _, in := range r.realms {
+		err := r.eachToken(in, func(t *storedToken) error {
+			n := &tokenNode{realm: in, parent: r.tokenKey(t.Parent), expires: unixOrZero(t.lease.Expires)}
+			switch {
+			case t.revoked(now), !t.wraps() && in.withholdToken(t.Path) != "":
+				n.state = tokenRevoked
+			case in.moved, len(t.unknown) > 0:
+				n.state = tokenWithheld
+			}
+			tree[r.tokenKey(t.ID)] = n
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, n := range tree {
+		tree.resolve(n)
+	}
+	r.tokenTree = tree
+	return nil
+}
+
+// resolve passes the state and expiry of n's ancestors down to n.
+func (tree tokenTree) resolve(n *tokenNode) {
+	if n.resolved {
+		return
+	}
+	if n.visiting { // a cycle, which lookups would follow forever
+		n.state = max(n.state, tokenWithheld)
+		return
+	}
+	n.visiting = true
+	if parent := tree[n.parent]; parent == nil {
+		n.parent = tokenKey{} // Vault accepts a token whose parent's record is missing, and its tidy makes it an orphan
+	} else {
+		tree.resolve(parent)
+		n.state, n.expires = max(n.state, parent.state), tighter(n.expires, parent.expires)
+		parent.hasChildren = true
+	}
+	n.resolved = true
+}
