@@ -38,6 +38,11 @@ the token in VAULT_FROM_TOKEN may read, and reports what the API does not expose
 
     $ {cmd} -from=https://old:8200
 
+-in-place imports the data that Vault has left in the server's own storage directory, or a newer copy on another
+node. It asks for Vault's unseal or recovery keys, which keep working, and needs no token.
+
+    $ {cmd} -in-place
+
 For a snapshot or directory, the command asks for the old cluster's unseal keys. Or pipe them in: one per line,
 or the output of 'operator init -format=json'. A transit or static seal opens with -seal-config. For any other
 auto seal, the command prints how to unwrap the key, and asks for the result.
@@ -49,7 +54,7 @@ It needs a root token of this cluster, or sudo on sys/storage/raft/snapshot-impo
 func importCommand() *command {
 	return &command{
 		name: "import", synopsis: "Move a whole Vault or OpenBao cluster in",
-		usage: "[options] PATH|-from=ADDRESS", max: 1, output: formatted,
+		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
 			dry := f.Bool("dry-run", false, "Change nothing, and say what would come along and what would not.")
@@ -58,8 +63,12 @@ func importCommand() *command {
 			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, whose transit or static seal opens the data.")
 			var old oldServer
 			old.declare(f)
+			var inPlace inPlaceOptions
+			inPlace.declare(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				switch {
+				case inPlace.given():
+					return c.importInPlace(ctx, client, &inPlace, *dry, *strict)
 				case (len(c.args) == 0) == (old.address == ""):
 					return usagef("Name a snapshot, a data directory or an export, or a running server with -from")
 				case old.address != "" && (*dry || *strict):

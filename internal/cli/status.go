@@ -69,6 +69,7 @@ func described(err error) bool {
 type sealStatus struct {
 	api.SealStatusResponse
 	Strongroom           string    `json:"strongroom_version,omitempty"`
+	VaultData            string    `json:"vault_data,omitempty"`
 	HAEnabled            bool      `json:"ha_enabled"`
 	IsSelf               bool      `json:"is_self,omitempty"`
 	ActiveTime           time.Time `json:"active_time"`
@@ -117,6 +118,9 @@ func (s *sealStatus) table() string {
 	rows = append(rows, row("Initialized", s.Initialized), row("Sealed", s.Sealed), row(shares, s.N), row("Threshold", s.T))
 	if s.Sealed {
 		rows = append(rows, row("Unseal Progress", fmt.Sprintf("%d/%d", s.Progress, s.T)), row("Unseal Nonce", s.Nonce))
+	}
+	if s.VaultData != "" {
+		rows = append(rows, row("Vault Data", s.VaultData))
 	}
 	if s.Migration {
 		rows = append(rows, row("Seal Migration in Progress", s.Migration))

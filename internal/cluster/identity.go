@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"math/big"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -265,26 +264,14 @@ func (id *Identity) Save(path string) error {
 	}
 	text = append(append(text, certPEM(id.cert)...), id.trust.PEM()...)
 	text = append(text, versionPEM(id.trust.Version)...)
-	f, err := os.CreateTemp(filepath.Dir(path), ".identity-*") // mode 0600
-	if err != nil {
-		return fmt.Errorf("cluster: save the node's identity: %w", err)
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return fmt.Errorf("cluster: save the node's identity: %w", errors.Join(err, os.Remove(f.Name())))
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return fmt.Errorf("cluster: save the node's identity: %w", err)
-	}
-	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
+	if err := WriteFile(path, text); err != nil {
 		return fmt.Errorf("cluster: save the node's identity: %w", err)
 	}
 	return nil
 }
+
+// IsNodeCertificate reports whether cert claims to be that of a member of some cluster. It verifies nothing.
+func IsNodeCertificate(cert *x509.Certificate) bool { return cert.VerifyHostname(nodeName) == nil }
 
 // config is the TLS of both directions: TLS 1.3, both sides proven to be nodes
 // of this cluster.

@@ -10,6 +10,10 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
+	"github.com/strongroom/strongroom/internal/cluster/node"
 )
 
 // nodeIDFile is the file, inside the storage's path, with the id a node gave itself. It is there from the first start on, as a node
@@ -42,36 +46,23 @@ func ResolveNodeID(s Storage) (string, error) {
 		return "", fmt.Errorf("node id: %w", err)
 	}
 	id := cmp.Or(s.PodName, uuid.NewString())
-	if err := writeDurably(path, id+"\n"); err != nil {
+	if err := cluster.WriteFile(path, []byte(id+"\n")); err != nil {
 		return "", fmt.Errorf("node id: %w", err)
 	}
 	return id, nil
 }
 
-// writeDurably makes path hold text, wholly or not at all, whenever the power goes.
-func writeDurably(path, text string) (err error) {
-	dir := filepath.Dir(path)
-	f, err := os.CreateTemp(dir, filepath.Base(path)+".*") // mode 0600
-	if err != nil {
+// locateData sets the node's directory and ID. It writes nothing to a directory that Vault has used: there, the ID is stored when the node becomes a member.
+func locateData(nc *node.Config, s Storage) (err error) {
+	if nc.Volume, err = inplace.Open(s.Path); err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			os.Remove(f.Name())
-		}
-	}()
-	if _, err = f.WriteString(text); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	if nc.Volume == nil {
+		nc.Dir = s.Path
+		nc.NodeID, err = ResolveNodeID(s)
 		return err
 	}
-	if err = os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	stored, err := nc.Volume.NodeID()
+	nc.Dir, nc.NodeID = nc.Volume.Dir(), cmp.Or(s.NodeID, stored, s.PodName, uuid.NewString())
+	return err
 }

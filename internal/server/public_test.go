@@ -11,7 +11,7 @@ var publicPaths = []string{
 	// The server's state, and what clients ask before they log in.
 	`sys/(health|seal-status|leader|experiments|replication/(\{kind\}/)?status|internal/ui/(mounts|feature-flags))`,
 	// The request has its own proof, or the server has no data yet.
-	`sys/(init|unseal|decode-token|wrapping/lookup|storage/raft/(join|bootstrap/(challenge|answer)))`,
+	`sys/(init|unseal|decode-token|wrapping/lookup|storage/import-in-place|storage/raft/(join|bootstrap/(challenge|answer)))`,
 	`ssh/verify`,
 	// Logins and their second factors.
 	`auth/(approle|cert|jwt|kubernetes|oidc)/login`, `auth/(ldap|userpass)/login/\{username\}`, `auth/(jwt|oidc)/oidc/(auth_url|callback|poll)`,

@@ -290,7 +290,7 @@ func (s *running) leave() {
 
 func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, error) {
 	nc := node.Config{
-		Dir: c.Storage.Path, StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
+		StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
 		Founding: node.Founding{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder()},
 		Session: active.Config{Types: builtin(), Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
 			Version: Version, BuildDate: BuildDate},
@@ -303,8 +303,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 	if opts.Dev {
 		nc.Founding.RootToken = opts.DevRootTokenID
 	}
-	var err error
-	if nc.NodeID, err = ResolveNodeID(c.Storage); err != nil {
+	if err := locateData(&nc, c.Storage); err != nil {
 		return nc, err
 	}
 	if c.Storage.Type != "raft" {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
@@ -49,8 +50,9 @@ type Options struct {
 type Config struct {
 	Options
 	Files       member.Files
-	ClusterAddr string // where other nodes reach this one; "" for a node that stays alone
-	APIAddr     string // where clients do
+	Volume      *inplace.Volume // nil unless Vault has used the storage directory
+	ClusterAddr string          // where other nodes reach this one; "" for a node that stays alone
+	APIAddr     string          // where clients do
 	Logger      hclog.Logger
 }
 
@@ -74,6 +76,8 @@ type Joiner struct {
 	order   atomic.Pointer[Order]  // what sys/storage/raft/join has asked for
 	looked  atomic.Int64           // when no target invited this node, Unix nanoseconds
 	failed  atomic.Pointer[string] // the last failure to resolve a target that was logged
+	refused atomic.Pointer[string] // the last reason to refuse an invitation that was logged
+	waiting atomic.Pointer[string] // a target that had Vault's data at the last Look
 }
 
 // New makes the Joiner of node.
@@ -240,6 +244,7 @@ func (j *Joiner) Look(ctx context.Context) bool {
 	targets := j.resolve(ctx)
 	answers := make(chan *invitation, len(targets))
 	asked := 0
+	var waiting atomic.Pointer[string]
 	for _, t := range targets {
 		if strings.TrimSuffix(t.LeaderAPIAddr, "/") == strings.TrimSuffix(j.config.APIAddr, "/") {
 			continue
@@ -250,6 +255,9 @@ func (j *Joiner) Look(ctx context.Context) bool {
 			if err != nil {
 				j.config.Logger.Debug("no invitation to a cluster", "leader_api_addr", t.LeaderAPIAddr, "error", err)
 			}
+			if refusal, ok := errors.AsType[*apiError](err); ok && refusal.status == http.StatusConflict {
+				waiting.Store(&t.LeaderAPIAddr)
+			}
 			answers <- inv
 		}()
 	}
@@ -259,6 +267,7 @@ func (j *Joiner) Look(ctx context.Context) bool {
 			return true
 		}
 	}
+	j.waiting.Store(waiting.Load())
 	j.looked.Store(time.Now().UnixNano())
 	return false
 }
@@ -269,7 +278,22 @@ func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
 	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", map[string]string{"server_id": j.config.Files.NodeID}, &inv.Challenge); err != nil {
 		return nil, err
 	}
+	if err := j.config.Volume.MayJoin(inv.Origin); err != nil {
+		text := err.Error()
+		if last := j.refused.Swap(&text); last == nil || *last != text {
+			j.config.Logger.Warn(text, "leader_api_addr", t.LeaderAPIAddr)
+		}
+		return nil, err
+	}
 	return inv, nil
+}
+
+// VaultDataAt returns the address of a node that waited with Vault's data at the last Look, or "".
+func (j *Joiner) VaultDataAt() string {
+	if address := j.waiting.Load(); address != nil {
+		return *address
+	}
+	return ""
 }
 
 // Enter enters the cluster of the invitation with the unseal key.
@@ -283,6 +307,9 @@ func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error
 	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge, j.config.Files.NodeID, j.config.ClusterAddr, j.wantsNoVote())
 	if err != nil {
 		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, and which one cannot be told: enter them again", inv.Seal.Threshold)
+	}
+	if err := j.config.Volume.Prepare(j.config.Files.NodeID); err != nil {
+		return nil, err
 	}
 	var welcome cluster.Welcome
 	if err := sendAnswer(ctx, inv.target, answer, &welcome); err != nil {

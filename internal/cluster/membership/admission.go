@@ -18,7 +18,8 @@ import (
 // Challenge is what a node that wants to join is given.
 type Challenge struct {
 	Challenge cluster.Challenge `json:"challenge"`
-	Seal      seal.Config       `json:"seal_config"` // without the wrapped key
+	Seal      seal.Config       `json:"seal_config"`      // without the wrapped key
+	Origin    *member.Origin    `json:"origin,omitempty"` // nil unless the cluster was imported in place
 }
 
 // ErrAlone: the node has no cluster port.
@@ -95,7 +96,11 @@ func (a *Admission) Challenge(ctx context.Context) (*Challenge, error) {
 		return nil, engine.Errorf(engine.Unavailable, "%v", err)
 	}
 	cfg.Wrapped = nil
-	return &Challenge{Challenge: *ch, Seal: cfg}, nil
+	out := &Challenge{Challenge: *ch, Seal: cfg}
+	if _, err := storage.GetJSON(ctx, m.Barrier, member.OriginPath, &out.Origin); err != nil {
+		return nil, err
+	}
+	return out, nil
 }
 
 // Admit checks the answer of a node, makes it a non-voter and returns its certificate.

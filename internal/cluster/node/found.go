@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
@@ -43,6 +44,7 @@ type founder struct {
 	joiner   *join.Joiner
 	unsealer *unseal.Unsealer
 	files    member.Files
+	volume   *inplace.Volume // nil unless Vault has used the storage directory
 	lock     member.Lock
 	auto     seal.Auto // nil: Shamir
 	targets  int       // nodes of retry_join
@@ -92,6 +94,12 @@ func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	}
 	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
 		return nil, engine.Invalidf("Vault is already initialized: a node named in retry_join is; unseal this one to join it")
+	}
+	if address := f.joiner.VaultDataAt(); address != "" {
+		return nil, engine.Invalidf("Vault is already initialized: the node at %s has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
+	}
+	if err := f.volume.Prepare(f.files.NodeID); err != nil {
+		return nil, err
 	}
 	made, err := f.bootstrap(ctx)
 	if err != nil {
@@ -167,64 +175,24 @@ func (f *founder) abandon(made *founding) {
 	os.RemoveAll(f.files.Raft())
 }
 
-// fill writes the first data. The seal comes last, and the identity, which makes
-// the node a member for good, after it is on disk.
+// fill writes the first data. The identity comes last: it makes the node a member for good.
 func (f *founder) fill(ctx context.Context, made *founding, c seal.Config, to recipients) (*InitResult, error) {
 	dealt, shares, err := seal.Deal(c)
 	if err != nil {
 		return nil, err
 	}
 	defer secret.Bytes(dealt).Zero()
-	rootKey := secret.NewKey()
-	defer rootKey.Zero()
-	key, err := f.wrap(ctx, &c, dealt, rootKey)
-	defer secret.Bytes(key).Zero()
-	if err != nil {
-		return nil, err
-	}
-	keyring, err := made.Barrier.Initialize(rootKey)
-	if err != nil {
-		return nil, err
-	}
-	defer made.Barrier.Seal()
-	if err := active.Fill(ctx, made.Barrier); err != nil {
-		return nil, err
-	}
-	var root secret.Bytes
-	if !to.none {
-		if root, err = active.IssueRoot(ctx, made.Barrier, f.RootToken); err != nil {
-			return nil, err
+	res := &InitResult{Shares: shares, Recovery: c.Auto()}
+	err = f.writeCluster(ctx, made, c, dealt, f.name(), func(inside *storage.Tx) (err error) {
+		if !to.none {
+			res.RootToken, err = active.IssueRoot(ctx, made.Barrier, f.RootToken)
 		}
-	}
-	caKey, err := made.ca.Marshal()
+		return errors.Join(err, declare.Await(inside))
+	})
+	made.Barrier.Seal()
 	if err != nil {
 		return nil, err
 	}
-	defer caKey.Zero()
-	joinKey := key.JoinKey()
-	defer joinKey.Zero()
-	inside := storage.Begin(made.Barrier)
-	inside.Put(member.CAPath, caKey)
-	inside.Put(barrier.RootKeyPath, rootKey)
-	inside.Put(member.JoinKeyPath, joinKey)
-	if c.Auto() {
-		inside.Put(member.RecoveryKeyPath, dealt.Verifier())
-	}
-	if err := declare.Await(inside); err != nil {
-		return nil, err
-	}
-	if err := inside.Commit(ctx); err != nil {
-		return nil, err
-	}
-	outside := storage.Begin(made.Store)
-	outside.Put(barrier.KeyringPath, keyring)
-	if err := errors.Join(storage.PutJSON(outside, member.SealPath, c), storage.PutJSON(outside, member.NamePath, f.name()), member.RecordFounder(outside, made.ca, made.identity)); err != nil {
-		return nil, err
-	}
-	if err := outside.Commit(ctx); err != nil {
-		return nil, err
-	}
-	res := &InitResult{Shares: shares, Recovery: c.Auto(), RootToken: root}
 	if err := to.encrypt(res); err != nil {
 		return nil, err
 	}
@@ -233,6 +201,51 @@ func (f *founder) fill(ctx context.Context, made *founding, c seal.Config, to re
 	}
 	f.node.adopt(made.Member)
 	return res, nil
+}
+
+// writeCluster writes what every cluster begins with, and leaves the barrier unsealed. held is the unseal key, or the recovery key of an auto seal.
+// contents writes the rest, through the barrier or with inside. The seal comes last.
+func (f *founder) writeCluster(ctx context.Context, made *founding, c seal.Config, held seal.Key, name member.Name, contents func(inside *storage.Tx) error) error {
+	rootKey := secret.NewKey()
+	defer rootKey.Zero()
+	key, err := f.wrap(ctx, &c, held, rootKey)
+	defer secret.Bytes(key).Zero()
+	if err != nil {
+		return err
+	}
+	keyring, err := made.Barrier.Initialize(rootKey)
+	if err != nil {
+		return err
+	}
+	if err := active.Fill(ctx, made.Barrier); err != nil {
+		return err
+	}
+	inside := storage.Begin(made.Barrier)
+	if err := contents(inside); err != nil {
+		return err
+	}
+	caKey, err := made.ca.Marshal()
+	if err != nil {
+		return err
+	}
+	defer caKey.Zero()
+	joinKey := key.JoinKey()
+	defer joinKey.Zero()
+	inside.Put(member.CAPath, caKey)
+	inside.Put(barrier.RootKeyPath, rootKey)
+	inside.Put(member.JoinKeyPath, joinKey)
+	if c.Auto() {
+		inside.Put(member.RecoveryKeyPath, held.Verifier())
+	}
+	if err := inside.Commit(ctx); err != nil {
+		return err
+	}
+	outside := storage.Begin(made.Store)
+	outside.Put(barrier.KeyringPath, keyring)
+	if err := errors.Join(storage.PutJSON(outside, member.SealPath, c), storage.PutJSON(outside, member.NamePath, name), member.RecordFounder(outside, made.ca, made.identity)); err != nil {
+		return err
+	}
+	return outside.Commit(ctx)
 }
 
 // wrap encrypts the root key, and notes it in c. The key for that is the dealt one, or one that an automatic seal keeps.

@@ -6,6 +6,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -13,9 +14,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
@@ -30,6 +33,7 @@ import (
 type Config struct {
 	NodeID      string
 	Dir         string           // of its data; "" keeps everything in memory
+	Volume      *inplace.Volume  // nil unless Vault has used the storage directory; then Dir is Volume.Dir
 	StorageType string           // as configured: "raft", "file" or "inmem"
 	ClusterBind string           // address the cluster port listens on; "" for a node that stays alone
 	ClusterAddr string           // the same as other nodes reach it, host:port
@@ -50,6 +54,7 @@ type Session = *active.Session
 // Node is one server. Safe for concurrent use.
 type Node struct {
 	Ceremonies *ceremony.Ceremonies
+	InPlace    *InPlace
 	Joiner     *join.Joiner
 	Membership *membership.Membership
 	Snapshots  *Snapshots
@@ -88,7 +93,7 @@ func New(config Config) *Node {
 	n := &Node{config: config, logger: config.Logger, changed: make(chan struct{}, 1), failed: make(chan error, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	files, lock := config.files(), member.NewLock()
-	joining := join.Config{Options: config.Join, Files: files, APIAddr: config.APIAddr, Logger: n.logger}
+	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Logger: n.logger}
 	if config.ClusterBind != "" {
 		joining.ClusterAddr = config.ClusterAddr
 	}
@@ -99,7 +104,8 @@ func New(config Config) *Node {
 		Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, n.Active, n.logger)
 	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, dir: config.Dir, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
-	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, lock: lock, auto: config.Unseal.Seal, targets: len(config.Join.Targets), logger: n.logger}
+	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, auto: config.Unseal.Seal, targets: len(config.Join.Targets), logger: n.logger}
+	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr = config.APIAddr
 	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(config.Dir) }
@@ -112,7 +118,11 @@ func New(config Config) *Node {
 // nodes forward with forwarded. Close ends it.
 func (n *Node) Start(forwarded http.Handler) error {
 	n.forward = forwarded
-	if err := n.Membership.Departure.Resume(); err != nil {
+	if n.config.Volume.Stale() { // it only says so, and touches neither copy of the data
+		_, err := n.InPlace.start()
+		return err
+	}
+	if err := errors.Join(n.config.Volume.Resume(), n.Membership.Departure.Resume()); err != nil {
 		return err
 	}
 	identity, err := n.config.files().LoadIdentity()
@@ -126,11 +136,16 @@ func (n *Node) Start(forwarded http.Handler) error {
 		if err := stage.RemoveLeftovers(n.config.Dir); err != nil { // now that this process has locked the folder
 			return err
 		}
-	} else if len(n.config.Join.Targets) > 0 {
+	}
+	waits, err := n.InPlace.start()
+	if err != nil {
+		return err
+	}
+	if identity == nil && len(n.config.Join.Targets) > 0 {
 		n.Go(n.Joiner.Seek)
 	}
 	n.Go(n.Unsealer.Run)
-	if n.founder.expected() {
+	if n.founder.expected() && !waits {
 		n.Go(n.founder.alone)
 	}
 	n.Go(n.run)
@@ -144,6 +159,7 @@ func (n *Node) Close() error {
 	n.HandOver()
 	n.stop()
 	n.done.Wait()
+	n.InPlace.releasePort()
 	n.endSession()
 	m := n.member.Load()
 	if m == nil {
@@ -201,6 +217,9 @@ func (n *Node) Active() (*member.Member, error) {
 // Init makes a new cluster of this one node. It stays sealed, unless it is one
 // that unseals itself. A node that is to initialize itself obeys nobody else.
 func (n *Node) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
+	if notice := n.InPlace.Notice(); notice != nil {
+		return nil, engine.Invalidf("Vault is already initialized. %s", notice.Text)
+	}
 	return n.founder.Init(ctx, r)
 }
 
@@ -229,6 +248,7 @@ func (n *Node) adopt(m *member.Member) {
 
 // open starts the cluster port, Raft and a sealed barrier over it.
 func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
+	n.InPlace.releasePort()
 	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Logger: n.logger}
 	if c.Bind != "" { // the port serves the other nodes: what they forward, and what they ask
 		mux := http.NewServeMux()

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -27,6 +28,7 @@ type State struct {
 	StorageType string
 	ClusterName string
 	ClusterID   string
+	Notice      *inplace.Notice // nil unless the node waits with Vault's data
 
 	CommittedIndex, AppliedIndex uint64
 }
@@ -41,6 +43,11 @@ func (n *Node) State() State {
 		if c, ok := n.Joiner.Invitation(); ok { // the cluster exists; this node is about to join it
 			st.Initialized = true
 			st.setSeal(seals, c)
+		} else if st.Notice = n.config.Volume.Notice(); st.Notice != nil {
+			st.Initialized = true // so that no script tries to initialize it
+			if c, ok := n.config.Volume.Seal(); ok {
+				st.SealType, st.Recovery, st.Shares, st.Threshold = c.Type, c.Auto(), c.Shares, c.Threshold
+			}
 		}
 		return st
 	}

@@ -30,7 +30,7 @@ func (n *Node) condition() Condition {
 	m := n.member.Load()
 	if m == nil {
 		_, invited := n.Joiner.Invitation()
-		c.Initialized = invited // the cluster is; this node is about to join it
+		c.Initialized = invited || n.config.Volume.Notice() != nil // the cluster exists, or Vault's data does
 		return c
 	}
 	c.Initialized, c.Sealed = true, m.Barrier.Sealed()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
 )
 
 // APIVersion is the version of Vault whose API this server implements. Clients compare it, and leave out what is newer.
@@ -54,6 +55,9 @@ type SealStatus struct {
 	Removed          bool   `json:"removed_from_cluster"`
 	ClusterName      string `json:"cluster_name,omitempty"`
 	ClusterID        string `json:"cluster_id,omitempty"`
+
+	VaultData string   `json:"vault_data,omitempty" help:"Set while the node does not serve because its storage directory has Vault's data: found or conflict."`
+	Warnings  []string `json:"warnings,omitempty" help:"What the node has found, and what to do."`
 }
 
 // Leader is which node leads, as the one that is asked knows it
@@ -149,6 +153,12 @@ func httpRoutes() []engine.Route {
 				engine.Field{Name: "stored_shares", Type: engine.Int, Help: "Without effect: each seal stores what it needs."})},
 		{Path: "unseal", Help: "Enter a key share, or begin again.", Answers: engine.Answers{engine.Update: engine.Bare{Data: SealStatus{}}}, Write: byHTTP, Fields: []engine.Field{share,
 			{Name: "reset", Type: engine.Bool, Help: "Forget the shares entered so far."}, {Name: "migrate", Type: engine.Bool, Help: "Migrate to another seal."}}},
+		{Path: "storage/import-in-place", Help: "Found a cluster from the data that Vault has left in this node's storage directory.", Write: byHTTP,
+			Answers: engine.Answers{engine.Update: takeover.Report{}}, Fields: []engine.Field{
+				{Name: "keys", Type: engine.StringList, Help: "Vault's unseal keys, or its recovery keys."},
+				{Name: "lost_nodes", Type: engine.StringList, Help: "IDs of Vault's nodes that are lost for good."},
+				{Name: "dry_run", Type: engine.Bool, Help: "Only report what would be imported."},
+				{Name: "fail_on_loss", Type: engine.Bool, Help: "Import nothing if anything would be lost."}}},
 		{Path: "storage/raft/join", Help: "Have this node join a cluster.", Answers: engine.Answers{engine.Update: engine.Bare{Data: Joined{}}}, Write: byHTTP,
 			Fields: append(str("leader_api_addr", "leader_ca_cert", "leader_client_cert", "leader_client_key", "auto_join", "auto_join_scheme"),
 				engine.Field{Name: "retry", Type: engine.Bool}, engine.Field{Name: "non_voter", Type: engine.Bool}, engine.Field{Name: "auto_join_port", Type: engine.Int})},

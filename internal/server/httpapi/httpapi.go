@@ -337,6 +337,8 @@ func (h *Handler) stream(x *exchange) func(*exchange) {
 	switch {
 	case x.path == monitorPath && x.r.Method == http.MethodGet && x.r.URL.Query().Get("help") == "" && !x.forwarded:
 		return h.monitor
+	case x.path == inPlacePath && x.r.URL.Query().Get("help") == "" && !x.forwarded:
+		return h.importInPlace
 	case x.wantsEvents():
 		return h.subscriptions.serve
 	case x.path == snapshotPath && x.r.Method == http.MethodGet && x.r.URL.Query().Get("help") == "":

@@ -116,6 +116,8 @@ func (r *responder) refuse(x *exchange) bool {
 		x.w.Header().Set(cluster.NotActive, "1")
 	}
 	switch {
+	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node that asks must not found a cluster of its own
+		writeErrors(x.w, http.StatusConflict, st.Notice.Text)
 	case !st.Initialized:
 		writeErrors(x.w, http.StatusServiceUnavailable, uninitializedText)
 	case st.Sealed:

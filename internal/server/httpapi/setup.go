@@ -79,7 +79,13 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 	if !decodeBody(w, r, &req) {
 		return
 	}
-	switch {
+	if s.node.InPlace.Notice() != nil {
+		s.node.Joiner.Invited(r.Context()) // another node may have imported the data just now
+	}
+	switch notice := s.node.InPlace.Notice(); {
+	case notice != nil:
+		s.respondError(w, "unseal", notice.Err())
+		return
 	case s.node.Membership.Departure.Removed(): // it would collect keys for nothing
 		writeErrors(w, http.StatusBadRequest, removedText)
 		return
@@ -107,11 +113,13 @@ func giver(r *http.Request) string {
 	return cluster.Source(at.Addr()).String()
 }
 
+var errNoSetup = engine.Errorf(engine.Denied, "this listener takes no key shares and founds no cluster (disable_unseal_endpoints): use another address of this server")
+
 // refuseSetup answers for sys/init and sys/unseal where the listener does not serve them.
 func (s setup) refuseSetup(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if isWrite(r.Method) {
-			s.respondError(w, r.URL.Path, engine.Errorf(engine.Denied, "this listener takes no key shares and founds no cluster (disable_unseal_endpoints): use another address of this server"))
+			s.respondError(w, r.URL.Path, errNoSetup)
 			return
 		}
 		next(w, r)

@@ -26,6 +26,9 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter) {
 	out := sys.SealStatus{Type: st.SealType, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: sys.APIVersion, Strongroom: st.Version, BuildDate: st.BuildDate, Migration: st.Migration, RecoverySeal: st.Recovery,
 		StorageType: st.StorageType, Removed: s.node.Membership.Departure.Removed()}
+	if st.Notice != nil {
+		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
+	}
 	if st.Recovery {
 		out.RecoverySealType = seal.Shamir
 	}

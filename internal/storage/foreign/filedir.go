@@ -111,6 +111,9 @@ func (f fileDir) list(prefix string) ([]string, error) {
 		if prefix == "" && (name == "lost+found" || strings.HasPrefix(name, ".")) { // the file system's own
 			continue
 		}
+		if prefix == "" && name == "strongroom" { // this server's data, after an import in place
+			continue
+		}
 		if e.Type()&fs.ModeSymlink != 0 { // Vault follows links. The system's limit on links in a path stops a loop
 			stat, err := os.Stat(filepath.Join(dir, name))
 			if err != nil {

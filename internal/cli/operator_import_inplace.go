@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// inPlaceOptions are the flags of `operator import -in-place`.
+type inPlaceOptions struct {
+	enabled   bool
+	lostNodes list
+}
+
+func (o *inPlaceOptions) declare(f *flag.FlagSet) {
+	f.BoolVar(&o.enabled, "in-place", false, "Import the data that Vault has left in the server's own storage directory.")
+	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is lost for good. May be repeated.")
+}
+
+// given reports whether the user has set one of the flags.
+func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
+
+// importInPlace has the server found a cluster from Vault's data in its storage directory.
+func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
+	switch {
+	case !o.enabled:
+		return usagef("-lost-node needs -in-place")
+	case len(c.args) > 0 || c.given("from", "identity", "seal-config"):
+		return usagef("-in-place reads the server's own storage directory: leave out the file, -from, -identity and -seal-config")
+	case client.Namespace() != "":
+		return usagef("-in-place imports a whole cluster: leave -namespace and VAULT_NAMESPACE empty")
+	case c.options.curl || c.options.policy:
+		return usagef("-in-place does not support -output-curl-string and -output-policy")
+	}
+	status, err := fetchStatus(ctx, client)
+	switch {
+	case err != nil:
+		return apiError("Error checking seal status", err)
+	case status.Strongroom == "":
+		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
+	}
+	var keys []string
+	if status.VaultData != "" && status.T > 0 { // otherwise the server refuses, and says why
+		if keys, err = c.vaultKeys(ctx, status); err != nil {
+			return err
+		}
+	}
+	report, err := sendInPlace(ctx, client, map[string]any{"keys": keys, "lost_nodes": []string(o.lostNodes), "dry_run": dryRun, "fail_on_loss": failOnLoss})
+	if err != nil {
+		return apiError("Error importing", err)
+	}
+	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
+}
+
+// vaultKeys gets as many of Vault's unseal or recovery keys as the server needs.
+func (c *call) vaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
+	what := "Unseal Key"
+	if status.RecoverySeal {
+		what = "Recovery Key"
+	}
+	if c.ReadPassword == nil {
+		text, err := c.pipedSecret(what)
+		if err != nil {
+			return nil, err
+		}
+		return pipedKeys(text), nil
+	}
+	var keys []string
+	for n := range status.T {
+		key, err := c.secretInput(ctx, fmt.Sprintf("Vault's %s %d of %d", what, n+1, status.T))
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {
+	client.SetClientTimeout(0) // it takes as long as there is data
+	client.SetMaxRetries(0)
+	req := client.NewRequest("POST", "/v1/sys/storage/import-in-place")
+	if err := req.SetJSONBody(body); err != nil {
+		return nil, err
+	}
+	//lint:ignore SA1019 the client's other methods cannot decode into a struct
+	resp, err := client.RawRequestWithContext(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	var imported struct{ Data *takeover.Report }
+	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
+		return nil, errors.New("the server's response is incomplete: 'vault status' shows whether it has imported the data")
+	}
+	return imported.Data, nil
+}
+
+func inPlaceNextSteps(report *takeover.Report, status *sealStatus) string {
+	if report.DryRun {
+		return ""
+	}
+	text := "\n\nSuccess! This node is unsealed and active. Vault's files are unchanged."
+	switch {
+	case status.StorageType != "raft":
+		return text
+	case status.RecoverySeal:
+		return text + "\nThe other nodes join and unseal by themselves."
+	}
+	return text + "\nRun \"vault operator unseal\" on each other node, with the same keys, to join it."
+}

@@ -1,0 +1,20 @@
+package active
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+// ImportFounding imports from directly into c.Store, which Fill has filled and nobody uses yet. After an error the caller discards the store.
+func ImportFounding(ctx context.Context, c Config, from *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
+	c.Standby = true // no background work: it must not revoke leases for a cluster that may be discarded
+	s, err := Open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	return migrate.Run(ctx, migrate.Config{Store: c.Store, Mounts: s.mounts, Logger: c.Logger}, from, o)
+}

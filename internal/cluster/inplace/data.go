@@ -1,0 +1,144 @@
+package inplace
+
+import (
+	"crypto/ed25519"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+)
+
+// data describes Vault's data as it was when this server started.
+type data struct {
+	root    string
+	storage foreign.Kind
+	seal    seal.Config // without keys
+	mark    mark
+	raft    raftState
+	peerKey ed25519.PrivateKey
+}
+
+// mark changes whenever Vault writes to its data.
+type mark struct {
+	Source string `json:"source"`
+	position
+	Digest string `json:"digest,omitempty"` // of the records of storage "file"
+}
+
+// position identifies an entry of Vault's Raft log.
+type position struct {
+	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"`
+}
+
+// after compares two logs as a Raft election does.
+func (p position) after(other position) bool {
+	return p.Term > other.Term || p.Term == other.Term && p.Index > other.Index
+}
+
+// raftState is what a node knows of Vault's Raft cluster.
+type raftState struct {
+	Last    position     `json:"last"`
+	NoLog   bool         `json:"no_log,omitempty"` // the log cannot be read, so it may go beyond Last
+	Members []raftMember `json:"members"`
+}
+
+type raftMember struct {
+	ID       string `json:"id"`
+	Address  string `json:"address"`
+	NonVoter bool   `json:"non_voter,omitempty"`
+}
+
+func (s raftState) hasMember(id string) bool {
+	return slices.ContainsFunc(s.Members, func(m raftMember) bool { return m.ID == id })
+}
+
+// readData returns nil if Vault was never initialized in root.
+func readData(root string) (*data, error) {
+	dir, err := foreign.ReadDir(root)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	if !dir.Initialized {
+		return nil, nil
+	}
+	d := &data{root: root, storage: dir.Kind, seal: sealOf(dir.Seal, dir.Recovery),
+		raft: raftState{Last: position{dir.Last.Term, dir.Last.Index}, NoLog: !dir.HasLog}}
+	for _, s := range dir.Servers {
+		d.raft.Members = append(d.raft.Members, raftMember{ID: s.ID, Address: s.Address, NonVoter: !s.Voter})
+	}
+	if d.mark, err = markOf(dir); err != nil {
+		return nil, err
+	}
+	shared, err := dir.EncryptedRootKey()
+	if err != nil {
+		return nil, err
+	}
+	seed, err := hkdf.Key(sha256.New, shared, nil, "strongroom/in-place/v1", ed25519.SeedSize)
+	if err != nil {
+		return nil, err
+	}
+	d.peerKey = ed25519.NewKeyFromSeed(seed)
+	return d, nil
+}
+
+// hasOnlyLog reports whether root has Vault's Raft log without its state, as when the operator has deleted only vault.db.
+func hasOnlyLog(root string) bool {
+	return !exists(filepath.Join(root, "vault.db")) && foreign.Detect(root) == foreign.Raft
+}
+
+func sealOf(barrier, recovery foreign.Seal) seal.Config {
+	if barrier.Shamir() {
+		return seal.Config{Type: seal.Shamir, Shares: barrier.Shares, Threshold: barrier.Threshold}
+	}
+	return seal.Config{Type: barrier.Type, Shares: recovery.Shares, Threshold: recovery.Threshold}
+}
+
+func markOf(dir *foreign.Dir) (mark, error) {
+	m := mark{Source: dir.Fingerprint, position: position{dir.Applied.Term, dir.Applied.Index}}
+	if dir.Kind == foreign.Raft {
+		return m, nil
+	}
+	sum, err := dir.Digest()
+	m.Digest = hex.EncodeToString(sum)
+	return m, err
+}
+
+// keyKind is what Vault's users call their key shares.
+func (d *data) keyKind() string {
+	if d.seal.Auto() {
+		return "recovery"
+	}
+	return "unseal"
+}
+
+var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. Stop Vault, restart this server, and run the command again")
+
+// stream calls use with the encrypted records, in the format of Vault's snapshots.
+func (d *data) stream(use func(io.Reader) error) error {
+	dir, err := foreign.ReadDir(d.root)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	now, err := markOf(dir)
+	if err != nil {
+		return err
+	}
+	if now != d.mark || (position{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
+		return errChanged
+	}
+	snapshot, err := dir.Stream()
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close()
+	return use(snapshot)
+}

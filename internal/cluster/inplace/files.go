@@ -1,0 +1,121 @@
+package inplace
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster"
+)
+
+// NodeID returns the ID that this server has stored, or else Vault's. It is empty if there is neither.
+func (v *Volume) NodeID() (string, error) {
+	id, err := readNodeID(v.Dir())
+	if id == "" && err == nil {
+		return readNodeID(v.root)
+	}
+	return id, err
+}
+
+func readNodeID(dir string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(dir, nodeIDFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("node id: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+// Resume completes the files of a member at startup: the last process may have died right after it saved its identity.
+func (v *Volume) Resume() error {
+	if v == nil || v.stale || !exists(v.files().Identity()) {
+		return nil
+	}
+	if v.unreadable == nil && !exists(v.path(positionFile)) {
+		if err := v.writeMark(); err != nil {
+			return err
+		}
+	}
+	return v.FinishImport()
+}
+
+// Prepare readies the subdirectory before the node founds or joins a cluster. It removes what an interrupted import has left.
+func (v *Volume) Prepare(nodeID string) error {
+	if v == nil {
+		return nil
+	}
+	if exists(v.path(importingFile)) {
+		if err := os.RemoveAll(v.files().Raft()); err != nil {
+			return fmt.Errorf("inplace: remove an interrupted import: %w", err)
+		}
+		if err := v.FinishImport(); err != nil {
+			return err
+		}
+	}
+	if exists(v.files().Raft()) {
+		return engine.Invalidf("%s has Strongroom's data but no identity: restore %s, or move the directory away and restart this node", v.Dir(), v.files().Identity())
+	}
+	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), cluster.SyncDir(v.root)); err != nil {
+		return fmt.Errorf("inplace: %w", err)
+	}
+	if err := v.write(nodeIDFile, []byte(nodeID+"\n")); err != nil {
+		return err
+	}
+	return v.writeMark()
+}
+
+// BeginImport is Prepare, and marks the Raft data that follows as disposable until FinishImport.
+func (v *Volume) BeginImport(nodeID string) error {
+	if err := v.Prepare(nodeID); err != nil {
+		return err
+	}
+	return v.write(importingFile, nil)
+}
+
+// FinishImport removes the mark of BeginImport.
+func (v *Volume) FinishImport() error {
+	if !exists(v.path(importingFile)) {
+		return nil
+	}
+	// The first sync orders the removal of raft/, or the new identity, before that of the mark.
+	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
+		return fmt.Errorf("inplace: %w", err)
+	}
+	return nil
+}
+
+// AbortImport removes what BeginImport and a failed import have created. It removes only files that it knows.
+func (v *Volume) AbortImport() error {
+	if exists(v.files().Identity()) || !exists(v.path(importingFile)) {
+		return nil
+	}
+	if err := os.RemoveAll(v.files().Raft()); err != nil {
+		return fmt.Errorf("inplace: %w", err)
+	}
+	err := errors.Join(v.FinishImport(), os.Remove(v.path(positionFile)), os.Remove(v.path(nodeIDFile)))
+	os.Remove(v.Dir()) // fails if the directory has other files
+	return err
+}
+
+func (v *Volume) writeMark() error {
+	var m mark // zero without data, so that any later data differs
+	if v.data != nil {
+		m = v.data.mark
+	}
+	text, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return v.write(positionFile, append(text, '\n'))
+}
+
+func (v *Volume) write(name string, content []byte) error {
+	if err := cluster.WriteFile(v.path(name), content); err != nil {
+		return fmt.Errorf("inplace: %w", err)
+	}
+	return nil
+}

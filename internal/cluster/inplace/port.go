@@ -1,0 +1,187 @@
+package inplace
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"math/big"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+// Until a node is a member, it serves this protocol on its cluster port, where Vault's Raft configuration says that it is.
+// Both ends prove with TLS that they have data of the same Vault cluster. No unseal key is ever sent.
+const (
+	statusPath = "/in-place/v1/status"
+	dataPath   = "/in-place/v1/data"
+	joinPath   = "/in-place/v1/join"
+
+	certName = "strongroom-in-place"
+
+	peerTimeout = 10 * time.Second // to connect and get the response's header
+	maxMessage  = 1 << 20
+)
+
+// What a connection to a cluster port can find instead of a node with the same data.
+var (
+	errOtherData    = errors.New("it has another cluster's data, or missed a rekey")
+	errMember       = errors.New("it belongs to a Strongroom cluster")
+	errOtherProgram = errors.New("it still runs Vault, or another program")
+)
+
+// status is what a node tells its peers.
+type status struct {
+	NodeID    string `json:"node_id"`
+	Importing bool   `json:"importing,omitempty"`
+	Stale     bool   `json:"stale,omitempty"`
+	raftState
+}
+
+// joinRequest tells a peer where the new cluster is.
+type joinRequest struct {
+	APIAddr string `json:"api_addr"`
+}
+
+// tlsConfig accepts only peers that have derived the same key from Vault's data.
+func (d *data) tlsConfig() (*tls.Config, error) {
+	public := d.peerKey.Public().(ed25519.PublicKey)
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: certName}}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, public, d.peerKey)
+	if err != nil {
+		return nil, fmt.Errorf("inplace: %w", err)
+	}
+	return &tls.Config{
+		MinVersion:             tls.VersionTLS13,
+		Certificates:           []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: d.peerKey}},
+		ClientAuth:             tls.RequireAnyClientCert,
+		InsecureSkipVerify:     true, // VerifyConnection pins the key instead
+		SessionTicketsDisabled: true,
+		VerifyConnection: func(s tls.ConnectionState) error {
+			switch cert := s.PeerCertificates[0]; {
+			case public.Equal(cert.PublicKey):
+				return nil
+			case cert.Subject.CommonName == certName:
+				return errOtherData
+			case cluster.IsNodeCertificate(cert):
+				return errMember
+			}
+			return errOtherProgram
+		},
+	}, nil
+}
+
+// Listen serves the peers at address until stop is called. join is called with the API address of a peer that has founded the cluster.
+func (v *Volume) Listen(address string, self Self, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
+	if address == "" || v == nil || v.data == nil || v.data.storage != foreign.Raft {
+		return func() {}, nil
+	}
+	config, err := v.data.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	listener, err := tls.Listen("tcp", address, config)
+	if err != nil {
+		return nil, fmt.Errorf("cluster port: %w", err)
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(v.status(self)) })
+	mux.HandleFunc("GET "+dataPath, func(w http.ResponseWriter, _ *http.Request) {
+		http.NewResponseController(w).Flush()
+		if err := v.data.stream(func(r io.Reader) error { _, err := io.Copy(w, r); return err }); err != nil {
+			panic(http.ErrAbortHandler)
+		}
+	})
+	mux.HandleFunc("POST "+joinPath, func(w http.ResponseWriter, r *http.Request) {
+		var req joinRequest
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&req); err != nil {
+			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
+		join(r.Context(), req.APIAddr)
+	})
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: peerTimeout, IdleTimeout: peerTimeout, ErrorLog: log.New(io.Discard, "", 0)}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		server.Serve(listener) // closes the listener when it returns
+	}()
+	return func() {
+		server.Close()
+		<-done
+	}, nil
+}
+
+// Self is how this server is configured.
+type Self struct{ NodeID, ClusterAddr string }
+
+// status describes this node. Its ID is the one in Vault's Raft configuration, even if this server is configured with another.
+func (v *Volume) status(self Self) status {
+	s := status{NodeID: self.NodeID, Importing: v.importing.Load(), Stale: v.stale, raftState: v.data.raft}
+	if s.hasMember(self.NodeID) {
+		return s
+	}
+	stored, _ := readNodeID(v.root) // Vault stores none if its configuration has a node_id
+	for _, m := range s.Members {
+		if m.ID == stored || !s.hasMember(stored) && m.Address == self.ClusterAddr {
+			s.NodeID = m.ID
+		}
+	}
+	return s
+}
+
+// call sends one request to the cluster port at address. The caller closes the body.
+func (d *data) call(ctx context.Context, method, address, path string, body io.Reader) (io.ReadCloser, error) {
+	config, err := d.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, "https://"+address+path, body)
+	if err != nil {
+		return nil, err
+	}
+	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: peerTimeout}).DialContext,
+		TLSHandshakeTimeout: peerTimeout, ResponseHeaderTimeout: peerTimeout}
+	resp, err := transport.RoundTrip(req)
+	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // Vault rejects the handshake before it shows a certificate
+		return nil, errOtherProgram
+	}
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK {
+		resp.Body.Close()
+		return nil, fmt.Errorf("it responded with %s", resp.Status)
+	}
+	return resp.Body, nil
+}
+
+// askStatus gets the status of a member of Vault's cluster.
+func (d *data) askStatus(ctx context.Context, m raftMember) (status, error) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	body, err := d.call(ctx, http.MethodGet, m.Address, statusPath, nil)
+	if err != nil {
+		return status{}, err
+	}
+	defer body.Close()
+	var s status
+	if err := json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s); err != nil {
+		return status{}, err
+	}
+	if s.NodeID != m.ID {
+		return status{}, fmt.Errorf("node %q responds at its address", s.NodeID)
+	}
+	return s, nil
+}

@@ -1,0 +1,195 @@
+package inplace
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+)
+
+// Keys open Vault's data and authorize its import.
+type Keys struct {
+	Shares [][]byte  // of the unseal key, or of the recovery key
+	Auto   seal.Auto // the configured seal; nil: Shamir
+}
+
+// Source is the newest copy of Vault's data, unsealed.
+type Source struct {
+	Snapshot *foreign.Snapshot
+	Seal     seal.Config // without keys
+	Key      seal.Key    // what the shares combine to
+	Name     member.Name // zero if Vault was never unsealed
+	Origin   member.Origin
+	NodeID   string // of the node whose copy this is
+	Warning  string // about lost nodes; may be empty
+
+	MayLoseWrites bool // the lost nodes may have acknowledged writes that this copy lacks
+
+	volume *Volume
+	survey *survey
+}
+
+// Authorize checks keys against this node's data. It reads a few records, writes nothing, and asks no peer.
+func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
+	switch {
+	case !v.hasVaultData():
+		return engine.Invalidf("this node's storage directory has no data of Vault: run the command on a node that has, or import a snapshot")
+	case v.stale || v.data == nil:
+		return v.Notice().Err()
+	}
+	if err := checkSeal(v.data.seal, keys.Auto); err != nil {
+		return err
+	}
+	dir, err := foreign.ReadDir(v.root)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	records, err := dir.SealRecords()
+	if err != nil {
+		return err
+	}
+	defer records.Close()
+	key, err := v.data.unseal(ctx, records, keys)
+	secret.Bytes(key).Zero()
+	return err
+}
+
+// checkSeal requires this server to be configured with Vault's seal, because the new cluster keeps it.
+func checkSeal(vault seal.Config, auto seal.Auto) error {
+	switch {
+	case !vault.Auto() && auto != nil:
+		return engine.Invalidf("nothing was imported: Vault has unseal keys, but this server has seal %q. Remove that stanza, import, and then migrate the seal", auto.Type())
+	case vault.Auto() && (auto == nil || auto.Type() != vault.Type):
+		return engine.Invalidf("nothing was imported: Vault has seal %q, but this server does not. Copy Vault's seal stanza. "+
+			"If Strongroom lacks that seal, migrate Vault to unseal keys first, or import a snapshot", vault.Type)
+	case vault.Validate() != nil:
+		return engine.Invalidf("nothing was imported: Vault has no recovery keys that could authorize the import. Import a snapshot instead")
+	}
+	return nil
+}
+
+// unseal opens from, and returns the key that the shares combine to.
+func (d *data) unseal(ctx context.Context, from *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
+	if len(keys.Shares) < d.seal.Threshold {
+		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyKind(), len(keys.Shares))
+	}
+	var held secret.Bytes
+	if keys.Auto == nil {
+		err = from.Unseal(keys.Shares)
+		held = append(held, from.UnsealKey()...)
+	} else if held, err = from.VerifyRecovery(ctx, foreign.WithSeal(keys.Auto), keys.Shares); err == nil {
+		err = from.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
+	}
+	if err == nil && len(held) != secret.KeySize {
+		err = engine.Invalidf("nothing was imported: Vault's key has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(held), secret.KeySize)
+	}
+	if err != nil {
+		held.Zero()
+	}
+	if errors.Is(err, foreign.ErrKeys) {
+		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another one", d.keyKind())
+	}
+	return seal.Key(held), err
+}
+
+// Find asks the other members of Vault's cluster which has the newest data. lost are the IDs of those that are lost for good.
+// Until the Source is closed, this node tells its peers that it is importing. It does so before it asks them, so at most one
+// of two concurrent imports proceeds.
+func (v *Volume) Find(ctx context.Context, self Self, lost []string) (*Source, error) {
+	v.importing.Store(true)
+	s := &Source{volume: v, survey: v.survey(ctx, self)}
+	if err := s.survey.check(lost); err != nil {
+		s.Close()
+		return nil, err
+	}
+	if len(lost) > 0 {
+		s.Warning, s.MayLoseWrites = s.survey.risk()
+		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault there again.", strings.Join(lost, ", "), s.Warning)
+	}
+	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.mark.Source, Index: s.survey.newest.status.Last.Index}
+	return s, nil
+}
+
+// Load copies the data to an unnamed file in the volume's subdirectory, and unseals it. Call it after BeginImport.
+func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
+	d, newest := s.volume.data, s.survey.newest
+	receive := func(r io.Reader) (err error) {
+		s.Snapshot, err = foreign.Open(r, s.volume.Dir())
+		return err
+	}
+	if newest.self {
+		err = d.stream(receive)
+	} else if err = d.fetch(ctx, newest.Address, receive); err != nil {
+		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but it cannot be copied from there (%v). Run the command on that node", newest.ID, err)
+	}
+	if err != nil {
+		return err
+	}
+	if s.Key, err = d.unseal(ctx, s.Snapshot, keys); err != nil {
+		return err
+	}
+	return s.describe()
+}
+
+// describe reads the seal and the cluster's name from the newest data: this node may have missed a change of the recovery keys.
+func (s *Source) describe() error {
+	barrier, err1 := s.Snapshot.Seal()
+	recovery, err2 := s.Snapshot.Recovery()
+	info, err3 := s.Snapshot.Get("core/cluster/local/info")
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return err
+	}
+	s.Seal = sealOf(barrier, recovery)
+	if info != nil && json.Unmarshal(info, &s.Name) != nil {
+		return fmt.Errorf("%w: the cluster's name is malformed", foreign.ErrDamaged)
+	}
+	return s.Seal.Validate()
+}
+
+// Close drops the copy and the keys.
+func (s *Source) Close() {
+	if s.Snapshot != nil {
+		s.Snapshot.Close()
+	}
+	secret.Bytes(s.Key).Zero()
+	s.volume.importing.Store(false)
+}
+
+// stallTimeout is how long a peer may send nothing. It reads all of its data once before it sends any.
+const stallTimeout = 5 * time.Minute
+
+// fetch calls use with the data of the peer at address.
+func (d *data) fetch(ctx context.Context, address string, use func(io.Reader) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stalled := time.AfterFunc(stallTimeout, cancel)
+	defer stalled.Stop()
+	body, err := d.call(ctx, http.MethodGet, address, dataPath, nil)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return use(watchedReader{body, stalled})
+}
+
+// watchedReader restarts a timer at each read.
+type watchedReader struct {
+	io.Reader
+	timer *time.Timer
+}
+
+func (r watchedReader) Read(p []byte) (int, error) {
+	r.timer.Reset(stallTimeout)
+	return r.Reader.Read(p)
+}

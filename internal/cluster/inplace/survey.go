@@ -1,0 +1,157 @@
+package inplace
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// survey is what the members of Vault's cluster have said.
+type survey struct {
+	newest  peer
+	replies map[string]peer // by node ID, with this node's
+}
+
+// peer is one member and its reply.
+type peer struct {
+	raftMember
+	status status
+	err    error
+	self   bool
+}
+
+// survey asks every member of Vault's cluster for its position. This node's list of members may be out of date, so it
+// also asks those that a node with newer data knows.
+func (v *Volume) survey(ctx context.Context, self Self) *survey {
+	own := v.status(self)
+	s := &survey{newest: peer{raftMember: raftMember{ID: own.NodeID}, status: own, self: true}}
+	s.replies = map[string]peer{own.NodeID: s.newest}
+	if len(own.Members) == 1 { // a cluster of one is this node, whatever it is called now
+		s.replies[own.Members[0].ID] = s.newest
+	}
+	for {
+		var round []peer
+		for _, m := range s.newest.status.Members {
+			if _, asked := s.replies[m.ID]; !asked {
+				round = append(round, peer{raftMember: m})
+			}
+		}
+		if len(round) == 0 {
+			return s
+		}
+		var all sync.WaitGroup
+		for i := range round {
+			all.Go(func() { round[i].status, round[i].err = v.data.askStatus(ctx, round[i].raftMember) })
+		}
+		all.Wait()
+		for _, p := range round {
+			s.replies[p.ID] = p
+			if p.err == nil && p.status.Last.after(s.newest.status.Last) {
+				s.newest = p
+			}
+		}
+	}
+}
+
+// check refuses the import unless it can found the only cluster, from the newest data. lost are the IDs of nodes that
+// the operator has given up.
+func (s *survey) check(lost []string) error {
+	var blockers, missing, flags []string
+	for _, p := range s.sorted() {
+		if reason := p.blocks(); reason != "" {
+			blockers = append(blockers, fmt.Sprintf("  %s at %s: %s", p.ID, p.Address, reason))
+		} else if s.newest.status.hasMember(p.ID) && p.err != nil && !slices.Contains(lost, p.ID) {
+			missing = append(missing, fmt.Sprintf("  %s at %s: %v", p.ID, p.Address, p.err))
+			flags = append(flags, "-lost-node="+p.ID)
+		}
+	}
+	if len(blockers) > 0 {
+		return engine.Invalidf("nothing was imported, because the cluster is in use on another node:\n%s", strings.Join(blockers, "\n"))
+	}
+	for _, id := range lost {
+		if p, known := s.replies[id]; !known {
+			return engine.Invalidf("nothing was imported: the lost node %q is not a member of Vault's cluster", id)
+		} else if p.err == nil {
+			return engine.Invalidf("nothing was imported: node %q is not lost, it responds. Run the command without it", id)
+		}
+	}
+	if len(missing) > 0 {
+		risk, _ := s.risk()
+		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n"+
+			"Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, add %s. %s",
+			strings.Join(missing, "\n"), strings.Join(flags, " "), risk)
+	}
+	return nil
+}
+
+// blocks says why no import may run while the peer is in this state, even if it is declared lost.
+func (p peer) blocks() string {
+	switch {
+	case p.self:
+	case errors.Is(p.err, errOtherProgram):
+		return "it still runs Vault, or another program. Replace it with Strongroom, and run the command again."
+	case errors.Is(p.err, errMember):
+		return "it belongs to a Strongroom cluster, or is founding one. Unseal it, then unseal this node to join it. Without retry_join, run \"vault operator raft join\" here first."
+	case p.status.Importing:
+		return "an import is running there. If that one fails too, run the command again on one node only."
+	case p.status.Stale:
+		return "it has data of an earlier import. Follow what \"vault status\" says there."
+	}
+	return ""
+}
+
+// risk says what is lost without the nodes that did not respond. Raft acknowledges a write when a majority has it in
+// its log, so any majority includes a node that has it.
+func (s *survey) risk() (text string, loses bool) {
+	voters, present, unreadable := 0, 0, false
+	for _, m := range s.newest.status.Members {
+		if p := s.replies[m.ID]; !m.NonVoter {
+			voters++
+			if p.err == nil {
+				present++
+				unreadable = unreadable || p.status.NoLog
+			}
+		}
+	}
+	last := s.newest.status.Last.Index
+	switch {
+	case present <= voters/2:
+		return fmt.Sprintf("Only %d of %d voters responded: all that Vault wrote after Raft index %d is lost, revocations included.", present, voters, last), true
+	case unreadable:
+		return fmt.Sprintf("Vault's Raft log cannot be read: writes after Raft index %d may be lost, revocations included.", last), true
+	}
+	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
+}
+
+func (s *survey) sorted() []peer {
+	var all []peer
+	for _, p := range s.replies {
+		all = append(all, p)
+	}
+	slices.SortFunc(all, func(a, b peer) int { return strings.Compare(a.ID, b.ID) })
+	return all
+}
+
+// Announce tells the peers where the new cluster is, so that they need no retry_join. A peer that misses this joins as any node does.
+func (s *Source) Announce(ctx context.Context, apiAddr string) {
+	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // a string always encodes
+	var all sync.WaitGroup
+	for _, p := range s.survey.replies {
+		if !p.self && p.err == nil {
+			all.Go(func() {
+				if body, err := s.volume.data.call(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message)); err == nil {
+					body.Close()
+				}
+			})
+		}
+	}
+	all.Wait()
+}

@@ -1,0 +1,169 @@
+// Package inplace owns a storage directory that Vault has used: where this server keeps its own data there, and which
+// node's copy of Vault's data is the newest. It never writes to Vault's files.
+//
+// ADR 30 explains the design. docs/format/in-place.md describes the files and the protocol between nodes.
+package inplace
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+)
+
+const (
+	subdirectory = "strongroom" // of the storage path: Vault owns raft/
+
+	// Files in the subdirectory.
+	nodeIDFile    = "node-id"         // also marks the subdirectory as this server's
+	positionFile  = "vault-data.json" // the mark of Vault's data when this node became a member
+	importingFile = "importing"       // raft/ belongs to an import that has not finished
+)
+
+// Volume is a storage directory that has Vault's data, or had it. A nil Volume is any other directory. It is safe for concurrent use.
+type Volume struct {
+	root       string
+	data       *data // nil: Vault was never initialized here, or its files were deleted or cannot be read
+	unreadable error // why Vault's files cannot be read
+	stale      bool  // Vault has run since this node became a member
+
+	importing atomic.Bool
+	refusal   atomic.Pointer[refusal]
+}
+
+// refusal is why this node did not join a cluster that invited it.
+type refusal struct {
+	text string
+	at   time.Time
+}
+
+// Open inspects the storage directory root and changes nothing. It returns nil if this server keeps its data in root itself.
+func Open(root string) (*Volume, error) {
+	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could join a cluster beside Vault's files
+		return nil, nil
+	}
+	v := &Volume{root: root}
+	switch used := exists(v.path(nodeIDFile)); {
+	case foreign.Detect(root) == "" && !used:
+		return nil, nil
+	case foreign.Detect(root) == "" || used && hasOnlyLog(root):
+		return v, nil
+	}
+	v.data, v.unreadable = readData(root)
+	if !v.hasVaultData() || !exists(v.files().Identity()) {
+		return v, nil
+	}
+	text, err := os.ReadFile(v.path(positionFile))
+	if errors.Is(err, fs.ErrNotExist) { // the operator chose this server's data
+		return v, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("inplace: %w", err)
+	}
+	var recorded mark
+	v.stale = json.Unmarshal(text, &recorded) != nil || v.data == nil || recorded != v.data.mark
+	return v, nil
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// Dir is the directory of this server's own data. It may not exist yet.
+func (v *Volume) Dir() string { return filepath.Join(v.root, subdirectory) }
+
+func (v *Volume) path(name string) string { return filepath.Join(v.Dir(), name) }
+
+func (v *Volume) files() member.Files { return member.Files{Dir: v.Dir()} }
+
+func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.unreadable != nil) }
+
+// Unreadable returns why Vault's data cannot be read, or nil. The error can name Vault's keys, so it is only for the log.
+func (v *Volume) Unreadable() error { return v.unreadable }
+
+// Stale reports whether Vault has run since this node became a member. The node must then not open its data.
+func (v *Volume) Stale() bool { return v != nil && v.stale }
+
+// Seal returns the type of Vault's seal and its numbers of key shares.
+func (v *Volume) Seal() (seal.Config, bool) {
+	if v == nil || v.data == nil {
+		return seal.Config{}, false
+	}
+	return v.data.seal, true
+}
+
+// Notice tells people why a node does not serve, and what to do.
+type Notice struct {
+	State string // Found or Conflict
+	Text  string
+}
+
+// The states of a Notice.
+const (
+	Found    = "found"    // Vault's data waits for the import
+	Conflict = "conflict" // the operator must choose between Vault's data and this server's
+)
+
+// Err returns the notice as the error of a request.
+func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
+
+// refusalShown is how long a notice shows a refused invitation. The node asks for one every two seconds.
+const refusalShown = 15 * time.Second
+
+// Notice describes a node that is not a member. It is nil if the directory has no data of Vault.
+func (v *Volume) Notice() *Notice {
+	if !v.hasVaultData() {
+		return nil
+	}
+	switch r := v.refusal.Load(); {
+	case v.stale && v.data == nil:
+		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read: the server's log says why. Strongroom's copy may be out of date and is not served. "+
+			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them first.", v.root)}
+	case v.stale:
+		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
+			"To keep Vault's data, move %s away on every node, restart them, and run \"vault operator import -in-place\" again. "+
+			"To keep Strongroom's data and lose what Vault has written since, delete %s on every node and restart them.", v.root, v.Dir(), v.path(positionFile))}
+	case v.data == nil:
+		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it: the server's log says why. Nothing was changed. "+
+			"Stop any Vault that uses the directory and check its permissions. Then restart this server and run \"vault operator import -in-place\". "+
+			"If another node has imported the data, move Vault's files away to join its cluster.", v.root)}
+	case r != nil && time.Since(r.at) < refusalShown:
+		return &Notice{Conflict, r.text}
+	}
+	return &Notice{Found, fmt.Sprintf("Found Vault's data in %s (storage %q). Nothing was changed. "+
+		"When every node runs Strongroom, run \"vault operator import -in-place\" on one of them, with Vault's %s keys.", v.root, v.data.storage, v.data.keyKind())}
+}
+
+// MayJoin checks that a cluster with this origin has all of Vault's data that this node has. Otherwise joining would hide that data.
+func (v *Volume) MayJoin(origin *member.Origin) error {
+	var text string
+	switch {
+	case !v.hasVaultData():
+		return nil
+	case v.stale || v.data == nil:
+		return v.Notice().Err()
+	case origin == nil || origin.Source != v.data.mark.Source:
+		text = "This node does not join the cluster that invites it: that cluster was not imported from Vault's data in %s. " +
+			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files away and restart this node."
+	case origin.Index < v.data.mark.Index:
+		text = "This node does not join the cluster that invites it: Vault's data in %s is newer than what that cluster imported. " +
+			"To keep Vault's data, move the directory \"strongroom\" away on every node, restart them, and run \"vault operator import -in-place\" again. " +
+			"To join that cluster and lose the newer writes, move Vault's files away and restart this node."
+	default:
+		v.refusal.Store(nil)
+		return nil
+	}
+	r := &refusal{fmt.Sprintf(text, v.root), time.Now()}
+	v.refusal.Store(r)
+	return engine.Invalidf("%s", r.text)
+}

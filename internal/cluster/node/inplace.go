@@ -1,0 +1,198 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
+	"github.com/strongroom/strongroom/internal/cluster/join"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+// InPlace founds a cluster from the data that Vault has left in this node's storage directory.
+type InPlace struct {
+	node   *Node
+	volume *inplace.Volume // nil: an ordinary directory
+	lock   member.Lock
+
+	mu        sync.Mutex
+	stopPeers func() // nil unless the cluster port serves Vault's other nodes
+}
+
+// InPlaceRequest asks for an import in place.
+type InPlaceRequest struct {
+	Shares     [][]byte // of Vault's unseal key, or of its recovery key
+	LostNodes  []string // IDs of Vault's nodes that are lost for good
+	DryRun     bool
+	FailOnLoss bool
+}
+
+// Notice says why this node does not serve Vault's data. It is nil if there is none, and once a cluster has invited the node.
+func (p *InPlace) Notice() *inplace.Notice {
+	if _, invited := p.node.Joiner.Invitation(); invited || p.node.Member() != nil {
+		return nil
+	}
+	return p.volume.Notice()
+}
+
+// start logs what the node has found, and serves its peers. It reports whether the node waits with Vault's data.
+func (p *InPlace) start() (waits bool, err error) {
+	notice := p.Notice()
+	if notice == nil {
+		return false, nil
+	}
+	if err := p.volume.Unreadable(); err != nil {
+		p.node.logger.Error("cannot read Vault's data", "error", err)
+	}
+	p.node.logger.Warn(notice.Text)
+	return true, p.listen()
+}
+
+func (p *InPlace) self() inplace.Self {
+	return inplace.Self{NodeID: p.node.config.NodeID, ClusterAddr: p.node.config.ClusterAddr}
+}
+
+func (p *InPlace) listen() (err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.stopPeers == nil && p.node.ctx.Err() == nil {
+		p.stopPeers, err = p.volume.Listen(p.node.config.ClusterBind, p.self(), p.join)
+	}
+	return err
+}
+
+// releasePort frees the cluster port.
+func (p *InPlace) releasePort() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.stopPeers != nil {
+		p.stopPeers()
+		p.stopPeers = nil
+	}
+}
+
+// join gets an invitation from the peer that has founded the cluster.
+func (p *InPlace) join(ctx context.Context, apiAddr string) {
+	if p.node.Joiner.Look(ctx) || apiAddr == "" {
+		return
+	}
+	if _, err := p.node.Joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
+		p.node.logger.Debug("cannot ask the new cluster for an invitation", "error", err)
+	}
+}
+
+// Import founds the cluster from the newest copy of Vault's data, and unseals this node. After an error, or a crash, the node is as it was.
+func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Report, error) {
+	source, report, err := p.importLocked(ctx, r)
+	switch {
+	case errors.Is(err, foreign.ErrInUse):
+		return nil, engine.Invalidf("nothing was imported: %v", err)
+	case err != nil:
+		return nil, refused(err)
+	}
+	if source.Warning != "" {
+		add := report.Note
+		if source.MayLoseWrites {
+			add = report.Alert
+		}
+		add("sys/storage/raft/configuration", source.Warning)
+		p.node.logger.Warn(source.Warning, "dry_run", r.DryRun)
+	}
+	if report.DryRun = r.DryRun; !r.DryRun {
+		p.node.logger.Info("imported Vault's data in place", "from_node", source.NodeID, "raft_index", source.Origin.Index)
+		ctx = context.WithoutCancel(ctx) // both steps have their own timeouts
+		p.node.Unsealer.AwaitActive(ctx, p.node.Member())
+		source.Announce(ctx, p.node.config.APIAddr)
+	}
+	return report, nil
+}
+
+var errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
+
+// importLocked returns the source closed.
+func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
+	n, keys := p.node, inplace.Keys{Shares: r.Shares, Auto: p.node.config.Unseal.Seal}
+	release, err := p.lock.Acquire(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer release()
+	if n.Member() != nil {
+		return nil, nil, errInitialized
+	}
+	if err := p.volume.Authorize(ctx, keys); err != nil {
+		return nil, nil, err
+	}
+	if n.Joiner.Look(ctx) {
+		return nil, nil, engine.Invalidf("nothing was imported: another node has imported Vault's data already. Run \"vault operator unseal\" here to join its cluster")
+	}
+	source, err := p.volume.Find(ctx, p.self(), r.LostNodes)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer source.Close()
+	if source.MayLoseWrites && r.FailOnLoss && !r.DryRun {
+		return nil, nil, engine.Invalidf("nothing was imported: fail_on_loss is set. %s", source.Warning)
+	}
+	if err := p.volume.BeginImport(n.config.NodeID); err != nil {
+		return nil, nil, err
+	}
+	defer p.finish()
+	if err := source.Load(ctx, keys); err != nil {
+		return nil, nil, err
+	}
+	n.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
+	report, err := p.found(ctx, source, r)
+	return source, report, err
+}
+
+// found writes the import into a new cluster. Saving the identity commits it: until then, the node is not a member.
+func (p *InPlace) found(ctx context.Context, source *inplace.Source, r InPlaceRequest) (report *takeover.Report, err error) {
+	f := p.node.founder
+	made, err := f.bootstrap(ctx)
+	if err != nil {
+		return nil, err
+	}
+	name := source.Name
+	if name.ID == "" || name.Name == "" {
+		name = f.name()
+	}
+	err = f.writeCluster(ctx, made, source.Seal, source.Key, name, func(inside *storage.Tx) (err error) {
+		config := over(p.node.config.Session, made.Barrier, true)
+		if report, err = active.ImportFounding(ctx, config, source.Snapshot, migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}); err != nil {
+			return err
+		}
+		return storage.PutJSON(inside, member.OriginPath, source.Origin)
+	})
+	if err == nil && !r.DryRun {
+		err = f.files.SaveIdentity(made.identity)
+	}
+	if err != nil || r.DryRun {
+		made.Barrier.Seal()
+		f.abandon(made)
+		return report, err
+	}
+	p.node.Unsealer.Forget()
+	p.node.adopt(made.Member)
+	return report, nil
+}
+
+// finish cleans up after an import. If the node is not a member now, it waits as before.
+func (p *InPlace) finish() {
+	var err error
+	if p.node.Member() != nil {
+		err = p.volume.FinishImport()
+	} else {
+		err = errors.Join(p.volume.AbortImport(), p.listen())
+	}
+	if err != nil {
+		p.node.logger.Error("cannot clean up after the import; restart this server", "error", err)
+	}
+}

@@ -1,0 +1,80 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/node"
+)
+
+const (
+	inPlacePath    = "sys/storage/import-in-place"
+	maxInPlaceBody = 64 << 10 // enough for 255 key shares
+)
+
+// inPlaceRequest is the body of an import in place.
+type inPlaceRequest struct {
+	Keys       []string `json:"keys"`
+	LostNodes  []string `json:"lost_nodes"`
+	DryRun     bool     `json:"dry_run"`
+	FailOnLoss bool     `json:"fail_on_loss"`
+}
+
+// importInPlace imports the data that Vault has left in this node's storage directory. Vault's keys authorize it.
+// It takes as long as the data needs, so the listener's limit on a request's duration does not apply.
+func (h *Handler) importInPlace(x *exchange) {
+	switch {
+	case !isWrite(x.r.Method):
+		h.respondError(x.w, x.id, engine.ErrUnsupported)
+		return
+	case x.elsewhere():
+		h.respondError(x.w, x.id, errRootOnly)
+		return
+	case h.config.NoSetup:
+		h.respondError(x.w, x.id, errNoSetup)
+		return
+	}
+	var body inPlaceRequest
+	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, maxInPlaceBody)
+	if !decodeStrictly(x.w, x.r, &body) {
+		return
+	}
+	req := node.InPlaceRequest{LostNodes: body.LostNodes, DryRun: body.DryRun, FailOnLoss: body.FailOnLoss}
+	for _, key := range body.Keys {
+		share, err := decodeShare(key)
+		if err != nil {
+			h.respondError(x.w, x.id, err)
+			return
+		}
+		defer clear(share)
+		req.Shares = append(req.Shares, share)
+	}
+	control := http.NewResponseController(x.w)
+	control.SetReadDeadline(time.Time{}) // a read timeout would cancel the request
+	x.w = &slowWriter{ResponseWriter: x.w, extend: control.SetWriteDeadline}
+	control.SetWriteDeadline(time.Time{})
+	report, err := h.node.InPlace.Import(x.ctx, req)
+	if err != nil {
+		h.respondError(x.w, x.id, err)
+		return
+	}
+	writeJSON(x.w, http.StatusOK, imported{RequestID: x.id, Data: report, MountType: "system"})
+}
+
+// decodeStrictly refuses unknown fields, so that a misspelled dry_run does not import. It reads the body to its end:
+// only then does net/http notice a client that disconnects.
+func decodeStrictly(w http.ResponseWriter, r *http.Request, out *inPlaceRequest) bool {
+	text, err := io.ReadAll(r.Body)
+	defer clear(text)
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err != nil || decoder.Decode(out) != nil {
+		writeErrors(w, http.StatusBadRequest, "the body must be a JSON object of at most 64 KiB, with keys, lost_nodes, dry_run and fail_on_loss")
+		return false
+	}
+	return true
+}

@@ -1,0 +1,84 @@
+package inplace_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/strongroom/strongroom/test/vaultdata/volumes"
+)
+
+// rolledBack returns a cluster that was taken over and got kv/new. Then Vault ran again and got kv/again, and Strongroom was started again.
+func rolledBack(t *testing.T) *site {
+	s := three(t, "crashed")
+	s.succeeds(s.Nodes[0], importInPlace)
+	s.unseal(s.Nodes[1], s.Nodes[2])
+	s.must(s.AwaitVoters(t.Context(), 3))
+	s.write(s.Nodes[0], "new")
+	s.stop(s.Nodes...)
+	s.unpack("restarted", s.Nodes...)
+	nothingChanged := s.unchanged(true)
+	s.start(s.Nodes...)
+	for _, n := range s.Nodes {
+		if got := s.status(n); got.VaultData != "conflict" || !got.Sealed || !got.Initialized {
+			t.Errorf("%s has the status %+v", n.Name, got)
+		}
+		for _, line := range []string{"operator unseal " + s.vault.UnsealKeys[0], "operator init", importInPlace} {
+			s.fails(n, line, "has changed since it was imported", "move "+ours(n)+" away", "delete "+ours(n, "vault-data.json"))
+		}
+	}
+	nothingChanged()
+	return s
+}
+
+func TestAfterRollbackKeepVaultsData(t *testing.T) {
+	s := rolledBack(t)
+	for i, n := range s.Nodes {
+		s.must(os.Rename(ours(n), ours(n)+".old"))
+		if s.start(n); i == 0 {
+			s.fails(n, importInPlace, "it has data of an earlier import")
+		}
+	}
+	s.succeeds(s.Nodes[1], importInPlace)
+	s.unseal(s.Nodes[0], s.Nodes[2])
+	s.hasSecrets(s.Nodes[2], "again early last late")
+}
+
+func TestAfterRollbackKeepStrongroomsData(t *testing.T) {
+	s := rolledBack(t)
+	for _, n := range s.Nodes {
+		s.remove(ours(n), "vault-data.json")
+	}
+	s.start(s.Nodes...)
+	s.unseal(s.Nodes...)
+	s.must(s.AwaitVoters(t.Context(), 3))
+	s.hasSecrets(s.Nodes[1], "early last late new")
+
+	// The next change of Vault's data is noticed too.
+	s.stop(s.Nodes[2])
+	s.unpack("crashed", s.Nodes[2])
+	s.start(s.Nodes[2])
+	s.fails(s.Nodes[2], "status", "has changed since it was imported")
+}
+
+func TestRollbackOfFileStorageIsNoticed(t *testing.T) {
+	s, n := onFile(t)
+	s.succeeds(n, importInPlace)
+	s.stop(n)
+	volumes.Unpack(t, "file", n.Data) // a copy of the volume has other times, and the same data
+	s.start(n)
+	s.unseal(n)
+	s.stop(n)
+	volumes.Unpack(t, "file-again", n.Data)
+	s.start(n)
+	s.fails(n, "operator unseal "+s.vault.UnsealKeys[0], "has changed since it was imported")
+}
+
+// Vault does not lock storage "file", so it can still be running when this server starts.
+func TestRefusesDataThatChangedSinceStartup(t *testing.T) {
+	s, n := onFile(t)
+	volumes.Unpack(t, "file-again", n.Data)
+	s.fails(n, importInPlace, "has changed since this server started")
+	s.start(n)
+	s.succeeds(n, importInPlace)
+	s.hasSecrets(n, "again deleted early")
+}
