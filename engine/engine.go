@@ -145,6 +145,7 @@ type Caller struct {
 	DisplayName string
 	EntityID    string
 	Metadata    map[string]string
+	Policies    []string // of the token; only for ClientID
 	// Fill replaces the templates of policies in a text, such as {{identity.entity.name}}; false if one stands for nothing, or for
 	// text with wildcards or slashes. nil: they stand for nothing.
 	Fill func(text string) (string, bool)

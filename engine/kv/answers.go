@@ -37,13 +37,29 @@ type Subkeys struct {
 
 // Metadata is a secret without its data.
 type Metadata struct {
-	CASRequired bool               `json:"cas_required"`
-	Created     string             `json:"created_time"`
-	Updated     string             `json:"updated_time"`
-	Current     uint64             `json:"current_version"`
-	Oldest      uint64             `json:"oldest_version"`
-	MaxVersions uint32             `json:"max_versions"`
-	DeleteAfter string             `json:"delete_version_after"`
-	Custom      map[string]string  `json:"custom_metadata" api:"null"`
-	Versions    map[string]Version `json:"versions" help:"By number."`
+	CASRequired bool                         `json:"cas_required"`
+	Created     string                       `json:"created_time"`
+	Updated     string                       `json:"updated_time"`
+	Current     uint64                       `json:"current_version"`
+	Oldest      uint64                       `json:"oldest_version"`
+	MaxVersions uint32                       `json:"max_versions"`
+	DeleteAfter string                       `json:"delete_version_after"`
+	Custom      map[string]string            `json:"custom_metadata" api:"null"`
+	UpdatedBy   *Author                      `json:"last_updated_by" help:"Who last wrote, deleted or undeleted a version."`
+	Versions    map[string]AttributedVersion `json:"versions" help:"By number."`
+}
+
+// AttributedVersion is a version with its authors, which only the metadata shows. An unknown author is null.
+type AttributedVersion struct {
+	Version
+	CreatedBy *Author `json:"created_by"`
+	DeletedBy *Author `json:"deleted_by"`
+}
+
+// Author is the client that made a change.
+type Author struct {
+	Actor     string `json:"actor" help:"Display name of its token."`
+	ClientID  string `json:"client_id,omitempty" help:"The entity's ID, or a hash of the token's policies."`
+	EntityID  string `json:"entity_id,omitempty"`
+	Operation string `json:"operation"`
 }

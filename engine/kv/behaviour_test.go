@@ -22,12 +22,12 @@ func TestV2Storage(t *testing.T) {
 		do(m, "PUT data/a/b", `{"data":{"x":"y"}}`)
 	}
 	do(m, "PUT destroy/a/b", `{"versions":[6,10,15]}`)
-	if n := len(s.keys()); n != 8 { // the record and versions 7 8 9 11 12 13 14
+	if n := len(s.keys()); n != 9 { // the record, its authors and versions 7 8 9 11 12 13 14
 		t.Errorf("%d keys after destroy: %q", n, s.keys())
 	}
 	do(m, "PUT metadata/a/b", `{"max_versions":2}`)
 	do(m, "PUT data/a/b", `{"data":{"x":"y"}}`)
-	if n := len(s.keys()); n != 1 { // version 15 is destroyed
+	if n := len(s.keys()); n != 2 { // version 15 is destroyed
 		t.Errorf("%d keys after pruning: %q", n, s.keys())
 	}
 	s.gets = 0
@@ -67,7 +67,7 @@ func TestV2ClockSetBack(t *testing.T) {
 		if got := do(m, "PUT data/a", `{"data":{}}`); !strings.Contains(got, `"created_time":"2000-01-01T01:00:00.000000001Z"`) {
 			t.Error(got)
 		}
-		if s.writes != 1 { // nothing is moved out, nor deleted in vain
+		if s.writes != 2 { // the record and its authors; nothing is moved out, nor deleted in vain
 			t.Errorf("a write that keeps one version made %d writes", s.writes)
 		}
 	})

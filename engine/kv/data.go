@@ -150,15 +150,24 @@ func writeData(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if err := checkAndSet(req, c, &s.record); err != nil {
 		return nil, err
 	}
-	return s.written(req, "data-write", c, data), nil
+	return s.write(ctx, req, c, data)
 }
 
-// written adds data and answers the metadata of the new version.
-func (s *secret) written(req *engine.Request, operation string, c config, data []byte) *engine.Response {
+// write adds data as a new version, and responds with its metadata.
+func (s *secret) write(ctx context.Context, req *engine.Request, c config, data []byte) (*engine.Response, error) {
+	event, operation := "data-write", "update"
+	if req.Operation == engine.Patch {
+		event, operation = "data-patch", "patch"
+	} else if !s.found {
+		operation = "create"
+	}
 	v := s.add(c, data)
-	tell(req, operation, req.Path, s)
+	if err := s.attribute(ctx, req, operation, v.created, createdBy); err != nil {
+		return nil, err
+	}
+	tell(req, event, req.Path, s)
 	b := s.appendVersion(make([]byte, 0, len(s.custom)+192), s.current, v)
-	return &engine.Response{Data: json.RawMessage(b)}
+	return &engine.Response{Data: json.RawMessage(b)}, nil
 }
 
 func patchData(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -191,5 +200,5 @@ func patchData(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if err := checkData(data); err != nil {
 		return nil, err
 	}
-	return s.written(req, "data-patch", c, data), nil
+	return s.write(ctx, req, c, data)
 }

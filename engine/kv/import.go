@@ -2,11 +2,13 @@ package kv
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,9 +29,17 @@ func compact(data []byte) ([]byte, error) {
 
 // Import implements takeover.Importer: each record is a secret's data, at its path.
 func (plain) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	return importPlain(ctx, from, into, func(string) bool { return false })
+}
+
+// importPlain imports the version 1 values at all keys that it does not skip.
+func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Target, skip func(key string) bool) error {
 	for path, err := range from.Keys("") {
 		if err != nil {
 			return err
+		}
+		if skip(path) {
+			continue
 		}
 		value, err := from.Get(path)
 		if err != nil {
@@ -62,10 +72,13 @@ func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeove
 	if err != nil {
 		return err
 	}
-	for _, known := range []string{"policy/metadata", "archive/metadata", "upgrading"} {
+	for _, known := range []string{"policy/metadata", "archive/metadata"} {
 		if err := from.Pass(below + known); err != nil {
 			return err
 		}
+	}
+	if err := importUnconverted(ctx, from, into, below); err != nil {
+		return err
 	}
 	if err := importConfig(ctx, from, into, below+"config"); err != nil {
 		return err
@@ -91,7 +104,23 @@ func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeove
 			return err
 		}
 	}
-	return nil
+	return from.Pass(below + "versions/") // data that no metadata names was unreadable in Vault too
+}
+
+// importUnconverted imports the secrets that an unfinished upgrade to version 2 has not reached. Converted ones overwrite them later.
+func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover.Target, below string) error {
+	value, err := from.Get(below + "upgrading")
+	if err != nil {
+		return err
+	}
+	done := false
+	if err := takeover.Message(value, func(f takeover.Field) error {
+		done = done || f.ID == 2 && f.Number != 0
+		return nil
+	}); err != nil || done {
+		return err
+	}
+	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, below) })
 }
 
 func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target, key string) error {
@@ -124,6 +153,9 @@ type foreign struct {
 	record
 	path     string
 	versions map[uint64]version
+	authors  authors
+	upgraded bool                  // oldest_version is 1
+	last     []byte                // last_updated_by
 	at       func(n uint64) string // where the data of version n is
 }
 
@@ -137,10 +169,12 @@ func readForeign(b []byte) (*foreign, error) {
 		case 2:
 			var n uint64
 			var v version
-			n, v, err = readVersion(f.Bytes)
+			n, v, err = s.readVersion(f.Bytes)
 			s.versions[n] = v
 		case 3:
 			s.current = f.Number
+		case 4:
+			s.upgraded = f.Number == 1
 		case 5:
 			s.created, err = f.Nanoseconds()
 		case 6:
@@ -157,6 +191,8 @@ func readForeign(b []byte) (*foreign, error) {
 			var name, value string
 			name, value, err = f.Pair()
 			custom[name] = value
+		case 11: // OpenBao has a number here
+			s.last, err = readAuthor(f.Bytes)
 		}
 		return err
 	})
@@ -166,8 +202,25 @@ func readForeign(b []byte) (*foreign, error) {
 	return s, err
 }
 
-// readVersion reads an entry of the map from numbers to versions.
-func readVersion(b []byte) (n uint64, v version, err error) {
+// readAuthor converts an attribution to JSON. It returns nil for an empty one.
+func readAuthor(b []byte) ([]byte, error) {
+	var a Author
+	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
+	err := takeover.Message(b, func(f takeover.Field) error {
+		if f.ID <= len(fields) {
+			*fields[f.ID-1] = string(f.Bytes)
+		}
+		return nil
+	})
+	if err != nil || a == (Author{}) {
+		return nil, err
+	}
+	return a.encode(), nil
+}
+
+// readVersion reads an entry of the map from numbers to versions, and collects its authors.
+func (s *foreign) readVersion(b []byte) (n uint64, v version, err error) {
+	var creator, deleter []byte
 	err = takeover.Message(b, func(f takeover.Field) error {
 		if f.ID == 1 {
 			n = f.Number
@@ -181,10 +234,20 @@ func readVersion(b []byte) (n uint64, v version, err error) {
 				v.deletion, err = f.Nanoseconds()
 			case 3:
 				v.destroyed = f.Number != 0
+			case 4:
+				creator, err = readAuthor(f.Bytes)
+			case 5:
+				deleter, err = readAuthor(f.Bytes)
 			}
 			return err
 		})
 	})
+	if creator != nil {
+		s.authors = append(s.authors, authorEntry{createdBy, v.created, creator})
+	}
+	if deleter != nil && v.deletion != 0 {
+		s.authors = append(s.authors, authorEntry{deletedBy, v.deletion, deleter})
+	}
 	return n, v, err
 }
 
@@ -230,8 +293,23 @@ func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeove
 	}
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Put(secretPrefix+s.path, s.encode())
+		if all := s.allAuthors(); len(all) > 0 {
+			req.Storage.Put(authorsPrefix+s.path, all.encode())
+		}
 		return nil
 	})
+}
+
+// allAuthors are the entries to store, once the history is complete.
+func (s *foreign) allAuthors() authors {
+	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
+	if s.upgraded {
+		s.authors = slices.Insert(s.authors, 0, authorEntry{kind: upgraded, at: s.created})
+	}
+	if current, _ := s.version(s.current); s.last != nil {
+		s.authors = append(s.authors, authorEntry{updatedBy, current.created, s.last})
+	}
+	return s.authors.prune(&s.record)
 }
 
 // load is the data of version n.

@@ -26,8 +26,12 @@ func readMetadata(ctx context.Context, req *engine.Request) (*engine.Response, e
 	if !s.found {
 		return nil, engine.ErrNotFound
 	}
-	b := make([]byte, 0, 320+len(s.custom)+s.history.len()*128)
-	return &engine.Response{Data: json.RawMessage(s.appendMetadata(b))}, nil
+	by, err := s.loadAuthors(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b := make([]byte, 0, 512+len(s.custom)+s.history.len()*288)
+	return &engine.Response{Data: json.RawMessage(s.appendMetadata(b, by))}, nil
 }
 
 func listMetadata(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -187,6 +191,7 @@ func deleteMetadata(ctx context.Context, req *engine.Request) (*engine.Response,
 		}
 	}
 	s.view.Delete(secretPrefix + s.path)
+	s.view.Delete(authorsPrefix + s.path)
 	tell(req, "metadata-delete", "", nil)
 	return nil, nil
 }

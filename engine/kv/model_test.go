@@ -163,6 +163,9 @@ func (m *model) check(t *testing.T, e *enginetest.Mounted, s *counted) {
 			t.Errorf("version %d: got %s, want deletion at %s", n, got, v.deletion)
 		}
 	}
+	if m.current > 0 {
+		keys = append(keys, "mount/test/a/a")
+	}
 	slices.Sort(keys)
 	stored := slices.DeleteFunc(s.keys(), func(k string) bool { return k == "mount/test/config" })
 	if !slices.Equal(keys, stored) {

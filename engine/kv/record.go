@@ -180,7 +180,7 @@ func (r *record) appendVersion(b []byte, n uint64, v version) []byte {
 }
 
 // appendMetadata appends the whole record, without data, as metadata/ answers it.
-func (r *record) appendMetadata(b []byte) []byte {
+func (r *record) appendMetadata(b []byte, by authors) []byte {
 	b = append(b, `{"cas_required":`...)
 	b = strconv.AppendBool(b, r.casRequired)
 	b = append(b, `,"created_time":"`...)
@@ -190,7 +190,12 @@ func (r *record) appendMetadata(b []byte) []byte {
 	b = append(b, `","current_version":`...)
 	b = strconv.AppendUint(b, r.current, 10)
 	b = append(b, `,"oldest_version":`...)
-	b = strconv.AppendUint(b, r.oldest(), 10)
+	oldest := r.oldest()
+	if by.index(upgraded, r.created) >= 0 {
+		oldest = r.first()
+	}
+	b = strconv.AppendUint(b, oldest, 10)
+	b = by.appendLast(append(b, `,"last_updated_by":`...), r)
 	b = append(b, `,"max_versions":`...)
 	b = strconv.AppendUint(b, uint64(r.maxVersions), 10)
 	b = append(b, `,"delete_version_after":"`...)
@@ -205,16 +210,19 @@ func (r *record) appendMetadata(b []byte) []byte {
 		b = append(b, '"')
 		b = strconv.AppendUint(b, r.first()+uint64(i), 10)
 		b = append(b, `":{`...)
-		b = r.history.at(i).appendTimes(b)
+		v := r.history.at(i)
+		b = v.appendTimes(b)
+		b = by.appendAuthor(append(b, `,"created_by":`...), createdBy, v.created)
+		b = by.appendAuthor(append(b, `,"deleted_by":`...), deletedBy, v.deletion)
 		b = append(b, '}')
 	}
 	return append(b, "}}"...)
 }
 
-// oldest is the first version kept once some have been forgotten, and 0 until
-// then, as Vault counts.
+// oldest is oldest_version, as Vault counts it: 0 until a version has been removed,
+// but 1 for a secret that was upgraded from version 1, which has no created_time.
 func (r *record) oldest() uint64 {
-	if f := r.first(); f > 1 {
+	if f := r.first(); f > 1 || r.created == 0 && r.current > 0 {
 		return f
 	}
 	return 0

@@ -106,7 +106,7 @@ func FuzzRecord(f *testing.F) {
 		if len(r.custom) > 0 && !json.Valid(r.custom) {
 			r.custom = nil
 		}
-		if out := r.appendMetadata(nil); !json.Valid(out) {
+		if out := r.appendMetadata(nil, nil); !json.Valid(out) {
 			t.Errorf("metadata is not JSON: %s", out)
 		}
 		for n := r.first(); n <= r.current; n++ {

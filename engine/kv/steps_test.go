@@ -3,6 +3,7 @@ package kv
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -46,8 +47,11 @@ func do(m *enginetest.Mounted, call, body string) string {
 		in = json.RawMessage(body)
 	}
 	resp, err := m.DoQuery(operations[method], path, in, query)
-	return show(resp, err)
+	return authorFields.ReplaceAllString(show(resp, err), "")
 }
+
+// authorFields are left out of steps: authors_test.go checks them.
+var authorFields = regexp.MustCompile(`,"(last_updated|created|deleted)_by":(null|\{[^}]*\})`)
 
 func show(resp *engine.Response, err error) string {
 	if err != nil {

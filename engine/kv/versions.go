@@ -26,10 +26,18 @@ func change(ctx context.Context, req *engine.Request, operation string, edit fun
 	if err != nil {
 		return nil, err
 	}
-	if s.edit(numbers, edit) {
-		tell(req, operation, dataPath(operation, s.path), &s)
+	now := time.Now().UnixNano()
+	if !s.edit(numbers, now, edit) {
+		return nil, nil
 	}
-	return nil, nil
+	tell(req, operation, dataPath(operation, s.path), &s)
+	switch operation { // the names are Vault's, which records no author for destroy
+	case "delete":
+		err = s.attribute(ctx, req, "update", now, deletedBy, updatedBy)
+	case "undelete":
+		err = s.attribute(ctx, req, "undelete", now, updatedBy)
+	}
+	return nil, err
 }
 
 // dataPath is where a secret can be read after an operation, if that made it readable.
@@ -41,8 +49,8 @@ func dataPath(operation, path string) string {
 }
 
 // edit says whether anything changed.
-func (s *secret) edit(numbers []uint64, edit func(s *secret, n uint64, v version, now int64) (version, bool)) bool {
-	now, dirty := time.Now().UnixNano(), false
+func (s *secret) edit(numbers []uint64, now int64, edit func(s *secret, n uint64, v version, now int64) (version, bool)) bool {
+	dirty := false
 	for _, n := range numbers {
 		v, ok := s.version(n)
 		if !ok || v.destroyed {
@@ -103,8 +111,10 @@ func deleteLatest(ctx context.Context, req *engine.Request) (*engine.Response, e
 	if err != nil {
 		return nil, err
 	}
-	if s.edit([]uint64{s.current}, deleted) {
-		tell(req, "data-delete", "", &s)
+	now := time.Now().UnixNano()
+	if !s.edit([]uint64{s.current}, now, deleted) {
+		return nil, nil
 	}
-	return nil, nil
+	tell(req, "data-delete", "", &s)
+	return nil, s.attribute(ctx, req, "delete", now, deletedBy, updatedBy)
 }

@@ -85,7 +85,7 @@ func (v *visit) warn(out *Response) {
 
 // caller describes who asks, as far as engines may know it.
 func (v *visit) caller() engine.Caller {
-	c := engine.Caller{DisplayName: v.Token.DisplayName, Metadata: v.Token.Meta}
+	c := engine.Caller{DisplayName: v.Token.DisplayName, Metadata: v.Token.Meta, Policies: v.Token.Policies}
 	if v.Identity != nil {
 		c.EntityID = v.Identity.Entity.ID
 		c.Fill = func(text string) (string, bool) { return policy.Expand(text, v.Identity.Value) }

@@ -1,0 +1,167 @@
+package kv
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// authorsPrefix: a/<path> says who changed the secret. It is a record of its own, because earlier releases refuse additions to the secret's.
+const authorsPrefix = "a/"
+
+const (
+	formatAuthors = 1
+	maxAuthors    = 32 << 10 // bytes of a record; the oldest entries make room
+	maxActor      = 256      // bytes of a display name
+)
+
+// Kinds of entries. Each is tied to a time in the secret's record. An earlier release changes that record without this one,
+// and then an entry matches nothing instead of blaming the wrong client.
+const (
+	createdBy = 'c' // the version with this created_time
+	deletedBy = 'd' // the versions with this deletion_time
+	updatedBy = 'u' // the secret, while its current version has this created_time; without the entry, who created that version
+	upgraded  = 'o' // the secret with this created_time was upgraded from version 1 in Vault; it has no author
+)
+
+type authorEntry struct {
+	kind   byte
+	at     int64
+	author []byte // an Author as JSON
+}
+
+// authors are the entries of a secret, oldest first.
+type authors []authorEntry
+
+// decodeAuthors reads a stored record. The entries share b's memory.
+func decodeAuthors(b []byte) (authors, error) {
+	if len(b) == 0 || b[0] != formatAuthors {
+		return nil, errCorrupt
+	}
+	all := make(authors, 0, defaultMaxVersions+2)
+	var previous []byte
+	for b = b[1:]; len(b) > 0; {
+		if len(b) < 11 {
+			return nil, errCorrupt
+		}
+		end := 11 + int(binary.BigEndian.Uint16(b[9:]))
+		if end > len(b) {
+			return nil, errCorrupt
+		}
+		if end > 11 {
+			previous = b[11:end]
+		}
+		all, b = append(all, authorEntry{b[0], int64(binary.BigEndian.Uint64(b[1:])), previous}), b[end:]
+	}
+	return all, nil
+}
+
+// encode writes an author once for each run of entries, since one client usually writes all versions.
+func (all authors) encode() []byte {
+	b := append(make([]byte, 0, 384), formatAuthors)
+	var previous []byte
+	for _, e := range all {
+		author := e.author
+		if string(author) == string(previous) {
+			author = nil
+		}
+		previous = e.author
+		b = binary.BigEndian.AppendUint64(append(b, e.kind), uint64(e.at))
+		b = append(binary.BigEndian.AppendUint16(b, uint16(len(author))), author...)
+	}
+	if len(b) > maxAuthors && len(all) > 1 {
+		return all[(len(all)+3)/4:].encode()
+	}
+	return b
+}
+
+// index is the position of the latest entry of a kind at a time, or -1.
+func (all authors) index(kind byte, at int64) int {
+	for i, e := range slices.Backward(all) {
+		if e.kind == kind && e.at == at {
+			return i
+		}
+	}
+	return -1
+}
+
+// appendAuthor appends the author of an entry, or null.
+func (all authors) appendAuthor(b []byte, kind byte, at int64) []byte {
+	if i := all.index(kind, at); i >= 0 && len(all[i].author) > 0 {
+		return append(b, all[i].author...)
+	}
+	return append(b, "null"...)
+}
+
+// appendLast appends who changed the versions of r last, or null.
+func (all authors) appendLast(b []byte, r *record) []byte {
+	current, _ := r.version(r.current)
+	if all.index(updatedBy, current.created) >= 0 {
+		return all.appendAuthor(b, updatedBy, current.created)
+	}
+	return all.appendAuthor(b, createdBy, current.created)
+}
+
+// prune removes the entries that r has no use for.
+func (all authors) prune(r *record) authors {
+	current, _ := r.version(r.current)
+	oldest, _ := r.version(r.first())
+	return slices.DeleteFunc(all, func(e authorEntry) bool {
+		switch e.kind {
+		case createdBy:
+			return e.at < oldest.created
+		case updatedBy:
+			return e.at != current.created
+		case upgraded:
+			return e.at != r.created || r.first() > 1
+		}
+		for i := range r.history.len() {
+			if r.history.at(i).deletion == e.at {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
+	if !s.found { // what an earlier release has left of a deleted secret is overwritten
+		return nil, nil
+	}
+	e, err := get(ctx, s.view, authorsPrefix+s.path)
+	if err != nil || !e.Exists() {
+		return nil, err
+	}
+	return decodeAuthors(e.Value)
+}
+
+// attribute records the caller as the author of a change that s has saved. Each of kinds gets an entry.
+func (s *secret) attribute(ctx context.Context, req *engine.Request, operation string, now int64, kinds ...byte) error {
+	all, err := s.loadAuthors(ctx)
+	if err != nil {
+		return err
+	}
+	author := Author{Actor: req.Caller.DisplayName, ClientID: req.Caller.ClientID(req.Namespace), EntityID: req.Caller.EntityID, Operation: operation}.encode()
+	for _, kind := range kinds {
+		at := now
+		if kind == updatedBy {
+			current, _ := s.version(s.current)
+			at = current.created
+			all = slices.DeleteFunc(all, func(e authorEntry) bool { return e.kind == updatedBy })
+		}
+		all = append(all, authorEntry{kind, at, author})
+	}
+	s.view.Put(authorsPrefix+s.path, all.prune(&s.record).encode())
+	return nil
+}
+
+func (a Author) encode() []byte {
+	for _, s := range []*string{&a.Actor, &a.ClientID, &a.EntityID, &a.Operation} {
+		*s = (*s)[:min(len(*s), maxActor)]
+	}
+	b, _ := json.Marshal(a) // strings always encode
+	return b
+}
