@@ -113,6 +113,11 @@ func (c *connection) allows(role string) bool {
 	return slices.ContainsFunc(c.AllowedRoles, func(pattern string) bool { return matches(pattern, role) })
 }
 
+// notAllowed is the error for a role that may not use the connection.
+func (c *connection) notAllowed(role string) error {
+	return engine.Invalidf("%q is not an allowed role: add it to allowed_roles of the connection %q", role, c.name)
+}
+
 // matches says whether text is pattern, in which * stands for any text.
 func matches(pattern, text string) bool {
 	first, rest, star := strings.Cut(pattern, "*")

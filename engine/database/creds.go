@@ -62,7 +62,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 		return nil, err
 	}
 	if !c.allows(r.name) {
-		return nil, engine.Invalidf("%q is not an allowed role: add it to allowed_roles of the connection %q", r.name, c.name)
+		return nil, c.notAllowed(r.name)
 	}
 	user, err := c.username(req.Caller.DisplayName, r.name)
 	if err != nil {

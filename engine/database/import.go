@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"time"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importing takes over what another server has stored.
+// importing imports what another server has stored.
 type importing struct{}
 
 // credentialTypes are the kinds of credentials by the numbers that they are stored as.
@@ -18,75 +18,73 @@ var credentialTypes = []string{"password", "rsa_private_key", "client_certificat
 
 // Import implements takeover.Importer. It connects to no database.
 func (importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	refused := map[string]bool{} // connections
 	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
-		r.Lift("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
-		if r.Text("max_connection_lifetime") == "0s" {
-			r.Drop("max_connection_lifetime")
-		}
-		return into.Write(ctx, "config/"+name, r.Set("verify_connection", false))
+		stored, err := importConnection(ctx, into, name, r)
+		refused[name] = !stored
+		return err
 	}); err != nil {
 		return err
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
+		if refused[r.Text("db_name")] {
+			into.Lost("roles/"+name, "not imported, because its connection is not")
+			return nil
+		}
 		return into.Write(ctx, "roles/"+name, credential(r.Lift("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
-			"rollback", "rollback_statements", "renewal", "renew_statements")).Drop("static_account"))
+			"rollback", "rollback_statements", "renewal", "renew_statements")).Drop("static_account", "skip_import_rotation"))
 	}); err != nil {
 		return err
 	}
-	return takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
-		var account staticAccount
-		if json.Unmarshal(r["static_account"], &account) != nil {
-			return takeover.Malformed("the stored static role %s", name)
+	if err := importStaticRoles(ctx, from, into, refused); err != nil {
+		return err
+	}
+	return importRotations(ctx, from, into)
+}
+
+// importConnection stores a connection without verifying it, and reports whether it was stored.
+func importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
+	at := "config/" + name
+	r.Lift("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
+	verify := !r.Blank("verify_connection")
+	scheduled := r.Blank("disable_automated_rotation") && !(r.Blank("rotation_period") && r.Blank("rotation_schedule") && r.Blank("rotation_policy"))
+	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "skip_static_role_import_rotation")
+	r.Drop("backend", "name") // Vault stores whatever a client sends, and clients send these
+	if strings.Contains(r.Text("plugin_version"), "+builtin") {
+		r.Drop("plugin_version")
+	}
+	var seconds json.Number
+	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // as the client sent it, so not in nanoseconds
+		r.Set("max_connection_lifetime", seconds.String())
+	}
+	stored, err := into.TryWrite(ctx, at, r.Set("verify_connection", false))
+	if err != nil {
+		return false, err
+	}
+	if !stored {
+		into.Alert(at, "this server cannot drop the users that the old one has created in this database: revoke their leases there before the switch")
+		return false, nil
+	}
+	if scheduled {
+		into.Alert(at, "imported without the scheduled rotation of its own password: write to rotate-root on your own schedule")
+	}
+	return true, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
+		c, err := needConnection(ctx, req.Storage, name)
+		if err != nil {
+			return err
 		}
-		return importStatic(ctx, into, name, credential(r), account)
+		c.Verify = verify
+		return c.save(req.Storage)
 	})
 }
 
-// credential brings the kind of credentials into the words of the API.
+// credential replaces the number of the credential type with its name.
 func credential(r takeover.Record) takeover.Record {
 	var kind int
 	if json.Unmarshal(r["credential_type"], &kind) == nil && kind >= 0 && kind < len(credentialTypes) {
 		r.Set("credential_type", credentialTypes[kind])
 	}
 	return r
-}
-
-// staticAccount is the user of a static role as the old server stores it. Durations are nanoseconds.
-type staticAccount struct {
-	Username string        `json:"username"`
-	Password string        `json:"password"`
-	Last     time.Time     `json:"last_vault_rotation"`
-	Next     time.Time     `json:"next_vault_rotation"`
-	Period   time.Duration `json:"rotation_period"`
-	Cron     string        `json:"rotation_schedule"`
-	Window   time.Duration `json:"rotation_window"`
-}
-
-// importStatic stores a static role with its present password, which the database has already.
-func importStatic(ctx context.Context, into takeover.Target, name string, r takeover.Record, a staticAccount) error {
-	s := &static{name: name, Connection: r.Text("db_name"), Username: a.Username, Password: a.Password, Rotated: a.Last.UnixMilli()}
-	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
-	var statements struct {
-		Rotation []string `json:"rotation"`
-	}
-	_ = json.Unmarshal(r["statements"], &statements) // null has none
-	s.Rotation = statements.Rotation
-	if kind := r.Text("credential_type"); kind != "password" && kind != "" || a.Password == "" {
-		into.Lost("static-roles/"+name, "only roles with a password are supported")
-		return nil
-	}
-	return into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-		err := s.keep(ctx, req)
-		if refused, ok := errors.AsType[*engine.Error](err); ok {
-			into.Lost("static-roles/"+name, refused.Error())
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		s.Planned = s.Schedule.next(s.since())
-		return s.save(req, s.Planned)
-	})
 }
 
 // Lent implements takeover.Lender.

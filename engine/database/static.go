@@ -102,6 +102,13 @@ func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if s == nil {
 		return nil, engine.Invalidf("unknown role: %s", req.Data.String("name"))
 	}
+	c, err := loadConnection(ctx, req.Storage, s.Connection)
+	if err != nil {
+		return nil, err
+	}
+	if c != nil && !c.allows(s.name) {
+		return nil, c.notAllowed(s.name)
+	}
 	if s.Password == "" {
 		return nil, engine.Errorf(engine.Unavailable, "the password of the static role %q has not been set yet: try again", s.name)
 	}
@@ -188,7 +195,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 		return err
 	}
 	if !c.allows(s.name) {
-		return engine.Invalidf("%q is not an allowed role: add it to allowed_roles of the connection %q", s.name, c.name)
+		return c.notAllowed(s.name)
 	}
 	if s.Username == c.Username {
 		return engine.Invalidf("%q is the connection's own user: rotate-root/%s changes its password", s.Username, c.name)

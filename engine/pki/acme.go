@@ -67,7 +67,7 @@ func (v *visit) read(out any) error {
 
 // routes are the same below each kind of directory.
 func (h *acme) routes() []engine.Route {
-	all := h.configRoutes()
+	all := append(h.configRoutes(), accountRoutes()...)
 	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}
 	for prefix, fields := range map[string][]engine.Field{"": nil, "roles/{role}/": {role}, "issuer/{issuer_ref}/": {issuer}, "issuer/{issuer_ref}/roles/{role}/": {issuer, role}} {
 		all = append(all, h.directoryRoutes(prefix+"acme/", fields)...)

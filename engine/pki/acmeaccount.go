@@ -45,9 +45,10 @@ type account struct {
 	Key       json.RawMessage `json:"key"` // JWK
 	Contact   []string        `json:"contact,omitempty"`
 	Directory string          `json:"directory"`
-	Binding   string          `json:"eab,omitempty"`  // ID of the key that bound it
-	Created   int64           `json:"created"`        // Unix, seconds
-	Used      int64           `json:"used,omitempty"` // time of a recent request; 0: an earlier release did not record it
+	Binding   string          `json:"eab,omitempty"`     // ID of the key that bound it
+	Created   int64           `json:"created"`           // Unix, seconds
+	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0: an earlier release did not record it
+	Revoked   int64           `json:"revoked,omitempty"` // when an operator revoked it
 
 	id string
 }

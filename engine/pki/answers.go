@@ -106,9 +106,10 @@ type issuerListed struct {
 }
 
 type keyInfo struct {
-	ID   string `json:"key_id"`
-	Name string `json:"key_name"`
-	Type string `json:"key_type"`
+	ID           string `json:"key_id"`
+	Name         string `json:"key_name"`
+	Type         string `json:"key_type"`
+	SubjectKeyID string `json:"subject_key_id,omitempty" help:"Only in a read. Bytes in hexadecimal, with colons."`
 	privateKey
 }
 
@@ -151,6 +152,7 @@ type storedInfo struct {
 	RevokedAt   *int64 `json:"revocation_time,omitempty" help:"Seconds since 1970; 0: it has not been revoked."`
 	RevokedRFC  string `json:"revocation_time_rfc3339,omitempty"`
 	IssuerID    string `json:"issuer_id,omitempty"`
+	AuthorityID string `json:"authority_key_id,omitempty" help:"Of a stored certificate. Bytes in hexadecimal, with colons."`
 	Subject     string `json:"subject,omitempty" help:"This and the next three as an issuer has them; of a list there are none."`
 	Serial      string `json:"serial_number,omitempty"`
 	NotBefore   string `json:"not_before,omitempty"`

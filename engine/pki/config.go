@@ -41,6 +41,8 @@ type issuerEntry struct {
 	Key   string   `json:"key,omitempty"` // ID; "": only its certificate is here
 	Print string   `json:"public"`        // SHA-256 of SubjectPublicKeyInfo, hex
 	Chain []string `json:"chain"`         // IDs, its own first: what is shown with its certificates
+	// Imported is the chain that the old server showed. It stays, because clients may rely on its cross-signed certificates.
+	Imported []string `json:"imported_chain,omitempty"`
 }
 
 // keyEntry is what a key is called, and its public half.

@@ -195,10 +195,20 @@ func (m *issuerStore) rechain(ctx context.Context, v storage.View, c *config) er
 	for n, i := range all {
 		c.Issuers[n].Chain = slices.Clone(i.ManualChain)
 		if len(i.ManualChain) == 0 {
-			c.Issuers[n].Chain = chainOf(i, all)
+			c.Issuers[n].Chain = c.extend(i.Imported, chainOf(i, all))
 		}
 	}
 	return nil
+}
+
+// extend returns the issuers of chain that still exist, and then those of more that it lacks.
+func (c *config) extend(chain, more []string) (ids []string) {
+	for _, id := range slices.Concat(chain, more) {
+		if c.issuer(id) != nil && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // chainOf is the way from i up to a root, or as far as all goes. Of two that have

@@ -2,6 +2,7 @@ package pki
 
 import (
 	"context"
+	"encoding/hex"
 	"slices"
 
 	"github.com/strongroom/strongroom/engine"
@@ -170,7 +171,17 @@ func (h *keyHandlers) readKey(ctx context.Context, req *engine.Request) (*engine
 	if e == nil {
 		return nil, noKey(req.Data.String("key_ref"))
 	}
-	return &engine.Response{Data: e.describe()}, nil
+	k, err := h.keys.key(ctx, req.Storage, e.ID)
+	if err != nil {
+		return nil, err
+	}
+	id, err := keyID(k.Public())
+	if err != nil {
+		return nil, err
+	}
+	data := e.describe()
+	data["subject_key_id"] = colons(hex.EncodeToString(id))
+	return &engine.Response{Data: data}, nil
 }
 
 // renameKey gives the key of an entry of c another name, or none, and shows it in data.

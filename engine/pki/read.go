@@ -2,6 +2,7 @@ package pki
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/pem"
 	"net/http"
 	"strings"
@@ -213,6 +214,9 @@ func (h *publishing) readCert(ctx context.Context, req *engine.Request) (*engine
 	}
 	data := map[string]any{"certificate": pemText("CERTIFICATE", cert.Raw), "revocation_time": 0, "revocation_time_rfc3339": ""}
 	putInside(data, cert)
+	if len(cert.AuthorityKeyId) > 0 {
+		data["authority_key_id"] = colons(hex.EncodeToString(cert.AuthorityKeyId))
+	}
 	var r revocation
 	found, err := storage.GetJSON(ctx, req.Storage, revokedPrefix+serial, &r)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
+	"math"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +26,7 @@ type oldIssuer struct {
 	Name        string   `json:"name"`
 	Key         string   `json:"key_id"`
 	Certificate string   `json:"certificate"` // PEM
+	Chain       []string `json:"ca_chain"`    // PEM
 	ManualChain []string `json:"manual_chain"`
 	Outlive     int      `json:"not_after_behavior"`
 	Usage       int      `json:"usage"` // bits
@@ -34,24 +37,69 @@ type oldIssuer struct {
 
 // Import implements takeover.Importer.
 func (m importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	for _, made := range []string{"ca", "crl", "delta-crl", "config/legacyMigrationBundleLog", "config/ca_bundle.bak", "tidy-status"} {
-		if err := from.Pass(made); err != nil {
+	// These are prefixes of Vault's bookkeeping, and of what this server builds again.
+	for _, rebuilt := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
+		if err := from.Pass(rebuilt); err != nil {
 			return err
 		}
+	}
+	if err := checkMigrated(from); err != nil {
+		return err
 	}
 	authorities, err := m.importIssuers(ctx, from, into)
 	if err != nil {
 		return err
 	}
-	for key, path := range map[string]string{"urls": "config/urls", "config/cluster": "config/cluster", "config/crl": "config/crl", "config/auto-tidy": "config/auto-tidy"} {
-		if err := takeover.Write(ctx, from, into, key, path, func(r takeover.Record) takeover.Record { return r.Drop("version") }); err != nil {
+	for _, key := range []string{"urls", "config/cluster", "config/crl"} {
+		if err := takeover.Write(ctx, from, into, key, "config/"+path.Base(key), func(r takeover.Record) takeover.Record { return r.Drop("version") }); err != nil {
 			return err
 		}
 	}
-	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error { return into.Write(ctx, "roles/"+name, oldRole(r)) }); err != nil {
+	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", oldAutoTidy); err != nil {
+		return err
+	}
+	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
+		if !r.Blank("allow_token_displayname") {
+			into.Lost("roles/"+name, "allow_token_displayname is not supported, so the role refuses those names: use allowed_domains_template")
+		}
+		return into.Write(ctx, "roles/"+name, oldRole(r.Drop("allow_token_displayname")))
+	}); err != nil {
+		return err
+	}
+	if err := importACME(ctx, from, into); err != nil {
 		return err
 	}
 	return authorities.importCertificates(ctx, from, into)
+}
+
+// checkMigrated withholds a mount whose CA is only in the form of Vault before 1.11. Later versions keep that record beside the issuer.
+func checkMigrated(from takeover.Foreign) error {
+	bundle, err := from.Get("config/ca_bundle")
+	if err != nil {
+		return err
+	}
+	defer clear(bundle)
+	log, err := from.Get("config/legacyMigrationBundleLog")
+	if err != nil {
+		return err
+	}
+	if bundle != nil && log == nil {
+		return takeover.WithholdMount("its CA is stored in the form of Vault before 1.11: upgrade the old server first")
+	}
+	return from.Pass("config/ca_bundle")
+}
+
+// oldAutoTidy converts the settings of auto-tidy. It drops those that only tune Vault's start and its metrics.
+func oldAutoTidy(r takeover.Record) takeover.Record {
+	if r.Blank("tidy_cert_store") && r.Blank("tidy_revoked_certs") && r.Blank("tidy_expired_issuers") {
+		r.Set("enabled", false) // the rest needs no tidying here
+	}
+	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
+		if r.Blank(name) { // saved before Vault had it
+			r.Drop(name)
+		}
+	}
+	return r.Drop("min_startup_backoff_duration", "max_startup_backoff_duration", "maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics")
 }
 
 // oldRole brings a role into the words of the API.
@@ -78,19 +126,31 @@ func oldRole(r takeover.Record) takeover.Record {
 
 // authority is what certificates are told apart by, and its certificate.
 type authority struct {
-	name string
-	cert *x509.Certificate
+	name   string
+	cert   *x509.Certificate
+	issuer string   // ID
+	chain  []string // as the old server showed it, PEM; nil for a manual one
 }
 
 type authorities []authority
 
-// importIssuers takes over keys, issuers and which of them are the defaults.
-func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all authorities, err error) {
-	c := &config{}
-	if err := takeover.Each(ctx, from, "config/key/", func(id string, r takeover.Record) error {
+// issuersOf returns the IDs of the issuers that have these certificates.
+func (all authorities) issuersOf(chain []string) (ids []string) {
+	for _, text := range chain {
+		block, _ := pem.Decode([]byte(text))
+		if n := slices.IndexFunc(all, func(a authority) bool { return block != nil && slices.Equal(a.cert.Raw, block.Bytes) }); n >= 0 {
+			ids = append(ids, all[n].issuer)
+		}
+	}
+	return ids
+}
+
+// importKeys imports the private keys, and adds them to c.
+func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	return takeover.Each(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
-			into.Lost("key/"+id, "the key is not in the snapshot, but in a device or service")
+			into.Lost("key/"+id, "not imported: it is a managed key, which stays in its device or service. Its issuers cannot sign")
 			return nil
 		}
 		signer, err := parsePrivate(block.Bytes)
@@ -111,7 +171,13 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 			req.Storage.Put(keyPrefix+id, der)
 			return nil
 		})
-	}); err != nil {
+	})
+}
+
+// importIssuers imports keys, issuers and which of them are the defaults.
+func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all authorities, err error) {
+	c := &config{}
+	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
 	}
 	for key, err := range from.Keys("config/issuer/") {
@@ -131,12 +197,18 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 			into.Lost("issuer/"+old.ID, err.Error())
 			continue
 		}
-		c.Issuers, all = append(c.Issuers, e), append(all, authority{r.authority(), r.cert})
+		if len(old.ManualChain) > 0 {
+			old.Chain = nil
+		}
+		c.Issuers, all = append(c.Issuers, e), append(all, authority{r.authority(), r.cert, e.ID, old.Chain})
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return storage.PutJSON(req.Storage, issuerPrefix+e.ID, r)
 		}); err != nil {
 			return nil, err
 		}
+	}
+	for n, a := range all {
+		c.Issuers[n].Imported = all.issuersOf(a.chain)
 	}
 	if err := c.importDefaults(from); err != nil {
 		return nil, err
@@ -227,7 +299,7 @@ func (all authorities) importCertificates(ctx context.Context, from takeover.For
 		}
 		cert, err := x509.ParseCertificate(value)
 		if err != nil {
-			into.Lost("cert/"+strings.TrimPrefix(key, "certs/"), "the certificate is malformed")
+			into.Lost("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
 			continue
 		}
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error { return keep(req.Storage, cert, all.of(cert)) }); err != nil {
@@ -238,19 +310,43 @@ func (all authorities) importCertificates(ctx context.Context, from takeover.For
 	if err != nil {
 		return err
 	}
-	return takeover.Each(ctx, from, "revoked/", func(serial string, r takeover.Record) error {
-		cert, err := x509.ParseCertificate(r.Bytes("certificate_bytes"))
-		var at int64
-		if err != nil || json.Unmarshal(r["revocation_time"], &at) != nil {
-			into.Lost("cert/"+serial, "its revocation is malformed")
-			return nil
+	for key, err := range from.Keys("revoked/") {
+		if err == nil {
+			err = all.importRevocation(ctx, from, into, key, last)
 		}
-		digits := hex.EncodeToString(cert.SerialNumber.Bytes())
-		v := revocation{At: at, Authority: all.of(cert), From: last, NotAfter: cert.NotAfter.Unix()}
-		return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
-			req.Storage.Put(listedKey(v.Authority, v.From, digits, v.At), nil)
-			return storage.PutJSON(req.Storage, revokedPrefix+digits, &v)
-		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// importRevocation puts a revoked certificate on the CRL, also one that this server cannot parse or verify, such as one signed with SHA-1.
+// If that is impossible, it withholds the mount: its next CRL would make the certificate valid again.
+func (all authorities) importRevocation(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, list int64) error {
+	value, err := from.Get(key)
+	if err != nil {
+		return err
+	}
+	var old struct {
+		Certificate []byte `json:"certificate_bytes"`
+		At          int64  `json:"revocation_time"`
+		Issuer      string `json:"issuer_id"`
+	}
+	digits := serialDigits(path.Base(key))
+	if json.Unmarshal(value, &old) != nil || digits == "" {
+		return takeover.WithholdMount("the revocation of the certificate %s cannot be read, so the CRL would lack it", path.Base(key))
+	}
+	v := revocation{At: old.At, Authority: unknownAuthority, From: list, NotAfter: math.MaxUint32}
+	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
+		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.of(cert), cert.NotAfter.Unix()
+	}
+	if n := slices.IndexFunc(all, func(a authority) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
+		v.Authority = all[n].name
+	}
+	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		req.Storage.Put(listedKey(v.Authority, v.From, digits, v.At), nil)
+		return storage.PutJSON(req.Storage, revokedPrefix+digits, &v)
 	})
 }
 

@@ -45,7 +45,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		return err
 	}
 	return takeover.Each(ctx, from, "otp/", func(_ string, r takeover.Record) error {
-		into.Lost("creds/"+r.Text("role_name"), "a password that nobody has used yet does not come along: lend another")
+		into.Lost("creds/"+r.Text("role_name"), "an unused one-time password is not imported: request a new one")
 		return nil
 	})
 }
@@ -139,7 +139,7 @@ func importZeroAddress(ctx context.Context, from takeover.Foreign, into takeover
 	have.Roles = slices.DeleteFunc(have.Roles, func(name string) bool {
 		gone := !slices.Contains(roles, name)
 		if gone {
-			into.Lost("config/zeroaddress", fmt.Sprintf("the role %q has not come along, or lends no passwords", name))
+			into.Lost("config/zeroaddress", fmt.Sprintf("the role %q is left out of the list: it was not imported, or is not an OTP role", name))
 		}
 		return gone
 	})

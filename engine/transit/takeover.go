@@ -13,21 +13,11 @@ import (
 
 // Import implements takeover.Importer. A key is stored there as a backup has it, but in two records.
 func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	for _, settings := range []string{"config/keys", "config/cache"} {
-		value, err := from.Get(settings)
-		if err != nil {
-			return err
-		}
-		if value == nil {
-			continue
-		}
-		r, err := takeover.Parse(settings, value)
-		if err != nil {
-			return err
-		}
-		if err := into.Write(ctx, strings.Replace(settings, "config/cache", "cache-config", 1), r); err != nil {
-			return err
-		}
+	if err := importUpsert(ctx, from, into); err != nil {
+		return err
+	}
+	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", func(r takeover.Record) takeover.Record { return r }); err != nil {
+		return err
 	}
 	for at, err := range from.Keys("policy/") {
 		if err != nil {
@@ -41,7 +31,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 			err := in.take(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
-				into.Lost("keys/"+name, refused.Error())
+				into.Lost("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
 				return nil
 			}
 			return err
@@ -50,6 +40,23 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		}
 	}
 	return nil
+}
+
+// importUpsert imports config/keys, or withholds the mount: without disable_upsert, whoever may encrypt could create keys.
+func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	value, err := from.Get("config/keys")
+	if err != nil || value == nil {
+		return err
+	}
+	r, err := takeover.Parse("config/keys", value)
+	if err != nil {
+		return err
+	}
+	stored, err := into.TryWrite(ctx, "config/keys", r)
+	if err == nil && !stored {
+		err = takeover.WithholdMount("config/keys, which restricts the whole mount, cannot be imported")
+	}
+	return err
 }
 
 // readKey reads the two records of a key.

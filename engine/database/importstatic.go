@@ -1,0 +1,153 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// oldStatic is a static role as the old server stores it. Durations are nanoseconds.
+type oldStatic struct {
+	name string
+	takeover.Record
+
+	account struct {
+		Username    string        `json:"username"`
+		Password    string        `json:"password"`
+		SelfManaged string        `json:"self_managed_password"`
+		Last        time.Time     `json:"last_vault_rotation"`
+		Next        time.Time     `json:"next_vault_rotation"`
+		Period      time.Duration `json:"rotation_period"`
+		Cron        string        `json:"rotation_schedule"`
+		Window      time.Duration `json:"rotation_window"`
+	}
+}
+
+// importStaticRoles imports all static roles but those of refused connections.
+func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover.Target, refused map[string]bool) error {
+	var all []*oldStatic
+	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
+		old := &oldStatic{name: name, Record: credential(r)}
+		if json.Unmarshal(r["static_account"], &old.account) != nil {
+			return takeover.Malformed("the stored static role %s", name)
+		}
+		const advice = ": read its credentials on the old server before the switch"
+		switch at := "static-roles/" + name; {
+		case refused[r.Text("db_name")]:
+			into.Lost(at, "not imported, because its connection is not"+advice)
+		case !old.Blank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
+			into.Lost(at, "not imported, because only passwords that the connection's user changes are supported"+advice)
+		case !old.Blank("credential_config"):
+			into.Alert(at, "imported without credential_config: new passwords follow the connection's password_policy")
+			fallthrough
+		default:
+			all = append(all, old)
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	// Only one role may manage a user here. The one that rotated last has the valid password.
+	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
+	for _, old := range all {
+		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// store keeps the role's present password, and the time of its next rotation. One that is overdue happens when the mount is served.
+func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
+	a := old.account
+	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
+	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
+	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < minPeriod) {
+		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
+		into.Lost("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule in UTC")
+	}
+	var statements struct {
+		Rotation []string `json:"rotation"`
+	}
+	_ = json.Unmarshal(old.Record["statements"], &statements) // null has none
+	s.Rotation = statements.Rotation
+	err := s.keep(ctx, req)
+	if _, ok := errors.AsType[*engine.Error](err); ok {
+		into.Lost("static-roles/"+old.name, "not imported: another static role has changed the password of the same user since. Read the credentials of that one")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if !a.Last.IsZero() {
+		s.Rotated = a.Last.UnixMilli()
+	}
+	if s.Planned = a.Next.Unix(); s.Planned <= 0 { // older servers do not store it
+		s.Planned = s.Schedule.next(time.UnixMilli(cmp.Or(s.Rotated, time.Now().UnixMilli())))
+	}
+	return s.save(req, s.Planned)
+}
+
+// oldRotation is an entry of the old server's write-ahead log: a password that the database may already have.
+type oldRotation struct {
+	created int64
+
+	Role     string    `json:"role_name"`
+	Username string    `json:"username"` // also matches the UserName of a connection's entry
+	Password string    `json:"new_password"`
+	Last     time.Time `json:"last_vault_rotation"`
+
+	Connection  string `json:"ConnectionName"`
+	NewPassword string `json:"NewPassword"`
+	OldPassword string `json:"OldPassword"`
+}
+
+// importRotations resumes the rotations that were in flight, the latest of each role or connection. Finished ones are passed over.
+func importRotations(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	var all []*oldRotation
+	if err := takeover.Each(ctx, from, "wal/", func(id string, r takeover.Record) error {
+		old := &oldRotation{}
+		if json.Unmarshal(r["data"], old) != nil || json.Unmarshal(r["created_at"], &old.created) != nil || old.Role == "" && old.Connection == "" {
+			return from.Return("wal/" + id)
+		}
+		all = append(all, old)
+		return nil
+	}); err != nil {
+		return err
+	}
+	slices.SortStableFunc(all, func(a, b *oldRotation) int { return cmp.Compare(a.created, b.created) })
+	for _, old := range all {
+		resume := old.resumeStatic
+		if old.Connection != "" {
+			resume = old.resumeRoot
+		}
+		if err := into.Do(ctx, resume); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (old *oldRotation) resumeStatic(ctx context.Context, req *engine.Request) error {
+	s, err := loadStatic(ctx, req.Storage, old.Role)
+	if err != nil || s == nil || s.Username != old.Username || old.Password == "" || old.Password == s.Password || s.Rotated > max(old.Last.UnixMilli(), 0) {
+		return err
+	}
+	s.Pending, s.Doubt = old.Password, 1
+	return s.save(req, time.Now().Unix())
+}
+
+func (old *oldRotation) resumeRoot(ctx context.Context, req *engine.Request) error {
+	c, err := loadConnection(ctx, req.Storage, old.Connection)
+	if err != nil || c == nil || c.Username != old.Username || old.NewPassword == "" || c.Password != old.OldPassword {
+		return err
+	}
+	c.Root.Pending = old.NewPassword
+	return c.later(req, time.Now())
+}

@@ -1,0 +1,130 @@
+package pki
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// oldBinding is an EAB key as Vault stores it.
+type oldBinding struct {
+	ID        string    `json:"key-id"`
+	Key       []byte    `json:"private-bytes"`
+	Directory string    `json:"acme-directory"` // with a final slash
+	Created   time.Time `json:"created-on"`
+}
+
+// oldAccount is an ACME account as Vault stores it.
+type oldAccount struct {
+	Status    string     `json:"status"`
+	Contact   []string   `json:"contact"`
+	Key       []byte     `json:"jwk"`
+	Directory string     `json:"acme-directory"`
+	Created   time.Time  `json:"account-created-date"`
+	Revoked   time.Time  `json:"account-revoked-date"`
+	Binding   oldBinding `json:"eab"`
+}
+
+// oldOrder is an ACME order as Vault stores it.
+type oldOrder struct {
+	Serial      string    `json:"cert-serial-number"`
+	Expires     time.Time `json:"cert-expiry"`
+	Issuer      string    `json:"issuer-id"`
+	Identifiers []struct {
+		identifier
+		Wildcard bool `json:"is_wildcard"`
+	} `json:"identifiers"`
+}
+
+// importACME imports the settings, EAB keys, accounts and completed orders. It runs after roles and issuers, which the settings name.
+// If the settings are refused, ACME stays disabled.
+func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", func(r takeover.Record) takeover.Record {
+		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // the = is in Vault's record
+	}); err != nil {
+		return err
+	}
+	for _, rebuilt := range []string{"acme/account-thumbprints/", "acme/validations/"} {
+		if err := from.Pass(rebuilt); err != nil {
+			return err
+		}
+	}
+	for key, err := range from.Keys("acme/") {
+		if err != nil {
+			return err
+		}
+		switch parts := strings.Split(key, "/"); {
+		case len(parts) == 3 && parts[1] == "eab":
+			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldBinding) error {
+				return storage.PutJSON(req.Storage, bindingPrefix+parts[2], binding{old.Key, strings.TrimSuffix(old.Directory, "/"), old.Created.Unix()})
+			})
+		case len(parts) == 3 && parts[1] == "accounts":
+			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error { return old.store(req, into, parts[2]) })
+		case len(parts) == 5 && parts[1] == "accounts" && parts[3] == "orders":
+			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error { return old.store(req, parts[2], parts[4]) })
+		case len(parts) == 5 && parts[1] == "accounts": // authorizations, which clients repeat, and an index of the orders
+			err = from.Pass(key)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// importRecord decodes the JSON at key and has store write it. A record that does not decode is left for the report.
+func importRecord[T any](ctx context.Context, from takeover.Foreign, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
+	value, err := from.Get(key)
+	if err != nil {
+		return err
+	}
+	old := new(T)
+	if json.Unmarshal(value, old) != nil {
+		return from.Return(key)
+	}
+	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return store(req, old) })
+}
+
+// store keeps the account's ID, since clients remember its URL.
+func (old *oldAccount) store(req *engine.Request, into takeover.Target, id string) error {
+	now := time.Now()
+	a := &account{
+		Status: old.Status, Key: old.Key, Contact: old.Contact, Directory: strings.TrimSuffix(old.Directory, "/"),
+		Binding: old.Binding.ID, Created: old.Created.Unix(), Used: now.Unix(), id: id,
+	}
+	if !old.Revoked.IsZero() {
+		a.Revoked = old.Revoked.Unix()
+	}
+	k, err := a.key()
+	if err != nil || uuid.Validate(id) != nil {
+		into.Lost("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the key of the ACME account. The client must register again")
+		return nil
+	}
+	req.Storage.Put(accountKeyPrefix+k.print+"/"+a.Directory, []byte(id))
+	req.Due.Add(now.Add(accountIdle).Unix(), a.due())
+	return storage.PutJSON(req.Storage, a.place(), a)
+}
+
+// store keeps an order whose certificate is still valid, so that its account can download, replace and revoke that.
+// An order in flight is dropped: its client starts a new one.
+func (old *oldOrder) store(req *engine.Request, account, id string) error {
+	o := &acmeOrder{Status: valid, Serial: serialDigits(old.Serial), Issuer: old.Issuer, Expires: old.Expires.Unix(), account: account, id: id}
+	if o.Serial == "" || old.Expires.Before(time.Now()) {
+		return nil
+	}
+	for _, i := range old.Identifiers {
+		o.Proofs = append(o.Proofs, &authorization{Kind: i.Type, Value: i.Value, Wildcard: i.Wildcard, Status: valid})
+	}
+	req.Due.Add(o.Expires, o.due())
+	if err := storage.PutJSON(req.Storage, orderedPrefix+o.Serial, ordered{Account: account}); err != nil {
+		return err
+	}
+	return storage.PutJSON(req.Storage, o.place(), o)
+}
