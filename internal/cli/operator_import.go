@@ -6,10 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"mime/multipart"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -163,26 +161,4 @@ func (f *formBody) Seek(int64, int) (int64, error) {
 	}
 	f.Reader = io.MultiReader(all...)
 	return 0, nil
-}
-
-// describeImport is the report for a person.
-func describeImport(r *takeover.Report) string {
-	rows := []string{row("Path", "Type", "Records")}
-	for _, m := range r.Mounts {
-		rows = append(rows, row(m.Path, m.Type, m.Records))
-	}
-	var b strings.Builder
-	b.WriteString(table(rows) + "\n\n")
-	for _, what := range slices.Sorted(maps.Keys(r.Counts)) {
-		fmt.Fprintf(&b, "%s: %d\n", what, r.Counts[what])
-	}
-	if r.Whole() {
-		b.WriteString("\nNothing is lost.")
-	} else {
-		b.WriteString("\nThis does not come along:\n" + r.Losses(len(r.Lost)))
-	}
-	if r.DryRun {
-		b.WriteString("\n\nThis was a dry run: nothing was changed.")
-	}
-	return b.String()
 }

@@ -94,7 +94,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
 	}
-	s := &Session{store: c.Store, mounts: deps.Mounts, browsers: deps.Browser, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger}}
+	s := &Session{store: c.Store, mounts: deps.Mounts, browsers: deps.Browser, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
@@ -106,6 +106,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := sys.NoteVersion(ctx, c.Store, c.Version, c.BuildDate); err != nil {
 		return nil, err
 	}
+	s.importing.loadLockouts(ctx, c.Store)
 	s.start(c, root, leases, deps.Consumers)
 	return s, nil
 }

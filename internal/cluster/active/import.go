@@ -9,6 +9,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/core/lockout"
+	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/foreign"
@@ -22,14 +24,27 @@ type Scratch interface {
 
 // importing runs one import at a time.
 type importing struct {
-	busy    atomic.Bool
-	scratch func() (Scratch, error)
-	logger  hclog.Logger
+	busy     atomic.Bool
+	scratch  func() (Scratch, error)
+	logger   hclog.Logger
+	audit    *audit.Journal
+	lockouts *lockout.Guard
 }
 
 // Import imports an opened snapshot of Vault or OpenBao.
 func (s *Session) Import(ctx context.Context, from *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
-	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, from, o) })
+	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, from, o) })
+	if err == nil && !o.DryRun {
+		s.importing.loadLockouts(context.WithoutCancel(ctx), s.store)
+	}
+	return report, err
+}
+
+// loadLockouts locks out the users whom an imported server had locked out.
+func (i *importing) loadLockouts(ctx context.Context, store storage.Store) {
+	if err := i.lockouts.LoadImported(ctx, store); err != nil {
+		i.logger.Warn("cannot load the imported lockouts; the next active node loads them", "error", err)
+	}
 }
 
 // Place imports an export into the namespace that o names.
@@ -52,5 +67,5 @@ func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) 
 			s.importing.logger.Warn("cannot delete the temporary files of an import; the next start deletes them", "error", err)
 		}
 	}()
-	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Logger: s.importing.logger})
+	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Audit: s.importing.audit, Logger: s.importing.logger})
 }

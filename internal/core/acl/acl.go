@@ -104,7 +104,10 @@ func (s *Store) get(ctx context.Context, tx *storage.Tx, name string) (*policy.P
 		return policy.Wrapping(), 1, nil
 	}
 	key := s.prefix + name
-	return s.policies.Get(ctx, tx, key, key, func(b []byte) (*policy.Policy, error) { return policy.Parse(name, policy.Current(name, string(b))) })
+	return s.policies.Get(ctx, tx, key, key, func(b []byte) (*policy.Policy, error) {
+		// Only an import stores a text that Parse refuses. All others mean the same to both.
+		return policy.Salvage(name, policy.Current(name, string(b))).Policy, nil
+	})
 }
 
 // Text returns the text of a policy as it was written; "" with false if there
@@ -160,6 +163,11 @@ func (s *Store) Put(tx *storage.Tx, name, text string) error {
 	}
 	tx.Put(s.prefix+name, []byte(text))
 	return nil
+}
+
+// Adopt stores the policy of another server without checking it. What cannot be parsed denies: see policy.Salvage.
+func (s *Store) Adopt(tx *storage.Tx, name, text string) {
+	tx.Put(s.prefix+strings.ToLower(name), []byte(text))
 }
 
 // Delete removes a policy; one that is not there is no error.

@@ -9,13 +9,13 @@ import (
 )
 
 // Adopt stores e, which another server has made, with its aliases, its times and the
-// groups that it says it is in. It refuses a name that another entity has.
+// groups that it says it is in. It refuses a name with a *NameError, and an alias that is taken.
 func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 	if err := s.free(ctx, tx, e.Name, e.ID, "entity"); err != nil {
 		return err
 	}
 	for _, a := range e.Aliases {
-		if err := checkAlias(a.Name); err != nil {
+		if err := s.freeAlias(ctx, tx, a, e.ID, "entity"); err != nil {
 			return err
 		}
 	}
@@ -37,6 +37,11 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 	if err := s.free(ctx, tx, g.Name, g.ID, "group"); err != nil {
 		return err
 	}
+	if g.Alias != nil {
+		if err := s.freeAlias(ctx, tx, *g.Alias, g.ID, "group"); err != nil {
+			return err
+		}
+	}
 	slices.Sort(g.Children)
 	tx.Put(s.nameKey(g.Name), []byte(g.ID))
 	if g.Alias != nil {
@@ -45,14 +50,29 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 	return storage.PutJSON(tx, s.idKey(g.ID), g)
 }
 
-// free refuses a name that cannot be, or that another has than id.
+// NameError says that Adopt stored nothing because the name is invalid or taken.
+type NameError struct{ error }
+
+func (e *NameError) Unwrap() error { return e.error }
+
+// free refuses a name that is invalid, or that belongs to another than id.
 func (x index) free(ctx context.Context, tx *storage.Tx, name, id, what string) error {
 	if err := CheckName(name); err != nil {
-		return err
+		return &NameError{err}
 	}
 	other, err := x.pointer(ctx, tx, x.nameKey(name))
 	if err == nil && other != "" && other != id {
-		err = engine.Invalidf("another %s has the name %q", what, name)
+		err = &NameError{engine.Invalidf("another %s has the name %q", what, name)}
+	}
+	return err
+}
+
+// freeAlias refuses an alias whose logins would reach another than id. Names that differ only in case are the same here.
+// An invalid name does no harm: Bind refuses its logins.
+func (x index) freeAlias(ctx context.Context, tx *storage.Tx, a Alias, id, what string) error {
+	other, err := x.pointer(ctx, tx, x.loginKey(a.Accessor, a.Name))
+	if err == nil && other != "" && other != id {
+		err = engine.Invalidf("the %s %s has the same alias %q", what, other, a.Name)
 	}
 	return err
 }

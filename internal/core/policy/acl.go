@@ -15,6 +15,7 @@ const rootName = "root"
 // number of goroutines may use it. A nil *ACL grants nothing.
 type ACL struct {
 	root  bool
+	none  bool        // a policy has DeniesAll
 	base  *ACL        // what With laid these rules over; nil
 	rules []*compiled // its own, of highest priority first
 
@@ -63,7 +64,7 @@ func Compile(policies ...*Policy) *ACL { return overlay(nil, policies) }
 // if all had been compiled together, and costs no more than these are long. a is
 // of Compile, and shared.
 func (a *ACL) With(policies ...*Policy) *ACL {
-	if a.root || !slices.ContainsFunc(policies, func(p *Policy) bool { return p != nil && (len(p.Rules) > 0 || p.Name == rootName) }) {
+	if a.root || a.none || !slices.ContainsFunc(policies, func(p *Policy) bool { return p != nil && (len(p.Rules) > 0 || p.Name == rootName || p.DeniesAll) }) {
 		return a
 	}
 	return overlay(a, policies)
@@ -78,6 +79,9 @@ func overlay(base *ACL, policies []*Policy) *ACL {
 		}
 		if p.Name == rootName {
 			return RootACL()
+		}
+		if p.DeniesAll {
+			return &ACL{none: true}
 		}
 		for _, r := range p.Rules {
 			if r.template != nil {

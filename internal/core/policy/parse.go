@@ -27,7 +27,7 @@ func Parse(name, text string) (*Policy, error) {
 	for _, it := range tree.items {
 		switch it.key {
 		case "path":
-			err = p.addPaths(it, places)
+			err = p.addPaths(it, places, decodeRule)
 		case "name":
 			if _, ok := it.val.scalar.(string); !ok || it.val.kind != scalarKind {
 				err = errAt(it.line, "name must be text")
@@ -46,14 +46,14 @@ func Parse(name, text string) (*Policy, error) {
 }
 
 // addPaths takes `path "x" { … }`, which is an object of paths.
-func (p *Policy) addPaths(it item, places map[string]int) error {
+func (p *Policy) addPaths(it item, places map[string]int, decode func(item) (Rule, error)) error {
 	objects, ok := objectsOf(it.val)
 	if !ok {
 		return errAt(it.line, "path needs its pattern and a block: path \"secret/data/app\" { capabilities = [\"read\"] }")
 	}
 	for _, paths := range objects {
 		for _, entry := range paths.items {
-			rule, err := decodeRule(entry)
+			rule, err := decode(entry)
 			if err != nil {
 				return err
 			}

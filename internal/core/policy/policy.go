@@ -14,6 +14,8 @@ import (
 type Policy struct {
 	Name  string
 	Rules []Rule // one a path, in the order in which the paths first appear
+	// DeniesAll refuses every request of its holders, whatever their other policies say. Only Salvage sets it.
+	DeniesAll bool
 }
 
 // Rule is what a policy says of one path.

@@ -37,19 +37,19 @@ func (j *Journal) List(ctx context.Context, tx *storage.Tx) ([]Listed, error) {
 	}
 	var list []Listed
 	for _, s := range j.log.specs() {
-		list = append(list, Listed{shown(s), true})
+		list = append(list, Listed{s.Redacted(), true})
 	}
 	for _, s := range k.state.Devices {
 		if _, taken := overlap(j.log.specs(), s.Path); !taken {
-			list = append(list, Listed{shown(s), false})
+			list = append(list, Listed{s.Redacted(), false})
 		}
 	}
 	return list, nil
 }
 
-// shown is s without what may be a secret: values of HTTP headers, passwords in addresses.
-func shown(s Spec) Spec {
-	s.Options = maps.Clone(s.Options)
+// Redacted is s without what may be a secret: its salt, values of HTTP headers, passwords in addresses.
+func (s Spec) Redacted() Spec {
+	s.Options, s.Salt = maps.Clone(s.Options), nil
 	for _, name := range []string{"headers", "uri"} {
 		v, ok := s.Options[name]
 		if !ok {
@@ -78,13 +78,7 @@ func (j *Journal) Enable(ctx context.Context, tx *storage.Tx, s Spec) error {
 	if other, taken := overlap(slices.Concat(j.log.specs(), k.state.Devices), s.Path); taken {
 		return invalidf("path already in use: an audit device is at %s", other)
 	}
-	to, _, err := j.log.sink(s, false)
-	if err == nil {
-		if p, ok := to.(interface{ probe() error }); ok {
-			err = errors.Join(p.probe(), to.close())
-		}
-	}
-	if err != nil {
+	if err := j.log.try(s); err != nil {
 		return invalidf("the audit device cannot be enabled: %v", err)
 	}
 	id := make([]byte, 16)
@@ -93,6 +87,15 @@ func (j *Journal) Enable(ctx context.Context, tx *storage.Tx, s Spec) error {
 	next := k.state
 	next.Devices = append(slices.Clone(next.Devices), s)
 	return storage.PutJSON(tx, j.key, next)
+}
+
+// try opens and closes the device that s describes.
+func (l *Log) try(s Spec) error {
+	to, _, err := l.sink(s, false)
+	if p, ok := to.(interface{ probe() error }); ok && err == nil {
+		return errors.Join(p.probe(), to.close())
+	}
+	return err
 }
 
 // permits refuses what the API may not have the servers do: without AllowAPI, anything but to write hashed records into the folders that
@@ -162,7 +165,7 @@ func (j *Journal) Hash(ctx context.Context, tx *storage.Tx, path, input string) 
 	}
 	for _, s := range slices.Concat(j.log.specs(), k.state.Devices) {
 		if s.Path == clean && len(k.state.Key) > 0 {
-			return string(newHasher(salt(k.state.Key, s.ID)).append(nil, input)), nil
+			return string(newHasher(s.hashKey(k.state.Key)).append(nil, input)), nil
 		}
 	}
 	return "", invalidf("unknown audit backend: no device is at %s", clean)
@@ -183,14 +186,23 @@ func HeaderName(name string) string { return strings.ToLower(name) }
 // notHeaders are headers that are secrets themselves.
 func notHeaders() []string { return []string{"x-vault-token", "authorization", "cookie"} }
 
-// PutHeader has a request header recorded, in tx; nil: no longer.
-func (j *Journal) PutHeader(ctx context.Context, tx *storage.Tx, name string, h *Header) error {
-	name = HeaderName(name)
+const maxHeaders = 256
+
+func checkHeader(name string, h *Header) error {
 	switch {
 	case name == "" || len(name) > 256 || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune("\"(),/:;<=>?@[\\]{}", r) }):
 		return invalidf("this is no name of an HTTP header")
 	case h != nil && slices.Contains(notHeaders(), name) && !h.HMAC:
 		return invalidf("the header %s holds tokens: it is recorded with hmac=true only", name)
+	}
+	return nil
+}
+
+// PutHeader has a request header recorded, in tx; nil: no longer.
+func (j *Journal) PutHeader(ctx context.Context, tx *storage.Tx, name string, h *Header) error {
+	name = HeaderName(name)
+	if err := checkHeader(name, h); err != nil {
+		return err
 	}
 	k, err := j.load(ctx, tx)
 	if err != nil {
@@ -205,8 +217,8 @@ func (j *Journal) PutHeader(ctx context.Context, tx *storage.Tx, name string, h 
 		}
 		next.Headers[name] = *h
 	}
-	if len(next.Headers) > 256 {
-		return invalidf("more than 256 headers are not recorded")
+	if len(next.Headers) > maxHeaders {
+		return invalidf("more than %d headers are not recorded", maxHeaders)
 	}
 	return storage.PutJSON(tx, j.key, next)
 }

@@ -35,6 +35,8 @@ type Spec struct {
 	// ID tells this device from one that was at its path before; its hashes
 	// depend on it. A declared device is known by its path for good.
 	ID string `json:"id"`
+	// Salt is the hash key of an imported device, so that its hashes stay the same.
+	Salt []byte `json:"salt,omitempty"`
 }
 
 // Options are what a Log is opened with.

@@ -143,7 +143,7 @@ func (l *Log) devices(s *State, specs []Spec) *Devices {
 		if ids = append(ids, spec.ID); len(s.Key) == 0 {
 			r.fault = errors.New("this cluster has no audit key yet: its active node makes one")
 		} else if r.device, r.fault = l.open(spec, declared); r.fault == nil {
-			r.settings, r.hash = r.device.settings, newHasher(salt(s.Key, spec.ID))
+			r.settings, r.hash = r.device.settings, newHasher(spec.hashKey(s.Key))
 		} else {
 			l.options.Logger.Error("an audit device cannot be opened; while no other records, nothing is served", "path", spec.Path, "error", r.fault)
 		}
@@ -161,6 +161,14 @@ func salt(key []byte, id string) []byte {
 	h := hmac.New(sha256.New, key)
 	h.Write([]byte("audit salt\x00" + id))
 	return h.Sum(nil)
+}
+
+// hashKey is the key of the device's hashes. key is that of the State.
+func (s Spec) hashKey(key []byte) []byte {
+	if len(s.Salt) > 0 {
+		return s.Salt
+	}
+	return salt(key, s.ID)
 }
 
 // Request records that x is asked; fault is why it is refused, or "". Without

@@ -160,7 +160,7 @@ func listAliases(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.
 		}
 		a, _ := e.Find(id)
 		path, kind := aliasMount(c.Routing, a.Accessor)
-		return map[string]any{"canonical_id": e.ID, "custom_metadata": nullable(a.Custom), "local": false, "mount_accessor": a.Accessor, "mount_path": path,
+		return map[string]any{"canonical_id": e.ID, "custom_metadata": nullable(a.Custom), "local": isLocal(c.Routing, a.Accessor), "mount_accessor": a.Accessor, "mount_path": path,
 			"mount_type": kind, "name": a.Name}, nil
 	})
 }

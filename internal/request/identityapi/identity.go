@@ -124,6 +124,12 @@ func aliasMount(r *mount.Routing, accessor string) (path, kind string) {
 	return "", ""
 }
 
+// isLocal reports whether the mount with that accessor is local, which makes its aliases local.
+func isLocal(r *mount.Routing, accessor string) bool {
+	m := r.ByAccessor(accessor)
+	return m != nil && m.Entry.Local
+}
+
 // checkAccessor refuses an accessor that is not an auth method's.
 func checkAccessor(r *mount.Routing, accessor string) error {
 	if accessor == "" {
@@ -139,7 +145,7 @@ func describeAlias(r *mount.Routing, owner string, a identity.Alias) map[string]
 	path, kind := aliasMount(r, a.Accessor)
 	return map[string]any{
 		"canonical_id": owner, "creation_time": instant(a.Created), "custom_metadata": nullable(a.Custom), "id": a.ID, "last_update_time": instant(a.Updated),
-		"local": false, "merged_from_canonical_ids": a.MergedFrom, "metadata": nullable(a.Metadata), "mount_accessor": a.Accessor, "mount_path": path,
+		"local": isLocal(r, a.Accessor), "merged_from_canonical_ids": a.MergedFrom, "metadata": nullable(a.Metadata), "mount_accessor": a.Accessor, "mount_path": path,
 		"mount_type": kind, "name": a.Name,
 	}
 }

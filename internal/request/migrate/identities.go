@@ -4,47 +4,68 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Messages that the old identity store packs into its buckets, by their types.
 const (
-	typeEntity = "type.googleapis.com/identity.Entity"
-	typeGroup  = "type.googleapis.com/identity.Group"
+	typeEntity       = "type.googleapis.com/identity.Entity"
+	typeGroup        = "type.googleapis.com/identity.Group"
+	typeLocalAliases = "type.googleapis.com/identity.LocalAliases"
 )
 
-// identities takes over the entities and groups of in. Groups are read first: they say which entities are in them.
+// oldEntity is an entity with the settings of its TOTP secrets, by the IDs of their methods.
+type oldEntity struct {
+	*identity.Entity
+	secrets map[string]*mfa.Method
+}
+
+// identities imports the entities and groups of in, and its login MFA. Groups are read first: they say which entities are in them.
+//
+// No entity or group is ever left out. It may be disabled, have a deny policy or need a second factor, and a login would create a new one without that.
 func (r *run) identities(ctx context.Context, in *realm) error {
+	w := &writer{store: r.store}
+	if err := (loginMFA{r, w}).settings(ctx, in); err != nil {
+		return err
+	}
 	i := slices.IndexFunc(in.mounts, func(m *oldMount) bool { return m.kind() == "identity" })
 	if i < 0 {
-		return nil
+		return w.flush(ctx)
 	}
-	below, w := in.mounts[i].data(in), &writer{store: r.store}
+	below := in.mounts[i].data(in)
 	members, err := r.groups(ctx, in, w, below+"packer/group/buckets/")
 	if err != nil {
 		return err
 	}
-	for _, buckets := range []string{"packer/buckets/", "packer/local-aliases/buckets/"} {
-		if err := r.packed(in.path+"identity/entity", typeEntity, below+buckets, func(message []byte) error {
-			e, mfa, err := readEntity(message)
-			if err != nil {
-				return err
-			}
-			at := in.path + "identity/entity/name/" + e.Name
-			if mfa {
-				r.report.Lose(at, "the entity's second factors: the person must enrol again")
-			}
-			e.Groups = members[e.ID]
-			return r.count("entities", at, w.do(ctx, func(tx *storage.Tx) error { return in.identities.Entities.Adopt(ctx, tx, e) }))
-		}); err != nil {
+	local, err := r.localAliases(below + "packer/local-aliases/buckets/")
+	if err != nil {
+		return err
+	}
+	if err := r.packed(typeEntity, below+"packer/buckets/", func(_ string, message []byte) error {
+		e, err := readEntity(message)
+		if err != nil {
 			return err
 		}
+		for _, a := range local[e.ID] {
+			if _, listed := e.Find(a.ID); !listed {
+				e.Aliases = append(e.Aliases, a)
+			}
+		}
+		e.Groups = members[e.ID]
+		if err := w.do(ctx, func(tx *storage.Tx) error { return r.entity(ctx, tx, in, e.Entity) }); err != nil {
+			return err
+		}
+		return loginMFA{r, w}.secrets(ctx, in, e)
+	}); err != nil {
+		return err
 	}
 	if err := r.oidc(ctx, in, w, below); err != nil {
 		return err
@@ -52,13 +73,65 @@ func (r *run) identities(ctx context.Context, in *realm) error {
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
-	return r.unknown(below, in.path+"identity/")
+	if err := r.from.Pass(below + "casesensitivity"); err != nil {
+		return err
+	}
+	return r.unknown(below, in.path+"identity/", r.report.Lose)
 }
 
-// groups takes over the groups, and returns those that each entity is in.
+// localAliases reads the aliases on local mounts, by the IDs of their entities.
+func (r *source) localAliases(buckets string) (map[string][]identity.Alias, error) {
+	all := map[string][]identity.Alias{}
+	return all, r.packed(typeLocalAliases, buckets, func(entity string, message []byte) error {
+		return takeover.Message(message, func(f takeover.Field) error {
+			if f.ID != 1 {
+				return nil
+			}
+			a, err := readAlias(f.Bytes)
+			all[entity] = append(all[entity], a)
+			return err
+		})
+	})
+}
+
+// entity stores e. If its name is not allowed here it gets another, and is disabled, because policy templates may depend on the name.
+func (r *run) entity(ctx context.Context, tx *storage.Tx, in *realm, e *identity.Entity) error {
+	in.policies.noteHeld(e.Policies)
+	r.report.Counts["entities"]++
+	err := in.identities.Entities.Adopt(ctx, tx, e)
+	if bad, ok := errors.AsType[*identity.NameError](err); ok {
+		r.report.Alert(in.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give it a name, and set disabled=false", e.Name, bad))
+		e.Name, e.Disabled = "entity_"+e.ID, true
+		err = in.identities.Entities.Adopt(ctx, tx, e)
+	}
+	return refuseImport(err, "the entity "+e.ID)
+}
+
+// group stores g. If its name is not allowed here it gets another, unless a policy template may depend on the name.
+func (r *run) group(ctx context.Context, tx *storage.Tx, in *realm, g *identity.Group) error {
+	in.policies.noteHeld(g.Policies)
+	r.report.Counts["groups"]++
+	err := in.identities.Groups.Adopt(ctx, tx, g)
+	if bad, ok := errors.AsType[*identity.NameError](err); ok && !in.policies.namesGroups {
+		r.report.Lose(in.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s, also in identity tokens: %v. It keeps its members and policies", g.Name, g.ID, bad))
+		g.Name = "group_" + g.ID
+		err = in.identities.Groups.Adopt(ctx, tx, g)
+	}
+	return refuseImport(err, "the group "+g.ID)
+}
+
+// refuseImport turns the refusal of something that can neither be stored nor left out into the error of the whole import.
+func refuseImport(err error, what string) error {
+	if engine.KindOf(err) == engine.Invalid {
+		return engine.Invalidf("nothing was imported, because %s cannot be: %v. Change or delete it in the old server, and import again", what, err)
+	}
+	return err
+}
+
+// groups imports the groups, and returns those that each entity is in.
 func (r *run) groups(ctx context.Context, in *realm, w *writer, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
-	if err := r.packed(in.path+"identity/group", typeGroup, buckets, func(message []byte) error {
+	if err := r.packed(typeGroup, buckets, func(_ string, message []byte) error {
 		g, ids, err := readGroup(message)
 		all[g.ID] = g
 		for _, id := range ids {
@@ -68,24 +141,24 @@ func (r *run) groups(ctx context.Context, in *realm, w *writer, buckets string) 
 	}); err != nil {
 		return nil, err
 	}
-	for _, g := range all { // stored there is only who is above whom
+	for _, g := range all { // the old server stores only the parents
 		g.Parents = slices.DeleteFunc(g.Parents, func(id string) bool { return all[id] == nil })
 		for _, id := range g.Parents {
 			all[id].Children = append(all[id].Children, g.ID)
 		}
 	}
-	for _, g := range all {
-		if err := r.count("groups", in.path+"identity/group/name/"+g.Name, w.do(ctx, func(tx *storage.Tx) error { return in.identities.Groups.Adopt(ctx, tx, g) })); err != nil {
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if err := w.do(ctx, func(tx *storage.Tx) error { return r.group(ctx, tx, in, all[id]) }); err != nil {
 			return nil, err
 		}
 	}
 	return members, nil
 }
 
-// count counts what has come along, unless err says that this server refuses it: then what is at that path is lost.
+// count counts an imported object. If err says that this server refuses it, it reports a loss at that path instead.
 func (r *source) count(what, at string, err error) error {
 	if refusal, ok := errors.AsType[*engine.Error](err); ok {
-		r.report.Lose(at, refusal.Error())
+		r.report.Lose(at, "not imported: "+refusal.Error())
 		return nil
 	}
 	if err == nil {
@@ -94,39 +167,29 @@ func (r *source) count(what, at string, err error) error {
 	return err
 }
 
-// packed calls item with the messages of the type kind in the buckets below prefix. Others are lost at the path at.
-func (r *source) packed(at, kind, prefix string, item func(message []byte) error) error {
-	for key, err := range r.from.Names(prefix) {
-		if err != nil {
-			return err
-		}
-		bucket, err := r.from.Get(key)
-		if err != nil {
-			return err
-		}
-		err = takeover.Message(bucket, func(f takeover.Field) error {
+// packed calls item with the ID and message of each item in the buckets below prefix. All must be of the type kind.
+func (r *source) packed(kind, prefix string, item func(id string, message []byte) error) error {
+	return r.each(prefix, func(_ string, bucket []byte) error {
+		return takeover.Message(bucket, func(f takeover.Field) error {
 			if f.ID != 2 && f.ID != 3 { // a list, or in newer servers a map
 				return nil
 			}
-			_, packed, err := pair(f.Bytes)
+			id, packed, err := pair(f.Bytes)
 			if err != nil || packed == nil {
 				return err
 			}
 			name, message, err := pair(packed)
-			if err == nil && string(name) != kind {
-				r.report.Lose(at, fmt.Sprintf("a stored message is of the type %q, which is not known", name))
-				return nil
-			}
-			if err != nil {
+			switch {
+			case err != nil:
 				return err
+			case kind == typeLocalAliases && string(name) == typeEntity: // a replica's copy of an entity
+				return nil
+			case string(name) != kind:
+				return engine.Invalidf("nothing was imported: the old identity store holds a %q, which this server cannot read and which may be a restriction", name)
 			}
-			return item(message)
+			return item(string(id), message)
 		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	})
 }
 
 // pair reads a message of two fields.
@@ -143,9 +206,9 @@ func pair(b []byte) (first, second []byte, err error) {
 	return first, second, err
 }
 
-func readEntity(b []byte) (e *identity.Entity, mfa bool, err error) {
-	e = &identity.Entity{Metadata: map[string]string{}}
-	err = takeover.Message(b, func(f takeover.Field) (err error) {
+func readEntity(b []byte) (*oldEntity, error) {
+	e := &oldEntity{Entity: &identity.Entity{Metadata: map[string]string{}}, secrets: map[string]*mfa.Method{}}
+	err := takeover.Message(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			var a identity.Alias
@@ -166,13 +229,15 @@ func readEntity(b []byte) (e *identity.Entity, mfa bool, err error) {
 		case 8:
 			e.Policies = append(e.Policies, strings.ToLower(string(f.Bytes)))
 		case 10:
-			mfa = true
+			method, settings, err := readSecret(f.Bytes)
+			e.secrets[method] = settings
+			return err
 		case 11:
 			e.Disabled = f.Number != 0
 		}
 		return err
 	})
-	return e, mfa, err
+	return e, err
 }
 
 func readAlias(b []byte) (identity.Alias, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/stage"
@@ -27,6 +28,7 @@ type Config struct {
 	// that is for a cluster that nobody uses yet, and that the caller discards after an error.
 	Scratch storage.Store
 	Mounts  *mount.Manager
+	Audit   *audit.Journal
 	Logger  hclog.Logger
 }
 
@@ -52,6 +54,9 @@ type run struct {
 
 // Run imports the opened snapshot from. After an error the cluster is unchanged.
 func Run(ctx context.Context, c Config, from *foreign.Snapshot, o Options) (*takeover.Report, error) {
+	if c.Audit == nil {
+		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
+	}
 	return atomically(ctx, c, o, func(r *run) error {
 		r.from = from
 		if err := r.plan(ctx); err != nil {
@@ -81,7 +86,7 @@ func (r *run) work(ctx context.Context) error {
 			}
 		}
 	}
-	if err := r.rest(); err != nil {
+	if err := r.rest(ctx); err != nil {
 		return err
 	}
 	return r.saveTables(ctx)

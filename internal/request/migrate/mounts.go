@@ -7,40 +7,75 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// place puts m into the table of in.
+// place puts m into the table of in, or reports why it is not imported.
 func (r *run) place(ctx context.Context, in *realm, m *oldMount) error {
-	e := m.entry()
+	e, at := m.entry(), in.path+m.apiPath()
 	if e.Fixed() {
-		if own, ok := in.table.Find(e.Path); ok && !in.moved { // its data is not the engine's, so its UUID stays
-			own.Accessor, own.Description, own.Config = e.Accessor, e.Description, e.Config
-		}
-		return nil
+		return r.tuneFixed(in, m, e)
 	}
-	if err := r.makeRoom(ctx, in, e); err != nil {
-		return err
-	}
+	report := r.report.Lose
 	switch t, ok := r.Mounts.Type(e.Type); {
 	case m.Tainted:
-		m.lost = "the mount was being disabled"
-	case !ok || t.System || t.Personal:
-		m.lost = fmt.Sprintf("this server has no %q engine", m.Type)
-	default:
-		if err := in.table.Add(e); err != nil {
-			m.lost = err.Error()
+		m.lost, report = "not imported: the old server was disabling this mount", r.report.Note
+	case !ok || t.System || t.Personal || t.Auth != e.Auth() || t.Auth != (m.Table == "auth"):
+		what := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
+		m.lost = fmt.Sprintf("not imported: this server has no %q %s", e.Type, what)
+		if unused, err := r.unusedBuiltin(in, m); unused || err != nil {
+			return err
 		}
+	case len(m.Config.unknown) > 0:
+		m.lost, report = unknownTuning(m), r.report.Alert
+	default:
+		if err := r.makeRoom(ctx, in, e); err != nil {
+			return err
+		}
+		if err := in.table.Add(e); err != nil {
+			m.lost = "not imported: " + err.Error()
+		} else if m.Config.TrimSlashes {
+			r.report.Lose(at, "trim_request_trailing_slashes is not imported: clients must write to paths without a trailing slash")
+		}
+	}
+	if m.lost != "" {
+		report(at, m.lost)
 	}
 	return nil
 }
 
-// mount has the engine of m take over its data.
+func unknownTuning(m *oldMount) string {
+	return fmt.Sprintf("not imported: it is tuned with %s, which this server does not support and which may be a restriction. Reset that in the old server, and import again", strings.Join(m.Config.unknown, ", "))
+}
+
+// tuneFixed gives one of the server's own mounts the settings of m. Its data is not an engine's, so its UUID stays.
+func (r *run) tuneFixed(in *realm, m *oldMount, e mount.Entry) error {
+	if len(m.Config.unknown) > 0 { // it cannot be withheld
+		return engine.Invalidf("nothing was imported, because %s%s is %s", in.path, e.Path, unknownTuning(m))
+	}
+	if own, ok := in.table.Find(e.Path); ok && !in.moved {
+		own.Accessor, own.Description, own.Config = e.Accessor, e.Description, e.Config
+	}
+	return nil
+}
+
+// unusedBuiltin reports whether m is a mount that the old server created by itself, and that holds nothing.
+func (r *run) unusedBuiltin(in *realm, m *oldMount) (bool, error) {
+	if m.kind() != "agent_registry" {
+		return false, nil
+	}
+	for _, err := range r.from.Names(m.data(in)) {
+		return false, err
+	}
+	return true, nil
+}
+
+// mount has the engine of m import its data.
 func (r *run) mount(ctx context.Context, in *realm, m *oldMount) error {
 	at, data := in.path+m.apiPath(), m.data(in)
 	if m.lost != "" {
-		r.report.Lose(at, m.lost)
 		return r.from.Pass(data)
 	}
 	e, ok := in.table.Find(m.apiPath())
@@ -54,9 +89,7 @@ func (r *run) mount(ctx context.Context, in *realm, m *oldMount) error {
 	defer mounted.Release()
 	importer, ok := mounted.Engine.(takeover.Importer)
 	if !ok {
-		r.report.Lose(at, fmt.Sprintf("the data of a %q mount cannot be taken over yet", m.Type))
-		in.table.Entries = slices.DeleteFunc(in.table.Entries, func(x mount.Entry) bool { return x.UUID == m.UUID })
-		return r.from.Pass(data)
+		return r.leaveOut(ctx, in, m, fmt.Sprintf("this server cannot read the data of a %q mount", e.Type))
 	}
 	t := &target{run: r, in: in, mount: mounted, at: at, to: &writer{store: r.store}}
 	err = importer.Import(ctx, &slice{r.from, data, m.Backend}, t)
@@ -77,10 +110,13 @@ func (r *run) mount(ctx context.Context, in *realm, m *oldMount) error {
 		records++
 	}
 	r.report.Mounts = append(r.report.Mounts, takeover.Mount{Path: at, Type: e.Type, Records: records})
-	return r.unknown(data, at)
+	if e.Auth() { // an unread record may restrict logins
+		return r.unknown(data, at, r.report.Alert)
+	}
+	return r.unknown(data, at, r.report.Lose)
 }
 
-// leaveOut deletes what was written of m, of which a record cannot be read: half a mount must not look whole.
+// leaveOut withholds m, and deletes what was written of it: half a mount must not look whole.
 func (r *run) leaveOut(ctx context.Context, in *realm, m *oldMount, why string) error {
 	r.report.Alert(in.path+m.apiPath(), "the mount is not imported: "+why)
 	delete(in.issuers, m.apiPath())
@@ -89,15 +125,4 @@ func (r *run) leaveOut(ctx context.Context, in *realm, m *oldMount, why string) 
 		return err
 	}
 	return r.from.Pass(m.data(in))
-}
-
-// unknown reports what nobody has asked for of the records below prefix, and notes that it has been reported.
-func (r *source) unknown(prefix, at string) error {
-	for key, err := range r.from.Unread(prefix) {
-		if err != nil {
-			return err
-		}
-		r.report.Lose(at, "the record "+strings.TrimPrefix(key, prefix)+" is of a kind that is not known")
-	}
-	return r.from.Pass(prefix)
 }

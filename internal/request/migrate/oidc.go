@@ -4,13 +4,15 @@ import (
 	"context"
 	"crypto"
 	"crypto/x509"
-	"fmt"
+	"errors"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/oidc"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/oidcapi"
@@ -22,7 +24,8 @@ type oldOIDC struct {
 	oidcapi.Adopted
 	Type              int           `json:"type"` // of a client; 1: public
 	ClientCredentials bool          `json:"client_credentials"`
-	TokenTTL          time.Duration `json:"token_ttl"` // of a role
+	AuthorizationCode *bool         `json:"authorization_code"` // OpenBao only
+	TokenTTL          time.Duration `json:"token_ttl"`          // of a role
 }
 
 // oldSigner is a named key. Its former pairs stand with the public keys.
@@ -62,10 +65,13 @@ func (r *run) oidc(ctx context.Context, in *realm, w *writer, below string) erro
 		name := strings.TrimPrefix(key, below+"oidc_tokens/named_keys/")
 		k, err := r.signer(key, below)
 		if err != nil {
-			r.report.Lose(in.path+"identity/oidc/key/"+name, err.Error())
+			if name == "default" { // the built-in one would take its place, and allow every client
+				return refuseImport(engine.Invalidf("%v", err), in.path+"identity/oidc/key/default")
+			}
+			r.report.Lose(in.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
 			continue
 		}
-		if k == nil { // nobody has used it
+		if k == nil {
 			continue
 		}
 		if err := adopt("key", name, func(req *engine.Request) error { return oidcapi.AdoptKey(ctx, req, name, k) }); err != nil {
@@ -83,8 +89,8 @@ func (r *run) oidc(ctx context.Context, in *realm, w *writer, below string) erro
 			if err != nil {
 				return err
 			}
-			if kind == "assignment" && name == "allow_all" {
-				continue // every server has the same
+			if old == nil || kind == "assignment" && name == "allow_all" { // every server has the same
+				continue
 			}
 			if err := adopt(kind, name, func(req *engine.Request) error { return oidcapi.Adopt(req.Storage, kind, name, old.Adopted) }); err != nil {
 				return err
@@ -94,41 +100,53 @@ func (r *run) oidc(ctx context.Context, in *realm, w *writer, below string) erro
 	return r.from.Pass(below + "oidc_tokens/public_keys/")
 }
 
-// oldOIDC reads one of these, with durations as they are stored here.
+// oldOIDC reads one of these, with durations as they are stored here. It returns nil for one that is withheld.
 func (r *run) oldOIDC(in *realm, kind, name, key string) (*oldOIDC, error) {
-	old := new(oldOIDC)
-	if _, err := r.json(key, old); err != nil {
-		return nil, err
+	at, old, members := in.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
+	for _, into := range []any{old, &members} {
+		if _, err := r.json(key, into); err != nil {
+			return nil, err
+		}
+	}
+	unknown := unknownMembers[oldOIDC](members.Drop("name", "namespace_id"))
+	if old.AuthorizationCode != nil && !*old.AuthorizationCode {
+		unknown = append(unknown, "authorization_code=false")
+	}
+	if len(unknown) > 0 && kind == "provider" && name == "default" { // the built-in one would take its place
+		return nil, refuseImport(engine.Invalidf("it sets %s", strings.Join(unknown, ", ")), at)
+	}
+	if len(unknown) > 0 {
+		r.report.Alert(at, takeover.UnknownParameters(unknown))
+		return nil, nil
 	}
 	old.TTL, old.Public = seconds(old.TokenTTL), old.Type == 1
 	old.IDTokenTTL, old.AccessTokenTTL = seconds(time.Duration(old.IDTokenTTL)), seconds(time.Duration(old.AccessTokenTTL))
 	if old.ClientCredentials {
-		r.report.Lose(in.path+"identity/oidc/"+kind+"/"+name, "its flow client_credentials, which this server does not have")
+		r.report.Lose(at, "its flow client_credentials is not imported: this server does not support it")
 	}
 	return old, nil
 }
 
-// signer is the named key at key, as it is stored here; nil if it has no pair.
+// signer is the named key at key, as it is stored here. One that was never used gets its first pairs.
+// It returns nil for an unused default key without restrictions, which every server has.
 func (r *run) signer(key, below string) (*oidc.Key, error) {
 	var old oldSigner
 	if _, err := r.json(key, &old); err != nil {
 		return nil, err
 	}
-	if old.Signs == nil {
+	if old.Signs == nil && strings.HasSuffix(key, "/named_keys/default") && slices.Contains(old.Clients, "*") {
 		return nil, nil
 	}
 	k := &oidc.Key{Algorithm: old.Algorithm, RotationPeriod: seconds(old.RotationPeriod), VerificationTTL: seconds(old.VerificationTTL), AllowedClients: old.Clients, Rotates: old.Rotates.Unix()}
 	var err error
-	if k.Signs, err = pairOf(old.Signs, old.Algorithm); err != nil {
+	if k.Signs, err = pairOrNew(old.Signs, old.Algorithm); err != nil {
 		return nil, err
 	}
-	if old.Next != nil {
-		k.Next, err = pairOf(old.Next, old.Algorithm)
-	} else {
-		k.Next, err = oidc.NewPair(old.Algorithm)
-	}
-	if err != nil {
+	if k.Next, err = pairOrNew(old.Next, old.Algorithm); err != nil {
 		return nil, err
+	}
+	if old.Signs == nil {
+		k.Rotates = time.Now().Unix() + k.RotationPeriod
 	}
 	for _, former := range old.Ring {
 		if former.ID == k.Signs.ID || former.ID == k.Next.ID || former.Expires.IsZero() || !former.Expires.After(time.Now()) {
@@ -150,6 +168,13 @@ func (r *run) signer(key, below string) (*oidc.Key, error) {
 	return k, nil
 }
 
+func pairOrNew(k *jose.JSONWebKey, algorithm string) (oidc.Pair, error) {
+	if k == nil {
+		return oidc.NewPair(algorithm)
+	}
+	return pairOf(k, algorithm)
+}
+
 // pairOf is a key pair, or its public half alone if k is that.
 func pairOf(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err error) {
 	if k.Algorithm != "" {
@@ -160,11 +185,11 @@ func pairOf(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err error) {
 	if private, ok := k.Key.(crypto.Signer); ok {
 		public = private.Public()
 		if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
-			return p, fmt.Errorf("a key pair is of a kind that is not known")
+			return p, errors.New("its type of key is not supported")
 		}
 	}
 	if p.Public, err = x509.MarshalPKIXPublicKey(public); err != nil {
-		return p, fmt.Errorf("a key pair is of a kind that is not known")
+		return p, errors.New("its type of key is not supported")
 	}
 	return p, nil
 }

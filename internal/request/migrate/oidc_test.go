@@ -33,12 +33,16 @@ import (
 // entries are the records of the snapshot in testdata, as they are stored.
 func entries(t *testing.T) map[string][]byte {
 	t.Helper()
-	file, err := os.Open(data + "old.snap")
+	file, err := os.ReadFile(data + "old.snap")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
-	gz, err := gzip.NewReader(file)
+	return entriesOf(t, file)
+}
+
+func entriesOf(t *testing.T, snapshot []byte) map[string][]byte {
+	t.Helper()
+	gz, err := gzip.NewReader(bytes.NewReader(snapshot))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,8 +96,13 @@ func with(t *testing.T, more map[string]any) *foreign.Snapshot {
 // changed is the snapshot in testdata with other values.
 func changed(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 	t.Helper()
-	all := entries(t)
-	for term, key := range open(t).Keys() {
+	return unsealed(t, repack(t, entries(t), open(t), values))
+}
+
+// repack is a snapshot of the stored records all, and of values, which it encrypts with a key of from.
+func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values map[string][]byte) *bytes.Buffer {
+	t.Helper()
+	for term, key := range from.Keys() {
 		block, err := aes.NewCipher(key)
 		if err != nil {
 			t.Fatal(err)
@@ -131,7 +140,7 @@ func changed(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 	}
 	files.Close()
 	gz.Close()
-	return unsealed(t, &out)
+	return &out
 }
 
 // The keys of identity tokens go on verifying old ones and sign new ones; applications keep their IDs and secrets.

@@ -1,13 +1,18 @@
 package migrate
 
 import (
+	"crypto/sha256"
 	"encoding/json"
+	"errors"
+	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -22,6 +27,8 @@ type source struct {
 	realms    []*realm
 	tokenTree tokenTree
 	byID      map[string]*realm // by the IDs that they had
+
+	mfaMethods map[string]mfa.Known // those that are imported, by ID
 }
 
 // realm is a namespace of the old cluster, on its way here.
@@ -33,6 +40,7 @@ type realm struct {
 	mounts   []*oldMount
 	table    mount.Table // here, as it will be
 
+	policies   policyUse
 	tokens     *token.Store
 	identities *identity.Store
 	issuers    map[string]string // UUIDs here of the auth methods, by their paths
@@ -55,7 +63,7 @@ type oldMount struct {
 	Tainted     bool              `json:"tainted"`
 	NamespaceID string            `json:"namespace_id"`
 
-	lost string // why it does not come along; "": it does
+	lost string // why it is not imported; "" if it is
 }
 
 // oldConfig is what tuning changes. Durations are nanoseconds.
@@ -75,6 +83,37 @@ type oldConfig struct {
 		Reset     time.Duration `json:"lockout_counter_reset"`
 		Disable   bool          `json:"disable_lockout"`
 	} `json:"user_lockout_config"`
+	PluginName  string `json:"plugin_name"` // the real type of a mount of the type "plugin"
+	TrimSlashes bool   `json:"trim_request_trailing_slashes"`
+
+	unknown []string // the settings that this server does not know, and that may be restrictions
+}
+
+// UnmarshalJSON also fills c.unknown.
+func (c *oldConfig) UnmarshalJSON(b []byte) error {
+	type plain oldConfig
+	var all takeover.Record
+	if err := errors.Join(json.Unmarshal(b, (*plain)(c)), json.Unmarshal(b, &all)); err != nil {
+		return err
+	}
+	// These only allow features that this server does not have.
+	all.Drop("allowed_managed_keys", "delegated_auth_accessors", "identity_token_key", "override_pinned_version")
+	if c.unknown = unknownMembers[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tuned) {
+		c.unknown = append(c.unknown, "token_type")
+	}
+	return nil
+}
+
+// unknownMembers lists the non-zero members of r that the struct T has no JSON field for.
+func unknownMembers[T any](r takeover.Record) (names []string) {
+	fields := reflect.VisibleFields(reflect.TypeFor[T]())
+	for name := range r {
+		if !r.Blank(name) && !slices.ContainsFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("json") == name }) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // apiPath is where the API has the mount.
@@ -95,12 +134,24 @@ func (m *oldMount) data(in *realm) string {
 
 // kind is the mount's type by its name here.
 func (m *oldMount) kind() string {
-	switch kind := strings.TrimPrefix(m.Type, "ns_"); kind {
-	case "generic":
-		return "kv"
-	default:
-		return kind
+	kind, _ := m.resolve()
+	return kind
+}
+
+// resolve returns the type and options that the mount has here. Old servers stored aliases as the type.
+func (m *oldMount) resolve() (kind string, options map[string]string) {
+	if kind = strings.TrimPrefix(m.Type, "ns_"); kind == "plugin" && m.Config.PluginName != "" {
+		kind = m.Config.PluginName
 	}
+	switch kind {
+	case "generic":
+		return "kv", m.Options
+	case "kv-v1", "kv-v2":
+		options = map[string]string{"version": strings.TrimPrefix(kind, "kv-v")}
+		maps.Copy(options, m.Options)
+		return "kv", options
+	}
+	return kind, m.Options
 }
 
 // tuned are the types of tokens that a mount can be tuned to, by their stored numbers.
@@ -109,8 +160,9 @@ var tuned = []string{"", "service", "batch", "default-service", "default-batch"}
 // entry is the mount as the table here has it.
 func (m *oldMount) entry() mount.Entry {
 	c := m.Config
+	kind, options := m.resolve()
 	e := mount.Entry{
-		Path: m.apiPath(), Type: m.kind(), Description: m.Description, Accessor: m.Accessor, UUID: m.UUID, Options: m.Options, Local: m.Local, SealWrap: m.SealWrap, Entropy: m.Entropy,
+		Path: m.apiPath(), Type: kind, Description: m.Description, Accessor: m.Accessor, UUID: m.UUID, Options: options, Local: m.Local, SealWrap: m.SealWrap, Entropy: m.Entropy,
 		Config: mount.Config{
 			DefaultLeaseTTL: seconds(c.DefaultLeaseTTL), MaxLeaseTTL: seconds(c.MaxLeaseTTL), ForceNoCache: c.ForceNoCache, ListingVisibility: c.ListingVisibility,
 			AuditNonHMACRequestKeys: c.AuditNonHMACRequestKeys, AuditNonHMACResponseKeys: c.AuditNonHMACResponseKeys,
@@ -149,6 +201,7 @@ func (r *source) json(key string, out any) (bool, error) {
 // readRealms reads the namespaces, those below others too, and what is mounted in them.
 func (r *source) readRealms() error {
 	root := &realm{id: r.home.ID, path: r.home.Path, moved: !r.home.Root()}
+	r.mfaMethods = map[string]mfa.Known{}
 	r.realms, r.byID = []*realm{root}, map[string]*realm{namespace.RootID: root}
 	for i := 0; i < len(r.realms); i++ { // it grows
 		below := r.realms[i].prefix + "core/namespaces/"
@@ -168,16 +221,18 @@ func (r *source) readRealms() error {
 			path := r.home.Path + n.Path
 			next := &realm{id: n.ID, path: path, prefix: "namespaces/" + n.UUID + "/"}
 			if n.Tainted {
-				r.report.Lose(path, "the namespace was being deleted")
+				r.report.Note(path, "not imported: the old server was deleting this namespace")
 				if err := r.from.Pass(next.prefix); err != nil {
 					return err
 				}
 				continue
 			}
-			if n.UnlockKey != "" {
-				r.report.Lose(path, "the lock of its API: lock it again with 'vault namespace lock'")
-			}
 			next.adopted = &namespace.Adopted{Namespace: namespace.Namespace{ID: n.ID, Path: path}, Record: namespace.Record{UUID: n.UUID, CustomMetadata: n.CustomMetadata}}
+			if n.UnlockKey != "" {
+				sum := sha256.Sum256([]byte(n.UnlockKey))
+				next.adopted.Locked, next.adopted.UnlockKey = true, sum[:]
+				r.report.Note(path, "the namespace is still locked, and its unlock key is the same")
+			}
 			r.realms, r.byID[n.ID] = append(r.realms, next), next
 		}
 	}
@@ -191,23 +246,49 @@ func (r *source) readRealms() error {
 	return nil
 }
 
-// readTable reads a mount table: one record with all entries, or one for each.
-func (r *source) readTable(in *realm, key string) error {
-	var table struct{ Entries []*oldMount }
-	if _, err := r.json(key, &table); err != nil {
-		return err
-	}
-	for one, err := range r.from.Names(key + "/") {
+// each calls visit with the value of every record below prefix, and the rest of its key.
+func (r *source) each(prefix string, visit func(name string, value []byte) error) error {
+	for key, err := range r.from.Names(prefix) {
 		if err != nil {
 			return err
 		}
-		m := new(oldMount)
-		if _, err := r.json(one, m); err != nil {
+		value, err := r.from.Get(key)
+		if err != nil {
 			return err
 		}
-		table.Entries = append(table.Entries, m)
+		if err := visit(strings.TrimPrefix(key, prefix), value); err != nil {
+			return err
+		}
 	}
-	for _, m := range table.Entries {
+	return nil
+}
+
+// tableEntries reads a table of mounts or audit devices: one record with all entries, or one record for each.
+func tableEntries[T any](r *source, key string) ([]*T, error) {
+	var table struct{ Entries []*T }
+	if _, err := r.json(key, &table); err != nil {
+		return nil, err
+	}
+	for one, err := range r.from.Names(key + "/") {
+		if err != nil {
+			return nil, err
+		}
+		entry := new(T)
+		if _, err := r.json(one, entry); err != nil {
+			return nil, err
+		}
+		table.Entries = append(table.Entries, entry)
+	}
+	return slices.DeleteFunc(table.Entries, func(e *T) bool { return e == nil }), nil
+}
+
+// readTable reads a mount table.
+func (r *source) readTable(in *realm, key string) error {
+	entries, err := tableEntries[oldMount](r, key)
+	if err != nil {
+		return err
+	}
+	for _, m := range entries {
 		at := in
 		if n := r.byID[m.NamespaceID]; n != nil {
 			at = n

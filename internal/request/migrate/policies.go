@@ -1,65 +1,117 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/password"
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/core/policy"
-	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// policies takes over the policies of in, and those of passwords.
+// policyUse is what the import has learned about the policies of a namespace.
+type policyUse struct {
+	stored       map[string]bool // the names of the old server's policies
+	ofIdentities []string        // the names that entities and groups have, without repeats
+	namesGroups  bool            // a template may depend on the name of a group
+}
+
+// noteHeld records that an entity or group has these policies.
+func (u *policyUse) noteHeld(names []string) {
+	for _, name := range names {
+		if !u.stored[name] && !slices.Contains(u.ofIdentities, name) {
+			u.ofIdentities = append(u.ofIdentities, name)
+		}
+	}
+}
+
+// oldPolicy is an ACL policy as the old server stores it.
+type oldPolicy struct {
+	Raw        string
+	Type       int       // 0: ACL
+	Expiration time.Time // OpenBao only
+}
+
+// policies imports the ACL policies of in, and its password policies.
 func (r *run) policies(ctx context.Context, in *realm) error {
-	w, acls := &writer{store: r.store}, acl.Open(in.id, in.identities)
-	below := in.prefix + "sys/policy/"
+	for _, err := range r.from.Names(in.prefix + "sys/policy-") {
+		return cmp.Or(err, errSentinel)
+	}
+	w, below := &writer{store: r.store}, in.prefix+"sys/policy/"
+	in.policies.stored = map[string]bool{}
 	for key, err := range r.from.Names(below) {
 		if err != nil {
 			return err
 		}
-		var p struct {
-			Raw        string
-			Expiration time.Time
-		}
+		var p oldPolicy
 		if _, err := r.json(key, &p); err != nil {
 			return err
 		}
-		name := strings.TrimPrefix(key, below)
-		if name == policy.ResponseWrapping {
-			continue // every server has the same
-		}
-		at := in.path + "sys/policies/acl/" + name
-		if !p.Expiration.IsZero() {
-			r.report.Lose(at, "its end at "+p.Expiration.UTC().Format(time.RFC3339)+": delete it then")
-		}
-		err = w.do(ctx, func(tx *storage.Tx) error {
-			have, found, err := acls.Text(ctx, tx, name)
-			if err != nil {
+		name := strings.ToLower(strings.TrimPrefix(key, below))
+		switch {
+		case p.Type != 0:
+			return errSentinel
+		case name == policy.ResponseWrapping || name == "root": // every server has the same
+		case !p.Expiration.IsZero() && p.Expiration.Before(time.Now()) && name != "default":
+		default:
+			if err := w.do(ctx, func(tx *storage.Tx) error { return r.policy(ctx, tx, in, name, p) }); err != nil {
 				return err
 			}
-			if found && have != p.Raw && name != "default" {
-				r.report.Lose(at, "another policy of this name is here already, and stays")
-				return nil
-			}
-			if err := acls.Put(tx, name, p.Raw); err != nil {
-				r.report.Lose(at, err.Error())
-				return nil
-			}
-			r.report.Counts["policies"]++
-			return nil
-		})
-		if err != nil {
-			return err
 		}
 	}
 	if err := r.passwordPolicies(ctx, in, w); err != nil {
 		return err
 	}
 	return w.flush(ctx)
+}
+
+var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
+
+// policy stores one policy. It is never left out, because its holders would lose its restrictions: what is not understood denies.
+func (r *run) policy(ctx context.Context, tx *storage.Tx, in *realm, name string, p oldPolicy) error {
+	at, text, parsed := in.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
+	_, refusal := policy.Parse(name, text)
+	switch {
+	case parsed.DeniesAll:
+		r.report.Alert(at, fmt.Sprintf("its holders are denied every request until you rewrite it, because it cannot be parsed: %v", refusal))
+	case !p.Expiration.IsZero():
+		text = denyPaths(parsed.Policy)
+		r.report.Alert(at, "it would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", and policies here cannot, so it now denies its paths. Write it again, and delete it at that time")
+	case len(parsed.Denied) > 0:
+		r.report.Alert(at, fmt.Sprintf("its holders are denied %s until you rewrite it, because it uses something that this server cannot enforce. The other rules apply", strings.Join(parsed.Denied, ", ")))
+	case refusal != nil:
+		r.report.Note(at, fmt.Sprintf("it works as before, but this server refuses its text when you write it again: %v", refusal))
+	}
+	acls := acl.Open(in.id, in.identities)
+	have, found, err := acls.Text(ctx, tx, name)
+	if err != nil {
+		return err
+	}
+	if found && have != text && name != "default" {
+		return engine.Invalidf("nothing was imported: %s has another policy named %q, which imported tokens and roles would get. Rename or delete it here", r.home.called(), name)
+	}
+	acls.Adopt(tx, name, text)
+	in.policies.stored[name] = true
+	in.policies.namesGroups = in.policies.namesGroups || strings.Contains(text, "identity.groups")
+	r.report.Counts["policies"]++
+	return nil
+}
+
+// denyPaths is the text of a policy that denies the paths of p.
+func denyPaths(p *policy.Policy) string {
+	paths := map[string]any{}
+	for _, rule := range p.Rules {
+		paths[rule.Path] = map[string][]string{"capabilities": {"deny"}}
+	}
+	text, _ := json.MarshalIndent(map[string]any{"path": paths}, "", "  ") // maps of strings always encode
+	return string(text)
 }
 
 func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error {
@@ -74,11 +126,14 @@ func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error 
 		}
 		name := strings.TrimPrefix(key, below)
 		if _, err := password.Parse(p.Policy); err != nil {
-			r.report.Lose(in.path+"sys/policies/password/"+name, err.Error())
+			r.report.Lose(in.path+"sys/policies/password/"+name, "not imported, so nothing generates passwords with it: "+err.Error())
 			continue
 		}
 		r.report.Counts["password policies"]++
 		if err := w.do(ctx, func(tx *storage.Tx) error {
+			if have, err := r.Store.Get(ctx, password.Key(in.id, name)); err != nil || string(have.Value) == p.Policy {
+				return err
+			}
 			tx.Put(password.Key(in.id, name), []byte(p.Policy))
 			return nil
 		}); err != nil {
@@ -86,93 +141,4 @@ func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error 
 		}
 	}
 	return nil
-}
-
-// oldQuota is a quota as the old server stores it. Durations are nanoseconds.
-type oldQuota struct {
-	ID, Type, Name, Role string
-	Namespace            string `json:"namespace_path"`
-	Mount                string `json:"mount_path"`
-	Suffix               string `json:"path_suffix"`
-	Rate                 float64
-	Interval             time.Duration
-	BlockInterval        time.Duration `json:"block_interval"`
-	Inheritable          bool
-	MaxLeases            int64   `json:"max_leases"`
-	GroupBy              string  `json:"group_by"`
-	SecondaryRate        float64 `json:"secondary_rate"`
-}
-
-// rule is the quota as it is stored here.
-func (q *oldQuota) rule() quota.Rule {
-	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: strings.TrimPrefix(q.Namespace+q.Mount+q.Suffix, "root"), Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
-	if q.Type == quota.RateLimit {
-		rule.Rate, rule.Interval, rule.BlockInterval, rule.GroupBy, rule.SecondaryRate = q.Rate, q.Interval, q.BlockInterval, q.GroupBy, q.SecondaryRate
-		if rule.GroupBy == "" {
-			rule.GroupBy = quota.ByIP
-		}
-		if rule.Interval == 0 {
-			rule.Interval = time.Second
-		}
-	}
-	return rule
-}
-
-// quotas takes over the quotas of the cluster, which the root namespace has.
-func (r *run) quotas(ctx context.Context, in *realm) error {
-	if in.adopted != nil {
-		return nil
-	}
-	if in.moved {
-		for key, err := range r.from.Names("sys/quotas/") {
-			if err != nil {
-				return err
-			}
-			r.report.Lose(key, "quotas are of the whole cluster: set them there")
-		}
-		return r.from.Pass("sys/quotas/")
-	}
-	var all []quota.Rule
-	for _, kind := range []string{quota.RateLimit, quota.LeaseCount} {
-		for key, err := range r.from.Names("sys/quotas/" + kind + "/") {
-			if err != nil {
-				return err
-			}
-			var q oldQuota
-			if _, err := r.json(key, &q); err != nil {
-				return err
-			}
-			q.Type = kind
-			all = append(all, q.rule())
-		}
-	}
-	var config struct {
-		Exempt  []string `json:"rate_limit_exempt_paths"`
-		Audit   bool     `json:"enable_rate_limit_audit_logging"`
-		Headers bool     `json:"enable_rate_limit_response_headers"`
-	}
-	configured, err := r.json("sys/quotas/config", &config)
-	if err != nil || !configured && len(all) == 0 {
-		return err
-	}
-	if err := r.from.Pass("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
-		return err
-	}
-	tx := storage.Begin(r.store)
-	if err := quota.Open(in.id).Change(ctx, tx, func(rules *quota.Rules) error {
-		if configured {
-			rules.Config = quota.Config{ExemptPaths: slices.Clip(config.Exempt), AuditLogging: config.Audit, ResponseHeaders: config.Headers}
-		}
-		for _, q := range all {
-			if other := rules.Put(q); other != "" {
-				r.report.Lose("sys/quotas/"+q.Type+"/"+q.Name, "the quota "+other+" is for the same requests")
-				continue
-			}
-			r.report.Counts["quotas"]++
-		}
-		return nil
-	}); err != nil {
-		return err
-	}
-	return tx.Commit(ctx)
 }

@@ -1,59 +1,93 @@
 package migrate
 
 import (
+	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
-// own are the records that are about the old servers themselves and their keys.
-var own = []string{
-	"core/cluster/", "core/hsm/", "core/index-header-hmac-key", "core/initialize-lock", "core/keyring", "core/leader", "core/lock", "core/master",
-	"core/raft/", "core/recovery-", "core/root-key", "core/seal-config", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/",
-	"core/wrapping/", "core/autopilot/", "core/autoloaded-license", "core/license", "core/plugin-catalog-initialized", "core/replication/",
-	"sys/counters/", "sys/sscGenCounter",
+// bookkeeping are the records about the old servers themselves and their keys, and copies of other records. None is a loss.
+var bookkeeping = []string{
+	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
+	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
+	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
+	"sys/billing/", "sys/counters/", "sys/mfa/totpkeys/", "sys/sscGenCounter", "sys/uiconfig_plaintext",
+	// Each mount in use has been read or reported by now. What is left belongs to disabled mounts, and to the cubbyholes of revoked tokens.
+	"auth/", "logical/",
 }
 
-// audits reports the audit devices: whether one can be written to is a matter of this server's machines.
-func (r *run) audits(in *realm) error {
-	for _, table := range []string{"audit", "local-audit"} {
-		var devices struct{ Entries []struct{ Path, Type string } }
-		key := in.prefix + "core/" + table
-		if _, err := r.json(key, &devices); err != nil {
-			return err
+// rest imports the server's own settings, and reports the records that nothing has read. It runs last.
+func (r *run) rest(ctx context.Context) error {
+	w := &writer{store: r.store}
+	for _, in := range r.realms {
+		for _, part := range []func(context.Context, *realm, *writer) error{r.auditDevices, r.auditedHeaders, r.cors, r.uiHeaders, r.lockouts, r.leftBehind} {
+			if err := part(ctx, in, w); err != nil {
+				return err
+			}
 		}
-		for one, err := range r.from.Names(key + "/") {
+	}
+	if err := w.flush(ctx); err != nil {
+		return err
+	}
+	if err := r.unknown("", "sys/", r.report.Lose); err != nil {
+		return err
+	}
+	return r.checkOwnPolicies(ctx, r.realms[0])
+}
+
+// leftBehind reports the settings that are known and never imported, and skips the bookkeeping.
+func (r *run) leftBehind(_ context.Context, in *realm, _ *writer) error {
+	for _, known := range []struct {
+		prefix, path, text string
+		report             func(path, text string)
+	}{
+		{"core/plugin-catalog/", "sys/plugins/catalog", "not imported: this server runs no external plugins", r.report.Lose},
+		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server runs no external plugins", r.report.Lose},
+		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI shows no custom messages", r.report.Lose},
+		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them: vault operator raft autopilot set-config", r.report.Note},
+	} {
+		for _, err := range r.from.Names(in.prefix + known.prefix) {
 			if err != nil {
 				return err
 			}
-			devices.Entries = append(devices.Entries, struct{ Path, Type string }{})
-			if _, err := r.json(one, &devices.Entries[len(devices.Entries)-1]); err != nil {
-				return err
-			}
+			known.report(in.path+known.path, known.text)
+			break
 		}
-		for _, d := range devices.Entries {
-			r.report.Lose(in.path+"sys/audit/"+strings.TrimSuffix(d.Path, "/"), fmt.Sprintf("the audit device of the type %q: enable it for this server", d.Type))
+		if err := r.from.Pass(in.prefix + known.prefix); err != nil {
+			return err
+		}
+	}
+	for _, prefix := range bookkeeping {
+		if err := r.from.Pass(in.prefix + prefix); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// rest reports the records that nothing has asked for.
-func (r *run) rest() error {
-	for _, in := range r.realms {
-		if err := r.audits(in); err != nil {
-			return err
-		}
-		for _, known := range own {
-			if err := r.from.Pass(in.prefix + known); err != nil {
-				return err
-			}
-		}
-	}
-	for key, err := range r.from.Unread("") {
+// unknown reports the unread records below prefix at the API path at, one line for each feature, and marks them as read.
+func (r *source) unknown(prefix, at string, report func(path, reason string)) error {
+	counts := map[string]int{}
+	for key, err := range r.from.Unread(prefix) {
 		if err != nil {
 			return err
 		}
-		r.report.Lose(key, "the record is of a kind that is not known")
+		counts[feature(strings.TrimPrefix(key, prefix))]++
 	}
-	return nil
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		report(at, fmt.Sprintf("not imported: data of %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
+	}
+	return r.from.Pass(prefix)
+}
+
+// feature is the first segment of a storage key that says what it is about.
+func feature(key string) string {
+	const uuidLength = 36
+	segments := strings.Split(key, "/")
+	for len(segments) > 1 && (slices.Contains([]string{"core", "sys", "config", "namespaces"}, segments[0]) || len(segments[0]) == uuidLength) {
+		segments = segments[1:]
+	}
+	return segments[0]
 }

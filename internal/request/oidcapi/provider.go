@@ -49,7 +49,7 @@ func (a *API) providerRoutes() []engine.Route {
 		{Path: "oidc/provider", Help: "All providers.", Fields: []engine.Field{only}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
 		{Path: "oidc/provider/{name}", Help: "An issuer to which applications send people.", Fields: provided, AnyNode: true,
 			Answers: engine.Answers{engine.Read: param.Answer[provider]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}, engine.Delete: engine.Nothing{}},
-			Read:    readProvider, Write: writeProvider, Delete: deleteProvider},
+			Read:    call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
 		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "What applications need to know of the provider.", Public: true, Fields: named("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}}, Read: call.Handle(a.discoverProvider)},
 		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: named("Name of the provider."),
@@ -79,15 +79,24 @@ func needProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 	return p, err
 }
 
-func readProvider(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	p, err := needProvider(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: param.Show(p)}, nil
+	return &engine.Response{Data: a.showProvider(c, p, req.Data.String("name"))}, nil
 }
 
-func writeProvider(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+// showProvider shows p with the issuer that its tokens have, as Vault does.
+func (a *API) showProvider(c *call.Call, p *provider, name string) map[string]any {
+	info := param.Show(p)
+	if issuer, err := a.providerIssuer(c, p, name); err == nil {
+		info["issuer"] = issuer
+	}
+	return info
+}
+
+func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if err := checkName("provider", name); err != nil {
 		return nil, err
@@ -103,7 +112,8 @@ func writeProvider(ctx context.Context, req *engine.Request) (*engine.Response, 
 	if err := param.Update(req.Data, p); err != nil {
 		return nil, err
 	}
-	if p.Issuer, err = cleanIssuer(p.Issuer); err != nil {
+	// A client may write back the full issuer that it has read.
+	if p.Issuer, err = cleanIssuer(strings.TrimSuffix(p.Issuer, "/v1/"+c.Here.Path+"identity/oidc/provider/"+name)); err != nil {
 		return nil, err
 	}
 	p.Scopes = slices.DeleteFunc(slices.Clone(p.Scopes), func(s string) bool { return s == openid })
@@ -157,11 +167,7 @@ func (a *API) listProviders(ctx context.Context, c *call.Call, req *engine.Reque
 		if client := req.Data.String("allowed_client_id"); p == nil || client != "" && !p.allows(client) {
 			continue
 		}
-		info := param.Show(p)
-		if issuer, err := a.providerIssuer(c, p, name); err == nil {
-			info["issuer"] = issuer
-		}
-		keys, infos[name] = append(keys, name), info
+		keys, infos[name] = append(keys, name), a.showProvider(c, p, name)
 	}
 	if len(keys) == 0 {
 		return nil, engine.ErrNotFound

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// describeImport prints the report of an import for a person. Dangerous losses come first.
+func describeImport(r *takeover.Report) string {
+	var parts []string
+	dangerous := r.Dangerous()
+	if len(dangerous) > 0 {
+		parts = append(parts, "Read this first. These losses affect security:\n"+takeover.List(dangerous, len(dangerous), 0))
+	}
+	rows := []string{row("Path", "Type", "Records")}
+	for _, m := range r.Mounts {
+		rows = append(rows, row(m.Path, m.Type, m.Records))
+	}
+	parts = append(parts, table(rows))
+	var counts []string
+	for _, what := range slices.Sorted(maps.Keys(r.Counts)) {
+		counts = append(counts, fmt.Sprintf("%s: %d", what, r.Counts[what]))
+	}
+	if len(counts) > 0 {
+		parts = append(parts, strings.Join(counts, "\n"))
+	}
+	switch ordinary := r.Lost[len(dangerous):]; {
+	case r.Whole():
+		parts = append(parts, "Nothing is lost.")
+	case len(ordinary)+r.More > 0:
+		parts = append(parts, "Lost:\n"+takeover.List(ordinary, len(ordinary), r.More))
+	}
+	if len(r.Notes) > 0 {
+		notes := make([]takeover.Loss, len(r.Notes))
+		for i, n := range r.Notes {
+			notes[i] = takeover.Loss{Path: n.Path, Reason: n.Text}
+		}
+		parts = append(parts, "Notes and next steps:\n"+takeover.List(notes, len(notes), 0))
+	}
+	if len(dangerous) > 0 {
+		parts = append(parts, fmt.Sprintf("Losses that affect security: %d. They are at the top of this report.", len(dangerous)))
+	}
+	if r.DryRun {
+		parts = append(parts, "This was a dry run: nothing was changed.")
+	}
+	return strings.Join(parts, "\n\n")
+}

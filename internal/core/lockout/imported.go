@@ -1,0 +1,44 @@
+package lockout
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// importedKey holds the locks of an import from its commit until the active node has loaded them.
+const importedKey = "core/imported-lockouts"
+
+// Lock is a name that another server has locked out.
+type Lock struct {
+	Namespace string    `json:"namespace"`
+	Accessor  string    `json:"accessor"`
+	Alias     string    `json:"alias"`
+	Until     time.Time `json:"until"`
+}
+
+// PutImported stores locks for LoadImported.
+func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
+	var earlier []Lock
+	if _, err := storage.GetJSON(ctx, tx, importedKey, &earlier); err != nil {
+		return err
+	}
+	return storage.PutJSON(tx, importedKey, append(earlier, locks...))
+}
+
+// LoadImported moves what PutImported has stored into g. From then on they are locks like any other.
+func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
+	tx := storage.Begin(store)
+	var locks []Lock
+	if found, err := storage.GetJSON(ctx, tx, importedKey, &locks); err != nil || !found {
+		return err
+	}
+	for _, l := range locks {
+		if left := time.Until(l.Until); left > 0 {
+			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: left})
+		}
+	}
+	tx.Delete(importedKey)
+	return tx.Commit(ctx)
+}

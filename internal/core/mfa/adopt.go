@@ -1,0 +1,32 @@
+package mfa
+
+import (
+	"encoding/base32"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Usable returns an error if codes cannot be checked with these settings. It accepts more than Check, because other servers do.
+func (m *Method) Usable() error {
+	_, known := algorithms[m.Algorithm]
+	if !known || m.Period < 1 || m.Digits != 6 && m.Digits != 8 || m.Skew != 0 && m.Skew != 1 ||
+		m.KeySize < 1 || m.KeySize > 1024 || m.QRSize < 0 || m.QRSize > 4096 || m.MaxAttempts < 1 {
+		return engine.Invalidf("its TOTP settings are not supported")
+	}
+	return nil
+}
+
+// AdoptSecret stores the base32 secret that another server generated for an entity and the TOTP method m.
+// settings are those that the method had at the time.
+func AdoptSecret(tx *storage.Tx, m Known, entity, text string, settings *Method) error {
+	if err := settings.Usable(); err != nil {
+		return err
+	}
+	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(text, "=")); err != nil || len(key) == 0 {
+		return engine.Invalidf("its TOTP secret is missing or malformed")
+	}
+	s := &secret{Text: text, Algorithm: settings.Algorithm, Digits: settings.Digits, Period: settings.Period, Skew: settings.Skew}
+	return (&factor{method: m, owner: entity, secret: s}).save(tx)
+}

@@ -1,0 +1,57 @@
+package policy
+
+import (
+	"strings"
+
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// Salvaged is what Salvage makes of a policy.
+type Salvaged struct {
+	*Policy
+	// Denied are the paths whose rules were not understood. They deny instead.
+	Denied []string
+}
+
+// Salvage reads a policy that another server accepted, even if Parse refuses it. Its holders never get more than they had there.
+//
+// A rule that is not understood denies its path. It keeps its priority, so it hides the same rules of other policies as before.
+// If a path itself is not understood, any request could be affected, so the policy has DeniesAll.
+func Salvage(name, text string) Salvaged {
+	s := Salvaged{Policy: &Policy{Name: name}}
+	unreadable := Salvaged{Policy: &Policy{Name: name, DeniesAll: true}}
+	tree, err := read(usertext.Lines(text))
+	if err != nil || name == rootName {
+		return unreadable
+	}
+	places := map[string]int{}
+	for _, it := range tree.items {
+		if it.key != "name" && (it.key != "path" || s.addPaths(it, places, s.decodeRule) != nil) {
+			return unreadable
+		}
+	}
+	for i := range s.Rules {
+		s.Rules[i].tidy()
+	}
+	return s
+}
+
+// decodeRule fails only if it does not understand the path.
+func (s *Salvaged) decodeRule(entry item) (Rule, error) {
+	path, template, err := checkTemplate(entry.key)
+	if err != nil {
+		// Vault reads a "*" before the end of a path as an ordinary character, and so does ACL.
+		if strings.Contains(entry.key, "{{") || strings.Contains(entry.key, "+*") {
+			return Rule{}, err
+		}
+		path = strings.TrimPrefix(entry.key, "/")
+	}
+	entry.key = "*"
+	r, err := decodeRule(entry)
+	if err != nil {
+		r = Rule{Line: entry.line, Capabilities: Deny}
+		s.Denied = append(s.Denied, path)
+	}
+	r.Path, r.template = path, template
+	return r, nil
+}

@@ -1,0 +1,66 @@
+package audit
+
+import (
+	"context"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// change stores what edit makes of the state in tx. It bypasses the Journal's cache, because tx may be of an import's staging store.
+func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State) error) error {
+	var s State
+	if _, err := storage.GetJSON(ctx, tx, j.key, &s); err != nil {
+		return err
+	}
+	if err := edit(&s); err != nil {
+		return err
+	}
+	return storage.PutJSON(tx, j.key, s)
+}
+
+// AdoptDevice enables a device that another server used on this machine. Its ID is set.
+// Unlike Enable it accepts every type, since no API client chose it. Files must still be in Options.Folders.
+// An *Invalid says why this node cannot record with it.
+func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) (err error) {
+	if device.Path, err = CleanPath(device.Path); err != nil {
+		return invalidf("%v", err)
+	}
+	return j.change(ctx, tx, func(s *State) error {
+		if other, taken := overlap(s.Devices, device.Path); taken {
+			return invalidf("another audit device is at %s", other)
+		}
+		if err := j.log.try(device); err != nil {
+			return &Invalid{err.Error()}
+		}
+		s.Devices = append(s.Devices, device)
+		return nil
+	})
+}
+
+// Declares reports whether the configuration declares a device at path, which takes precedence over a stored one.
+func (j *Journal) Declares(path string) bool {
+	_, taken := overlap(j.log.specs(), path)
+	return taken
+}
+
+// AdoptHeader records a request header as another server did. A header that is hashed here stays so, and a token is always hashed.
+// It returns whether the header is hashed.
+func (j *Journal) AdoptHeader(ctx context.Context, tx *storage.Tx, name string, h Header) (hashed bool, err error) {
+	name = HeaderName(name)
+	h.HMAC = h.HMAC || slices.Contains(notHeaders(), name)
+	if err := checkHeader(name, &h); err != nil {
+		return false, err
+	}
+	err = j.change(ctx, tx, func(s *State) error {
+		if s.Headers == nil {
+			s.Headers = map[string]Header{}
+		}
+		h.HMAC = h.HMAC || s.Headers[name].HMAC
+		if s.Headers[name] = h; len(s.Headers) > maxHeaders {
+			return invalidf("at most %d headers are recorded", maxHeaders)
+		}
+		return nil
+	})
+	return h.HMAC, err
+}

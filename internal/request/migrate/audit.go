@@ -1,0 +1,115 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// oldDevice is an entry of the old server's audit tables.
+type oldDevice struct {
+	Path, Type, Description, UUID string
+	Options                       map[string]string
+	Local                         bool
+}
+
+// auditDevices imports the audit devices in a takeover in place. Otherwise their files and sockets are on other machines, so it says how to enable them.
+func (r *run) auditDevices(ctx context.Context, in *realm, w *writer) error {
+	for _, table := range []string{"audit", "local-audit"} {
+		devices, err := tableEntries[oldDevice](r.source, in.prefix+"core/"+table)
+		if err != nil {
+			return err
+		}
+		for _, d := range devices {
+			at := in.path + "sys/audit/" + strings.TrimSuffix(d.Path, "/")
+			if !r.options.InPlace {
+				r.report.Note(at, "enable the audit device on this cluster: "+d.command())
+			} else if err := r.auditDevice(ctx, in, w, d, at); err != nil {
+				return err
+			}
+		}
+	}
+	return r.from.Pass(in.prefix + "audit/")
+}
+
+func (r *run) auditDevice(ctx context.Context, in *realm, w *writer, d *oldDevice, at string) error {
+	if r.Audit.Declares(d.Path) {
+		r.report.Note(at, "the audit device in this server's configuration replaces it, and its hashes differ")
+		return nil
+	}
+	salt, err := r.from.Get(in.prefix + "audit/" + d.UUID + "/salt") // absent until the first record
+	if err != nil {
+		return err
+	}
+	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
+	err = w.do(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
+	if refusal, ok := errors.AsType[*audit.Invalid](err); ok {
+		r.report.Alert(at, fmt.Sprintf("not imported, so this device stops recording: %s. Correct that, and enable it again: %s", strings.ReplaceAll(refusal.Text, "\n", "; "), d.command()))
+		return nil
+	}
+	r.report.Counts["audit devices"]++
+	return err
+}
+
+// command is the command line that enables d. It leaves out the options that can hold credentials.
+func (d *oldDevice) command() string {
+	words := []string{"vault", "audit", "enable", "-path=" + shellQuote(strings.TrimSuffix(d.Path, "/"))}
+	if d.Description != "" {
+		words = append(words, "-description="+shellQuote(d.Description))
+	}
+	if d.Local {
+		words = append(words, "-local")
+	}
+	words = append(words, shellQuote(d.Type))
+	options := audit.Spec{Options: d.Options}.Redacted().Options
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		words = append(words, shellQuote(name)+"="+shellQuote(options[name]))
+	}
+	return strings.Join(words, " ")
+}
+
+var shellWord = regexp.MustCompile(`^[\w./:,@+-]+$`)
+
+func shellQuote(word string) string {
+	if shellWord.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// auditedHeaders imports the request headers that audit records show.
+func (r *run) auditedHeaders(ctx context.Context, in *realm, w *writer) error {
+	var headers map[string]audit.Header
+	if _, err := r.json(in.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(headers)) {
+		at := "sys/config/auditing/request-headers/" + name
+		if in.moved {
+			if !slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name) { // every cluster records these
+				r.report.Lose(at, clusterWide)
+			}
+			continue
+		}
+		err := w.do(ctx, func(tx *storage.Tx) error {
+			hashed, err := r.Audit.AdoptHeader(ctx, tx, name, headers[name])
+			if err == nil && hashed != headers[name].HMAC {
+				r.report.Note(at, "audit records now show a hash of this header, not its value")
+			}
+			return err
+		})
+		if refusal, ok := errors.AsType[*audit.Invalid](err); ok {
+			r.report.Lose(at, "not imported: "+refusal.Text)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package migrate
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/request/browser"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Reasons for not importing a setting of the whole cluster.
+const (
+	clusterWide = "not imported into a namespace, because it applies to the whole cluster. Set it in the root namespace"
+	setAlready  = "not imported: this cluster has its own setting, which stays"
+)
+
+// cors imports which origins may use the API.
+func (r *run) cors(ctx context.Context, in *realm, w *writer) error {
+	const at = "sys/config/cors"
+	var old struct {
+		browser.CORS
+		Enabled int `json:"enabled"`
+	}
+	if _, err := r.json(in.prefix+"sys/config/cors", &old); err != nil || old.Enabled == 0 {
+		return err
+	}
+	cors := old.CORS
+	cors.Enabled = true
+	cors.Headers = slices.DeleteFunc(cors.Headers, func(h string) bool { return slices.Contains(browser.StandardHeaders(), h) })
+	return r.changeBrowser(ctx, in, w, at, cors.Check(), func(s *browser.Settings) bool {
+		if !s.CORS.Enabled {
+			s.CORS = cors
+		}
+		return slices.Equal(s.CORS.Origins, cors.Origins) && slices.Equal(s.CORS.Headers, cors.Headers)
+	})
+}
+
+// uiHeaders imports the response headers of the web UI's pages.
+func (r *run) uiHeaders(ctx context.Context, in *realm, w *writer) error {
+	var old struct{ Headers map[string][]string }
+	if _, err := r.json(in.prefix+"sys/uiconfig", &old); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(old.Headers)) {
+		at, values := "sys/config/ui/headers/"+name, old.Headers[name]
+		if name = http.CanonicalHeaderKey(name); name == "Content-Security-Policy" {
+			r.report.Note(at, "not imported: it was written for the old web UI, and this one has its own policy")
+			continue
+		}
+		if err := r.changeBrowser(ctx, in, w, at, browser.CheckHeader(name, values), func(s *browser.Settings) bool {
+			if s.UI[name] == nil {
+				s.UI[name] = values
+			}
+			return slices.Equal(s.UI[name], values)
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changeBrowser imports the setting at the path at, unless it is invalid. set returns false if the cluster has another value.
+func (r *run) changeBrowser(ctx context.Context, in *realm, w *writer, at string, invalid error, set func(*browser.Settings) bool) error {
+	switch {
+	case in.moved:
+		r.report.Lose(at, clusterWide)
+	case invalid != nil:
+		r.report.Lose(at, "not imported: "+invalid.Error())
+	default:
+		return w.do(ctx, func(tx *storage.Tx) error {
+			return browser.Change(ctx, tx, func(s *browser.Settings) {
+				if !set(s) {
+					r.report.Lose(at, setAlready)
+				}
+			})
+		})
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/core/lockout"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// defaultLockout is how long Vault locks a user out if the mount does not say. The old server's configuration file is not available here.
+const defaultLockout = 15 * time.Minute
+
+// lockouts imports the users who are still locked out. A record's key names namespace, mount accessor and alias, and its value is the last failure.
+func (r *run) lockouts(ctx context.Context, in *realm, w *writer) error {
+	var locks []lockout.Lock
+	err := r.each(in.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
+		id, name, _ := strings.Cut(name, "/")
+		accessor, alias, _ := strings.Cut(name, "/")
+		owner := r.byID[id]
+		if owner == nil {
+			return nil
+		}
+		i := slices.IndexFunc(owner.mounts, func(m *oldMount) bool { return m.Accessor == accessor })
+		if i < 0 {
+			return nil
+		}
+		failed, duration := time.Now().Unix(), defaultLockout
+		_ = json.Unmarshal(value, &failed) // otherwise the lock starts now
+		if tuned := owner.mounts[i].Config.Lockout; tuned != nil {
+			duration = cmp.Or(tuned.Duration, duration)
+		}
+		if until := time.Unix(failed, 0).Add(duration); until.After(time.Now()) {
+			locks = append(locks, lockout.Lock{Namespace: owner.id, Accessor: accessor, Alias: alias, Until: until})
+		}
+		return nil
+	})
+	if err != nil || len(locks) == 0 {
+		return err
+	}
+	r.report.Counts["locked users"] += len(locks)
+	return w.do(ctx, func(tx *storage.Tx) error { return lockout.PutImported(ctx, tx, locks) })
+}

@@ -1,0 +1,112 @@
+package migrate
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/core/quota"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// oldQuota is a quota as the old server stores it. Durations are nanoseconds.
+type oldQuota struct {
+	ID, Type, Name, Role string
+	Namespace            string `json:"namespace_path"`
+	Mount                string `json:"mount_path"`
+	Suffix               string `json:"path_suffix"`
+	Rate                 float64
+	Interval             time.Duration
+	BlockInterval        time.Duration `json:"block_interval"`
+	Inheritable          bool
+	MaxLeases            int64   `json:"max_leases"`
+	GroupBy              string  `json:"group_by"`
+	SecondaryRate        float64 `json:"secondary_rate"`
+}
+
+// rule is the quota as it is stored here.
+func (q *oldQuota) rule() quota.Rule {
+	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: strings.TrimPrefix(q.Namespace+q.Mount+q.Suffix, "root"), Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
+	if q.Type == quota.RateLimit {
+		rule.Rate, rule.Interval, rule.BlockInterval, rule.GroupBy, rule.SecondaryRate = q.Rate, q.Interval, q.BlockInterval, q.GroupBy, q.SecondaryRate
+		if rule.GroupBy == "" {
+			rule.GroupBy = quota.ByIP
+		}
+		if rule.Interval == 0 {
+			rule.Interval = time.Second
+		}
+	}
+	return rule
+}
+
+// leaveQuotas reports the quotas of an import into a namespace.
+func (r *run) leaveQuotas() error {
+	for key, err := range r.from.Names("sys/quotas/") {
+		if err != nil {
+			return err
+		}
+		if strings.Count(key, "/") > 2 { // a quota, whose key is its API path
+			r.report.Lose(key, clusterWide)
+		}
+	}
+	return r.from.Pass("sys/quotas/")
+}
+
+// quotas imports the quotas of the cluster, which the root namespace has.
+func (r *run) quotas(ctx context.Context, in *realm) error {
+	if in.adopted != nil {
+		return nil
+	}
+	if in.moved {
+		return r.leaveQuotas()
+	}
+	var all []quota.Rule
+	for _, kind := range []string{quota.RateLimit, quota.LeaseCount} {
+		for key, err := range r.from.Names("sys/quotas/" + kind + "/") {
+			if err != nil {
+				return err
+			}
+			var q oldQuota
+			if _, err := r.json(key, &q); err != nil {
+				return err
+			}
+			q.Type = kind
+			all = append(all, q.rule())
+		}
+	}
+	var config struct {
+		Exempt   []string `json:"rate_limit_exempt_paths"`
+		Absolute []string `json:"absolute_rate_limit_exempt_paths"`
+		Audit    bool     `json:"enable_rate_limit_audit_logging"`
+		Headers  bool     `json:"enable_rate_limit_response_headers"`
+	}
+	configured, err := r.json("sys/quotas/config", &config)
+	if err != nil || !configured && len(all) == 0 {
+		return err
+	}
+	if err := r.from.Pass("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
+		return err
+	}
+	tx := storage.Begin(r.store)
+	if err := quota.Open(in.id).Change(ctx, tx, func(rules *quota.Rules) error {
+		if configured {
+			rules.Config = quota.Config{ExemptPaths: append(config.Exempt, config.Absolute...), AuditLogging: config.Audit, ResponseHeaders: config.Headers}
+		}
+		for _, q := range all {
+			other := q.Name
+			if !slices.ContainsFunc(rules.All, func(have quota.Rule) bool { return have.Type == q.Type && have.Name == q.Name }) {
+				other = rules.Put(q)
+			}
+			if other != "" {
+				r.report.Lose("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and stays")
+				continue
+			}
+			r.report.Counts["quotas"]++
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	return tx.Commit(ctx)
+}
