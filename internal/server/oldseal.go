@@ -12,7 +12,7 @@ import (
 )
 
 // oldSealToken names the variable with the token for the old cluster's transit seal.
-const oldSealToken = "VAULT_TRANSIT_SEAL_TOKEN"
+const oldSealToken = "VAULT_FROM_SEAL_TOKEN"
 
 // UnwrapOldSeal decrypts root with the transit or static seal in the configuration of a Vault or OpenBao server, for 'operator import -seal-config'.
 // It tries disabled stanzas too: until a seal migration has finished, the data is under the old seal.

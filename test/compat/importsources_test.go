@@ -158,7 +158,7 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	s.run(t, 1, "Recovery keys and unseal keys cannot open an auto seal", strings.Join(old.Keys, "\n"), snapshot)
 	s.run(t, 1, `has no seal "transit" stanza`, "", config(`seal "shamir" {}`), snapshot)
 	s.run(t, 1, "does not have the key", "", config(stanza("second", `token = "root"`)), snapshot)
-	s.run(t, 1, "set VAULT_TRANSIT_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN is the new cluster's, and is not sent
+	s.run(t, 1, "set VAULT_FROM_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN is the new cluster's, and is not sent
 
 	migrating := config(stanza("second", `token = "root"`) + stanza("first", "token = \"root\"\ndisabled = \"true\""))
 	for _, name := range []string{"transit.snap", "transit-again.snap", "1.1.3-transit.tgz"} {
@@ -170,7 +170,7 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	unwrapped := must[*api.Secret](t)(admin.Write("transit/decrypt/first", map[string]any{"ciphertext": printed[1]})).Data["plaintext"].(string)
 	s.run(t, 0, "kv/", unwrapped, "-dry-run", snapshot)
 
-	s.env = []string{"VAULT_TRANSIT_SEAL_TOKEN=root"}
+	s.env = []string{"VAULT_FROM_SEAL_TOKEN=root"}
 	s.run(t, 0, "kv/", "", config(stanza("first", "")), snapshot)
 	s.hasSecret(t, old, "2")
 }

@@ -86,7 +86,7 @@ func open(r io.Reader, dir string) (*Snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("foreign: receive a snapshot: %w", err)
 	}
-	s := &Snapshot{file: file}
+	s := &Snapshot{recordFile: recordFile{file: file}}
 	if err := os.Remove(file.Name()); err != nil {
 		return s, fmt.Errorf("foreign: receive a snapshot: %w", err)
 	}
@@ -162,7 +162,7 @@ func (s *Snapshot) small(h *tar.Header, files io.Reader, sum hash.Hash, stated m
 }
 
 // index copies the records of the state into the file, and notes where they are.
-func (s *Snapshot) index(state *bufio.Reader) error {
+func (s *recordFile) index(state *bufio.Reader) error {
 	if head, _ := state.Peek(len(ours)); string(head) == ours {
 		return errOurs
 	}
@@ -209,7 +209,7 @@ func (s *Snapshot) index(state *bufio.Reader) error {
 }
 
 // note counts a record, and begins a block with it if that is due.
-func (s *Snapshot) note(key string) {
+func (s *recordFile) note(key string) {
 	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})
 	}

@@ -205,7 +205,7 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 			at, keySize, valueSize = field(0), field(1), 0
 			elements[i].child = le.Uint64(e[8:])
 		}
-		if at+keySize+valueSize > uint64(len(e)) {
+		if keySize == 0 || at+keySize+valueSize > uint64(len(e)) {
 			return nil, false
 		}
 		elements[i].key, elements[i].value = e[at:at+keySize], e[at+keySize:at+keySize+valueSize]

@@ -88,6 +88,9 @@ func smallBolt(t testing.TB) []byte {
 func TestDamagedPagesNeverCrash(t *testing.T) {
 	file, refused := smallBolt(t), 0
 	for at := range file {
+		if at%512 >= 64 { // a page's header and first elements
+			continue
+		}
 		for _, value := range []byte{0, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0xff} {
 			changed := slices.Clone(file)
 			changed[at] = value

@@ -8,7 +8,7 @@ import (
 
 // SealRecords returns a snapshot of only the records that Unseal, UnsealAuto and VerifyRecovery read. It checks keys without a copy of the data.
 func (d *Dir) SealRecords() (*Snapshot, error) {
-	s := &Snapshot{seen: make([]uint64, 1), last: loaded{at: 1}} // its only block is in memory, so it needs no file
+	s := &Snapshot{recordFile: recordFile{seen: make([]uint64, 1), last: loaded{at: 1}}} // its only block is in memory, so it needs no file
 	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
 		value, err := d.from.get(key)
 		if err != nil {
@@ -38,5 +38,5 @@ func (d *Dir) EncryptedRootKey() ([]byte, error) {
 // Digest returns the SHA-256 of all records, as they are stored.
 func (d *Dir) Digest() ([]byte, error) {
 	_, sum, err := d.writeState(io.Discard)
-	return sum, err
+	return sum[:], err
 }

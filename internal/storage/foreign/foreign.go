@@ -34,19 +34,23 @@ func damaged(format string, args ...any) error {
 // Snapshot is an opened snapshot. It is used by one goroutine at a time.
 type Snapshot struct {
 	Taken time.Time // when its last entry was written, as far as the archive says; zero: unknown
-	file  *os.File  // the records, in the order of their keys; without a name
+	recordFile
+	ring      keyring
+	keys      map[uint32]secret.Bytes
+	unsealKey secret.Bytes
+}
+
+// recordFile holds the encrypted records in the order of their keys, in a file without a name.
+type recordFile struct {
+	file  *os.File
 	size  int64
 	count int
 	// blocks begins with the first record. Between two of them are a few records, so
 	// that the index of a million takes a few megabytes.
 	blocks []block
-	seen   []uint64 // a bit for each record that was asked for
-	ring   keyring
-	keys   map[uint32]secret.Bytes
+	seen   []uint64     // a bit for each record that was asked for
+	hidden map[int]bool // numbers of the records that are temporary files
 	last   loaded
-
-	unsealKey secret.Bytes
-	hidden    map[int]bool // numbers of the records that are temporary files
 }
 
 // block is a run of records in the file.
@@ -83,7 +87,7 @@ type record struct {
 }
 
 // from yields the records whose keys are not below key, in their order.
-func (s *Snapshot) from(key string) iter.Seq2[record, error] {
+func (s *recordFile) from(key string) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		at := max(sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].key > key }), 1)
 		for ; at <= len(s.blocks); at++ {
@@ -107,7 +111,7 @@ func (s *Snapshot) from(key string) iter.Seq2[record, error] {
 }
 
 // load reads a block; 1 is the first.
-func (s *Snapshot) load(at int) ([]byte, error) {
+func (s *recordFile) load(at int) ([]byte, error) {
 	if s.last.at == at {
 		return s.last.bytes, nil
 	}
@@ -124,7 +128,7 @@ func (s *Snapshot) load(at int) ([]byte, error) {
 }
 
 // raw is the stored value of key; found is false if there is none.
-func (s *Snapshot) raw(key string) (r record, found bool, err error) {
+func (s *recordFile) raw(key string) (r record, found bool, err error) {
 	for r, err := range s.from(key) {
 		return r, err == nil && r.key == key, err
 	}
@@ -157,7 +161,7 @@ func (s *Snapshot) names(prefix string, want func(number int) bool) iter.Seq2[st
 // Forget has all records count as unread again.
 func (s *Snapshot) Forget() { clear(s.seen) }
 
-func (s *Snapshot) mark(number int) { s.seen[number/64] |= 1 << (number % 64) }
+func (s *recordFile) mark(number int) { s.seen[number/64] |= 1 << (number % 64) }
 
 // Get returns the plain value of key, or nil if there is none.
 func (s *Snapshot) Get(key string) ([]byte, error) {

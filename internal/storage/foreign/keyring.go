@@ -172,7 +172,7 @@ func (s *Snapshot) openRing(root secret.Bytes) error {
 		}
 		s.keys[k.Term] = k.Value
 	}
-	return s.hideTempFiles()
+	return s.hideTempFiles(s.ring)
 }
 
 func newCipher(key []byte) (cipher.AEAD, error) {

@@ -3,7 +3,6 @@ package foreign
 import (
 	"archive/tar"
 	"bufio"
-	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
 	"errors"
@@ -50,7 +49,7 @@ func (s *stream) Close() error {
 }
 
 // writeState writes state.bin, and returns its size and checksum.
-func (d *Dir) writeState(w io.Writer) (size int64, sum []byte, err error) {
+func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err error) {
 	hash := sha256.New()
 	w = io.MultiWriter(w, hash)
 	var entry, framed []byte
@@ -65,11 +64,11 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum []byte, err error) {
 		_, err := w.Write(framed)
 		return err
 	})
-	return size, hash.Sum(nil), err
+	return size, [sha256.Size]byte(hash.Sum(nil)), err
 }
 
 // writeSnapshot writes the archive around a state of this size and checksum.
-func (d *Dir) writeSnapshot(w io.Writer, size int64, sum []byte) error {
+func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
 	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // the level is valid; ciphertext does not compress
 	files := tar.NewWriter(gz)
@@ -95,7 +94,7 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum []byte) error {
 		return err
 	}
 	_, again, err := d.writeState(files)
-	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && !bytes.Equal(again, sum) {
+	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && again != sum {
 		return errChanged
 	}
 	if err != nil {

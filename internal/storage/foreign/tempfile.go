@@ -9,13 +9,13 @@ import "strings"
 const maxTempDigits = 10
 
 // hideTempFiles hides the records that are such files.
-func (s *Snapshot) hideTempFiles() error {
+func (s *recordFile) hideTempFiles(ring keyring) error {
 	hidden := map[int]bool{}
 	for r, err := range s.from("") {
 		if err != nil {
 			return err
 		}
-		if s.isTempFile(r) {
+		if ring.isTempFile(r) {
 			hidden[r.number] = true
 		}
 	}
@@ -23,9 +23,9 @@ func (s *Snapshot) hideTempFiles() error {
 	return nil
 }
 
-func (s *Snapshot) isTempFile(r record) bool {
+func (k keyring) isTempFile(r record) bool {
 	opens := func(key string) bool {
-		plain, err := s.ring.open(key, r.value)
+		plain, err := k.open(key, r.value)
 		clear(plain)
 		return err == nil
 	}
