@@ -18,6 +18,10 @@ func (r *run) place(ctx context.Context, in *realm, m *oldMount) error {
 	if e.Fixed() {
 		return r.tuneFixed(in, m, e)
 	}
+	// Also if m is not imported: its policies, tokens and leases must not reach another mount at its path.
+	if err := r.makeRoom(ctx, in, e); err != nil {
+		return err
+	}
 	report := r.report.Lose
 	switch t, ok := r.Mounts.Type(e.Type); {
 	case m.Tainted:
@@ -31,9 +35,6 @@ func (r *run) place(ctx context.Context, in *realm, m *oldMount) error {
 	case len(m.Config.unknown) > 0:
 		m.lost, report = unknownTuning(m), r.report.Alert
 	default:
-		if err := r.makeRoom(ctx, in, e); err != nil {
-			return err
-		}
 		if err := in.table.Add(e); err != nil {
 			m.lost = "not imported: " + err.Error()
 		} else if m.Config.TrimSlashes {

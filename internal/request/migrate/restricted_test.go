@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/migrate"
@@ -358,6 +359,35 @@ func TestUnknownRecordsAreFolded(t *testing.T) {
 		lost := c.Import(t, s).Losses(100)
 		if strings.Count(lost, "cannot read") != 1 || !strings.Contains(lost, `"novelty", which this server cannot read (records: 50)`) || regexp.MustCompile(`[0-9a-f]{40}`).MatchString(lost) {
 			t.Errorf("lost:\n%s", lost)
+		}
+	})
+}
+
+func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
+	c := restricted(t)
+	c.Run(t, func(t *testing.T, s *activetest.Server) {
+		s.Must(s.Root, engine.Update, "sys/mounts/ldap", `{"type":"kv"}`)
+		s.Must(s.Root, engine.Update, "ldap/creds/app", `{"a":"b"}`)
+		if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "mounted at ldap/") {
+			t.Errorf("the import returns %v", err)
+		}
+	})
+}
+
+// A takeover in place has no active node yet. The first one loads the lockouts, and no later one locks an unlocked user again.
+func TestLockoutsSurviveATakeoverInPlace(t *testing.T) {
+	c := restricted(t)
+	c.Run(t, func(t *testing.T, s *activetest.Server) {
+		s.Session.Close()
+		if _, err := active.ImportFounding(t.Context(), s.Config(), c.Open(t), migrate.Options{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, locked := range []bool{true, false} {
+			s.Reopen()
+			if got := passwordLogin(s, "userpass", "locked") == ""; got != locked {
+				t.Errorf("locked: %v, want %v", got, locked)
+			}
+			s.Session.Close()
 		}
 	})
 }
