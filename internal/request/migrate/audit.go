@@ -21,7 +21,7 @@ type oldDevice struct {
 }
 
 // auditDevices imports the audit devices in a takeover in place. Otherwise their files and sockets are on other machines, so it says how to enable them.
-func (r *run) auditDevices(ctx context.Context, in *realm, w *writer) error {
+func (r serverSettings) auditDevices(ctx context.Context, in *realm, w *writer) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := tableEntries[oldDevice](r.source, in.prefix+"core/"+table)
 		if err != nil {
@@ -39,7 +39,7 @@ func (r *run) auditDevices(ctx context.Context, in *realm, w *writer) error {
 	return r.from.Pass(in.prefix + "audit/")
 }
 
-func (r *run) auditDevice(ctx context.Context, in *realm, w *writer, d *oldDevice, at string) error {
+func (r serverSettings) auditDevice(ctx context.Context, in *realm, w *writer, d *oldDevice, at string) error {
 	if r.Audit.Declares(d.Path) {
 		r.report.Note(at, "the audit device in this server's configuration replaces it, and its hashes differ")
 		return nil
@@ -85,7 +85,7 @@ func shellQuote(word string) string {
 }
 
 // auditedHeaders imports the request headers that audit records show.
-func (r *run) auditedHeaders(ctx context.Context, in *realm, w *writer) error {
+func (r serverSettings) auditedHeaders(ctx context.Context, in *realm, w *writer) error {
 	var headers map[string]audit.Header
 	if _, err := r.json(in.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {
 		return err

@@ -17,7 +17,7 @@ const (
 )
 
 // cors imports which origins may use the API.
-func (r *run) cors(ctx context.Context, in *realm, w *writer) error {
+func (r serverSettings) cors(ctx context.Context, in *realm, w *writer) error {
 	const at = "sys/config/cors"
 	var old struct {
 		browser.CORS
@@ -38,7 +38,7 @@ func (r *run) cors(ctx context.Context, in *realm, w *writer) error {
 }
 
 // uiHeaders imports the response headers of the web UI's pages.
-func (r *run) uiHeaders(ctx context.Context, in *realm, w *writer) error {
+func (r serverSettings) uiHeaders(ctx context.Context, in *realm, w *writer) error {
 	var old struct{ Headers map[string][]string }
 	if _, err := r.json(in.prefix+"sys/uiconfig", &old); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (r *run) uiHeaders(ctx context.Context, in *realm, w *writer) error {
 }
 
 // changeBrowser imports the setting at the path at, unless it is invalid. set returns false if the cluster has another value.
-func (r *run) changeBrowser(ctx context.Context, in *realm, w *writer, at string, invalid error, set func(*browser.Settings) bool) error {
+func (r serverSettings) changeBrowser(ctx context.Context, in *realm, w *writer, at string, invalid error, set func(*browser.Settings) bool) error {
 	switch {
 	case in.moved:
 		r.report.Lose(at, clusterWide)

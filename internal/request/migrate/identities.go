@@ -28,12 +28,15 @@ type oldEntity struct {
 	secrets map[string]*mfa.Method
 }
 
+// identityStore imports the mount identity/.
+type identityStore struct{ *run }
+
 // identities imports the entities and groups of in, and its login MFA. Groups are read first: they say which entities are in them.
 //
 // No entity or group is ever left out. It may be disabled, have a deny policy or need a second factor, and a login would create a new one without that.
-func (r *run) identities(ctx context.Context, in *realm) error {
+func (r identityStore) identities(ctx context.Context, in *realm) error {
 	w := &writer{store: r.store}
-	if err := (loginMFA{r, w}).settings(ctx, in); err != nil {
+	if err := (loginMFA{r.run, w}).settings(ctx, in); err != nil {
 		return err
 	}
 	i := slices.IndexFunc(in.mounts, func(m *oldMount) bool { return m.kind() == "identity" })
@@ -63,7 +66,7 @@ func (r *run) identities(ctx context.Context, in *realm) error {
 		if err := w.do(ctx, func(tx *storage.Tx) error { return r.entity(ctx, tx, in, e.Entity) }); err != nil {
 			return err
 		}
-		return loginMFA{r, w}.secrets(ctx, in, e)
+		return loginMFA{r.run, w}.secrets(ctx, in, e)
 	}); err != nil {
 		return err
 	}
@@ -95,7 +98,7 @@ func (r *source) localAliases(buckets string) (map[string][]identity.Alias, erro
 }
 
 // entity stores e. If its name is not allowed here it gets another, and is disabled, because policy templates may depend on the name.
-func (r *run) entity(ctx context.Context, tx *storage.Tx, in *realm, e *identity.Entity) error {
+func (r identityStore) entity(ctx context.Context, tx *storage.Tx, in *realm, e *identity.Entity) error {
 	in.policies.noteHeld(e.Policies)
 	r.report.Counts["entities"]++
 	err := in.identities.Entities.Adopt(ctx, tx, e)
@@ -108,7 +111,7 @@ func (r *run) entity(ctx context.Context, tx *storage.Tx, in *realm, e *identity
 }
 
 // group stores g. If its name is not allowed here it gets another, unless a policy template may depend on the name.
-func (r *run) group(ctx context.Context, tx *storage.Tx, in *realm, g *identity.Group) error {
+func (r identityStore) group(ctx context.Context, tx *storage.Tx, in *realm, g *identity.Group) error {
 	in.policies.noteHeld(g.Policies)
 	r.report.Counts["groups"]++
 	err := in.identities.Groups.Adopt(ctx, tx, g)
@@ -129,7 +132,7 @@ func refuseImport(err error, what string) error {
 }
 
 // groups imports the groups, and returns those that each entity is in.
-func (r *run) groups(ctx context.Context, in *realm, w *writer, buckets string) (map[string][]string, error) {
+func (r identityStore) groups(ctx context.Context, in *realm, w *writer, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
 	if err := r.packed(typeGroup, buckets, func(_ string, message []byte) error {
 		g, ids, err := readGroup(message)

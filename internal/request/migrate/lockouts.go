@@ -16,7 +16,7 @@ import (
 const defaultLockout = 15 * time.Minute
 
 // lockouts imports the users who are still locked out. A record's key names namespace, mount accessor and alias, and its value is the last failure.
-func (r *run) lockouts(ctx context.Context, in *realm, w *writer) error {
+func (r serverSettings) lockouts(ctx context.Context, in *realm, w *writer) error {
 	var locks []lockout.Lock
 	err := r.each(in.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
 		id, name, _ := strings.Cut(name, "/")

@@ -44,7 +44,7 @@ type oldSigner struct {
 }
 
 // oidc takes over the identity tokens of in and its OpenID providers, which stand below a prefix.
-func (r *run) oidc(ctx context.Context, in *realm, w *writer, below string) error {
+func (r identityStore) oidc(ctx context.Context, in *realm, w *writer, below string) error {
 	e, ok := in.table.Find("identity/")
 	if !ok {
 		return nil
@@ -101,7 +101,7 @@ func (r *run) oidc(ctx context.Context, in *realm, w *writer, below string) erro
 }
 
 // oldOIDC reads one of these, with durations as they are stored here. It returns nil for one that is withheld.
-func (r *run) oldOIDC(in *realm, kind, name, key string) (*oldOIDC, error) {
+func (r identityStore) oldOIDC(in *realm, kind, name, key string) (*oldOIDC, error) {
 	at, old, members := in.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
 	for _, into := range []any{old, &members} {
 		if _, err := r.json(key, into); err != nil {
@@ -129,7 +129,7 @@ func (r *run) oldOIDC(in *realm, kind, name, key string) (*oldOIDC, error) {
 
 // signer is the named key at key, as it is stored here. One that was never used gets its first pairs.
 // It returns nil for an unused default key without restrictions, which every server has.
-func (r *run) signer(key, below string) (*oidc.Key, error) {
+func (r identityStore) signer(key, below string) (*oidc.Key, error) {
 	var old oldSigner
 	if _, err := r.json(key, &old); err != nil {
 		return nil, err

@@ -18,11 +18,14 @@ var bookkeeping = []string{
 	"auth/", "logical/",
 }
 
+// serverSettings imports what belongs to no mount and no client: audit, CORS, lockouts.
+type serverSettings struct{ *run }
+
 // rest imports the server's own settings, and reports the records that nothing has read. It runs last.
 func (r *run) rest(ctx context.Context) error {
-	w := &writer{store: r.store}
+	w, s := &writer{store: r.store}, serverSettings{r}
 	for _, in := range r.realms {
-		for _, part := range []func(context.Context, *realm, *writer) error{r.auditDevices, r.auditedHeaders, r.cors, r.uiHeaders, r.lockouts, r.leftBehind} {
+		for _, part := range []func(context.Context, *realm, *writer) error{s.auditDevices, s.auditedHeaders, s.cors, s.uiHeaders, s.lockouts, s.leftBehind} {
 			if err := part(ctx, in, w); err != nil {
 				return err
 			}
@@ -38,7 +41,7 @@ func (r *run) rest(ctx context.Context) error {
 }
 
 // leftBehind reports the settings that are known and never imported, and skips the bookkeeping.
-func (r *run) leftBehind(_ context.Context, in *realm, _ *writer) error {
+func (r serverSettings) leftBehind(_ context.Context, in *realm, _ *writer) error {
 	for _, known := range []struct {
 		prefix, path, text string
 		report             func(path, text string)
