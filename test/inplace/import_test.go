@@ -47,7 +47,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 		t.Errorf("status %+v, want %+v", got, want)
 	}
 	s.fails(n, importInPlace, "already belongs to a Strongroom cluster")
-	s.fails(s.Nodes[0], importInPlace, "nothing was imported")
+	s.fails(s.Nodes[0], importInPlace, "another node has founded the cluster already")
 	s.unseal(s.Nodes[0], s.Nodes[1])
 	s.must(s.AwaitVoters(t.Context(), 3))
 	s.write(s.Nodes[0], "new")
@@ -224,4 +224,25 @@ func TestMemberBesideVaultFilesKeepsWorking(t *testing.T) {
 	if _, err := os.Stat(ours(n)); err == nil {
 		t.Error("the server has moved to the subdirectory")
 	}
+}
+
+func TestFailedImportLeavesNothing(t *testing.T) {
+	s, n := onFile(t)
+	secrets, err := filepath.Glob(filepath.Join(n.Data, "logical/*/_early"))
+	s.must(err)
+	record, err := os.ReadFile(secrets[0])
+	s.must(err)
+	for _, c := range []struct{ file, flag, want string }{
+		{filepath.Join(n.Data, "sys/_unknown"), "-fail-on-loss", "fail_on_loss is set"},
+		{secrets[0] + "-copy", "", "was altered"}, // a value is bound to its path
+	} {
+		s.must(os.WriteFile(c.file, record, 0o600))
+		s.start(n)
+		nothingChanged := s.unchanged(true)
+		s.fails(n, importInPlace+c.flag, c.want)
+		nothingChanged()
+		s.must(os.Remove(c.file))
+	}
+	s.start(n)
+	s.succeeds(n, importInPlace+"-fail-on-loss")
 }

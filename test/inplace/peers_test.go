@@ -23,7 +23,7 @@ func TestLostLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 	s.stop(s.Nodes[0])
 	s.fails(n, importInPlace, s.Nodes[0].ClusterAddr, "add "+lost, "no write that Vault acknowledged is lost")
 	nothingChanged()
-	s.succeeds(n, importInPlace+"-format=json "+lost, "2 of 3 voters responded")
+	s.succeeds(n, importInPlace+lost, "2 of 3 voters responded")
 	s.hasSecrets(n, "early last late")
 	s.start(s.Nodes[0])
 	s.unseal(s.Nodes[0])

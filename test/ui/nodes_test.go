@@ -20,6 +20,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/vaultdata/volumes"
 )
 
 // staticSeal is a stanza of a seal with a new key.
@@ -51,6 +52,17 @@ func moving(t *testing.T) map[string]any {
 		t.Fatal(err)
 	}
 	return map[string]any{"url": n.Addr, "shares": keys.Shares, "root": keys.Root}
+}
+
+// onVaultVolume is a node that has started on the data directory of a real Vault.
+func onVaultVolume(t *testing.T) map[string]any {
+	n := cluster.NewWith(t, cluster.Options{Config: "ui = true\n"}).Nodes[0]
+	volumes.Unpack(t, "other", n.Data, n.ClusterAddr)
+	if err := n.Restart(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	vault := volumes.Load(t, "other")
+	return map[string]any{"url": n.Addr, "shares": vault.UnsealKeys, "root": vault.RootToken}
 }
 
 // secure is a node that has TLS besides, and the home of someone whose browser has a certificate.

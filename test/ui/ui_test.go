@@ -137,6 +137,7 @@ func setting(t *testing.T, modules map[string]string) string {
 		"reporter":   reporter(t, tokens[1]),
 		"jwt":        signedToken(t),
 		"moving":     moving(t),
+		"inPlace":    onVaultVolume(t),
 		"tls":        secure(t),
 		"modules":    modules,
 		"oidc":       map[string]string{"oidc_discovery_url": provider.URL, "oidc_discovery_ca_pem": provider.CA, "oidc_client_id": oidctest.Client, "oidc_client_secret": oidctest.Secret},

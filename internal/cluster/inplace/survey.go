@@ -86,7 +86,7 @@ func (s *survey) check(lost []string) error {
 	if len(missing) > 0 {
 		risk, _ := s.risk()
 		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n"+
-			"Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, add %s. %s",
+			"Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, and the import has not run there, add %s. %s",
 			strings.Join(missing, "\n"), strings.Join(flags, " "), risk)
 	}
 	return nil
@@ -125,7 +125,7 @@ func (s *survey) risk() (text string, loses bool) {
 	switch {
 	case present <= voters/2:
 		return fmt.Sprintf("Only %d of %d voters responded: all that Vault wrote after Raft index %d is lost, revocations included.", present, voters, last), true
-	case unreadable:
+	case unreadable && present < voters: // otherwise the leader, which applies a write before it acknowledges it, has responded
 		return fmt.Sprintf("Vault's Raft log cannot be read: writes after Raft index %d may be lost, revocations included.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false

@@ -114,7 +114,10 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 	return report, nil
 }
 
-var errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
+var (
+	errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
+	errInvited     = engine.Invalidf("nothing was imported: another node has founded the cluster already. Run \"vault operator unseal\" here to join it")
+)
 
 // importLocked returns the source closed.
 func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
@@ -127,11 +130,14 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if n.Member() != nil {
 		return nil, nil, errInitialized
 	}
+	if _, invited := n.Joiner.Invitation(); invited {
+		return nil, nil, errInvited
+	}
 	if err := p.volume.Authorize(ctx, keys); err != nil {
 		return nil, nil, err
 	}
 	if n.Joiner.Look(ctx) {
-		return nil, nil, engine.Invalidf("nothing was imported: another node has imported Vault's data already. Run \"vault operator unseal\" here to join its cluster")
+		return nil, nil, errInvited
 	}
 	source, err := p.volume.Find(ctx, p.self(), r.LostNodes)
 	if err != nil {

@@ -129,3 +129,18 @@ export async function alone() {
   await page.getByRole('heading', { name: 'Cluster', level: 1 }).waitFor()
   await until('it is unsealed', async () => !(await (await fetch(`${node}/v1/sys/seal-status`)).json()).sealed)
 }
+
+/** On Vault's volume the page names the command instead of offering a form. After the import, Vault's root token signs in. */
+export async function inPlace() {
+  const { url, shares, root } = setting.inPlace
+  const page = await open(url + '/')
+  await page.getByRole('heading', { name: 'This node has Vault’s data' }).waitFor()
+  equal(await page.getByRole('group', { name: 'Run on one node' }).innerText(), 'vault operator import -in-place', 'the command')
+  await page.getByText('It asks for 3 of the 5 unseal keys').waitFor()
+  equal(await page.locator('form').count(), 0, 'forms on the page')
+  await both(page, 'vault-data')
+  await api('POST', 'sys/storage/import-in-place', { keys: shares }, '', url)
+  await page.getByRole('heading', { name: 'Sign in' }).waitFor()
+  await signIn(page, root)
+  await page.getByRole('link', { name: 'Cluster', exact: true }).waitFor()
+}

@@ -32,6 +32,7 @@ const parts = {
     ['set up with shares for owners of PGP keys', founding.encrypted],
     ['set up with a seal that needs nobody', founding.alone],
     ['move to another seal', founding.moved],
+    ['take over a volume of Vault', founding.inPlace],
     ['budget of the first page', start.budget],
     ['budget of all pages', start.pageBudgets],
     ['tune and disable an engine', secrets.tuned],

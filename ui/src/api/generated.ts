@@ -293,6 +293,8 @@ export interface components {
             policies?: string[];
             /** @description Seconds. */
             request_timeout: number;
+            /** @enum {string} */
+            schema?: "openldap";
             starttls: boolean;
             /** @enum {string} */
             tls_max_version: "tls10" | "tls11" | "tls12" | "tls13";
@@ -2671,8 +2673,12 @@ export interface components {
             t: number;
             /** @description Of the seal, such as shamir. */
             type: string;
+            /** @description Set while the node does not serve because its storage directory has Vault's data: found or conflict. */
+            vault_data?: string;
             /** @description Of the API, as clients compare it. */
             version: string;
+            /** @description What the node has found, and what to do. */
+            warnings?: string[];
         };
         SysSeenMount: {
             accessor?: string;
@@ -2764,6 +2770,7 @@ export interface components {
             allowed_entity_aliases: string[];
             allowed_policies: string[];
             allowed_policies_glob: string[];
+            bound_cidrs?: string[];
             disallowed_policies: string[];
             disallowed_policies_glob: string[];
             explicit_max_ttl: number;
@@ -2836,6 +2843,8 @@ export interface components {
             creation_ttl: number;
         };
         TakeoverLoss: {
+            /** @description It was withheld because its restriction cannot be imported, or its loss is a security risk. */
+            dangerous?: boolean;
             /** @description Of the API, with its namespace. */
             path: string;
             reason: string;
@@ -2847,17 +2856,24 @@ export interface components {
             records: number;
             type: string;
         };
+        TakeoverNote: {
+            /** @description Of the API, with its namespace. */
+            path: string;
+            text: string;
+        };
         TakeoverReport: {
-            /** @description How much of what is no mount's came along, by what it is. */
+            /** @description How many objects outside mounts were imported, by kind. */
             counts: {
                 [key: string]: number;
             };
             dry_run: boolean;
-            /** @description What did not, path by path. */
+            /** @description What was not imported, path by path. Dangerous losses come first. */
             lost: components["schemas"]["TakeoverLoss"][];
             /** @description How many more there are than Lost lists. */
             more_lost: number;
             mounts: components["schemas"]["TakeoverMount"][];
+            /** @description Notes and next steps. They are not losses. */
+            notes?: components["schemas"]["TakeoverNote"][];
         };
         TotpChecked: {
             valid: boolean;
@@ -3396,6 +3412,8 @@ export interface components {
                     rotation_schedule?: string;
                     rotation_url?: string;
                     rotation_window?: string;
+                    /** @enum {string} */
+                    schema?: "openldap";
                     starttls?: boolean;
                     /** @enum {string} */
                     tls_max_version?: "tls10" | "tls11" | "tls12" | "tls13";
@@ -6105,6 +6123,17 @@ export interface components {
                 answers: null;
                 takes: Record<string, never>;
             };
+            "sys/storage/import-in-place": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["TakeoverReport"];
+                };
+                takes: {
+                    dry_run?: boolean;
+                    fail_on_loss?: boolean;
+                    keys?: string[];
+                    lost_nodes?: string[];
+                };
+            };
             "sys/storage/raft/autopilot/configuration": {
                 answers: null;
                 takes: {
@@ -6187,6 +6216,7 @@ export interface components {
                     fail_on_loss?: boolean;
                     key?: string[];
                     namespace?: string;
+                    unwrapped_key?: string;
                 };
             };
             "sys/tools/hash": {
@@ -6898,6 +6928,7 @@ export type SysVerifyStatus = components['schemas']['SysVerifyStatus'];
 export type SysWrappingInfo = components['schemas']['SysWrappingInfo'];
 export type TakeoverLoss = components['schemas']['TakeoverLoss'];
 export type TakeoverMount = components['schemas']['TakeoverMount'];
+export type TakeoverNote = components['schemas']['TakeoverNote'];
 export type TakeoverReport = components['schemas']['TakeoverReport'];
 export type TotpChecked = components['schemas']['TotpChecked'];
 export type TotpCurrent = components['schemas']['TotpCurrent'];

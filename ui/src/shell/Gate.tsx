@@ -12,6 +12,7 @@ import './shell.css'
 
 const Init = lazy(() => import('../pages/start/Init'))
 const Unseal = lazy(() => import('../pages/start/Unseal'))
+const VaultData = lazy(() => import('../pages/start/VaultData'))
 const SignIn = lazy(() => import('../pages/start/SignIn'))
 
 /**
@@ -29,6 +30,8 @@ export function Gate({ children }: { children: ReactNode }) {
   const front =
     founding || !status.initialized ? (
       <Init onFounding={setFounding} />
+    ) : status.vault_data ? (
+      <VaultData status={status} />
     ) : status.sealed ? (
       <Unseal status={status} />
     ) : !restored ? (
