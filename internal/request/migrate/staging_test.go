@@ -82,6 +82,7 @@ func TestRequestsDuringAnImport(t *testing.T) {
 	}{
 		{"sys/mounts/other", `{"type":"kv"}`, true},
 		{"secret/written", `{"into":"the empty mount that the import replaces"}`, true},
+		{"sys/policies/acl/app", `{"policy":"# mine"}`, true},
 		{"sys/policies/password/long", `{"policy":"length = 9 rule \"charset\" { charset = \"ab\" }"}`, true},
 		{"auth/token/roles/app", `{}`, true},
 		{"identity/entity", `{"name":"mine"}`, true},
