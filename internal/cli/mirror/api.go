@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -19,14 +19,7 @@ func list(ctx context.Context, client *api.Client, at string) ([]string, error) 
 	if err != nil || secret == nil {
 		return nil, err
 	}
-	keys, _ := secret.Data["keys"].([]any)
-	var names []string
-	for _, key := range keys {
-		if name, ok := key.(string); ok {
-			names = append(names, name)
-		}
-	}
-	return names, nil
+	return texts(secret.Data["keys"]), nil
 }
 
 // read is what stands at a path; nil: nothing.
@@ -50,10 +43,16 @@ func short(err error) string {
 	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", answer.StatusCode, strings.Join(answer.Errors, "; "))), " ")
 }
 
-// broken says whether err is not the answer of a server to one request: then the copy cannot go on.
+// broken reports whether err is a failure of a server, or a rate limit, and not its decision on one request. Then the copy cannot go on.
 func broken(err error) bool {
 	var answer *api.ResponseError
-	return err != nil && (!errors.As(err, &answer) || answer.StatusCode >= http.StatusInternalServerError)
+	return err != nil && (!errors.As(err, &answer) || answer.StatusCode >= http.StatusInternalServerError || answer.StatusCode == http.StatusTooManyRequests)
+}
+
+// unset reports whether err is how a server says that something is not configured, or that it has no such path.
+func unset(err error) bool {
+	refusal, ok := errors.AsType[*api.ResponseError](err)
+	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, refusal.StatusCode)
 }
 
 // names lists a path of the old server. If the token may not list it, names reports a loss and whole is false.
@@ -68,42 +67,29 @@ func (r *realm) names(ctx context.Context, at string) (found []string, whole boo
 	return found, err == nil, nil
 }
 
-// put has the new server hold data at a path, unless it does. It says whether that has succeeded.
+// put has the new server hold data at a path, and reports a loss if it refuses. It returns whether it has succeeded.
 func (r *realm) put(ctx context.Context, at string, data map[string]any) bool {
-	changed, _ := r.fresh(at, stateOf(data))
-	if !changed {
-		return true
+	err := r.write(ctx, at, data)
+	if err != nil {
+		r.lose(at, "the new server refuses it: "+short(err))
 	}
-	have, err := read(ctx, r.to, at)
-	if err == nil && have != nil && holds(have, data) {
-		return true
-	}
-	if err := r.writeSupported(ctx, at, data); err != nil {
-		r.forget(at)
-		r.lose(at, "the new server does not take it: "+short(err))
-		return false
-	}
-	r.wrote()
-	return true
+	return err == nil
 }
 
-// unsupported matches the new server's refusal of one parameter.
-var unsupported = regexp.MustCompile(`^HTTP 400 (\w+) is not supported here`)
-
-// writeSupported writes data without the parameters that the new server refuses by name, and reports those as lost.
-func (r *realm) writeSupported(ctx context.Context, at string, data map[string]any) error {
-	for data = maps.Clone(data); ; {
-		_, err := r.to.Logical().WriteWithContext(ctx, at, data)
-		if err == nil {
-			return nil
-		}
-		refused := unsupported.FindStringSubmatch(short(err))
-		if refused == nil || data[refused[1]] == nil {
+// write has the new server hold data at a path, unless it does.
+func (r *realm) write(ctx context.Context, at string, data map[string]any) error {
+	now := stateOf(data)
+	if r.before(at).sum == now.sum {
+		return nil
+	}
+	if have, err := read(ctx, r.to, at); err != nil || have == nil || !holds(have, data) {
+		if _, err := r.to.Logical().WriteWithContext(ctx, at, data); err != nil {
 			return err
 		}
-		delete(data, refused[1])
-		r.lose(at, "the parameter "+refused[1]+": the new server does not support it")
+		r.wrote()
 	}
+	r.remember(at, now)
+	return nil
 }
 
 // holds says whether have has all that want has.
@@ -151,3 +137,18 @@ func number(v any) int64 {
 
 // object is an object in an answer.
 func object(v any) map[string]any { is, _ := v.(map[string]any); return is }
+
+// texts are the strings of a list in a response.
+func texts(v any) (all []string) {
+	items, _ := v.([]any)
+	for _, item := range items {
+		all = append(all, text(item))
+	}
+	return all
+}
+
+// isZero reports whether a value of a response is what an unset parameter has.
+func isZero(v any) bool {
+	encoded, _ := json.Marshal(v) // it was decoded from JSON
+	return slices.Contains([]string{"null", "false", "0", `""`, `"0s"`, "[]", "{}"}, string(encoded))
+}

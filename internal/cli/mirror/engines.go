@@ -3,176 +3,234 @@ package mirror
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync/atomic"
+
+	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// mount is one on both servers.
-type mount struct {
-	*realm
-	path    string // with a slash at its end; "auth/" before that of an auth method
-	kind    string
-	v2      bool // of KV
-	records atomic.Int64
-}
-
-// namedLosses is how many things of one list are named that cannot be copied: there may be very many certificates.
-const namedLosses = 100
-
-// content is what the API of a type of mount gives.
+// content is what the API of a type of mount gives, in the order in which it is copied. A name that ends in a slash is a list.
 type content struct {
-	single []string          // paths with one thing each
-	listed []string          // lists of things that are read and written by their names
-	secret map[string]string // what no API gives, by the parameter that says that it is there; the value says what to do
-	lost   map[string]string // lists of things that cannot be copied, and why
+	guards  []string          // restrict the whole mount: unless all are copied, nothing else is
+	objects []string          // all else that can be read and written
+	secret  map[string]string // what no API gives, by the parameter that says that it is there; the value says what to do
+	lost    map[string]string // lists of objects that cannot be copied, and why
 }
 
-// contents are the types that are copied by their lists alone.
+var jwtContent = content{objects: []string{"config", "role/"}, secret: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read: write it to the new server"}}
+
+// contents are the types of mounts that the new server has. TestMirrorCoversVault compares them with Vault's paths.
 var contents = map[string]content{
-	"approle":    {},
-	"userpass":   {},
-	"cert":       {single: []string{"config"}, listed: []string{"certs", "crls"}},
-	"jwt":        {single: []string{"config"}, listed: []string{"role"}, secret: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read: write it to the new server"}},
-	"kubernetes": {single: []string{"config"}, listed: []string{"role"}, secret: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read: write it to the new server"}},
-	"ldap":       {single: []string{"config"}, listed: []string{"groups", "users"}, secret: map[string]string{"binddn": "bindpass cannot be read: write it to the new server"}},
-	"database":   {listed: []string{"roles"}, lost: map[string]string{"static-roles": "a new server would change the password at once: create the role after the switch"}},
-	"pki": {single: []string{"config/urls", "config/crl", "config/cluster", "config/acme"}, listed: []string{"roles"},
-		lost: map[string]string{"keys": "private keys cannot be read: move the snapshot, or make a new issuer", "certs": "certificates are not copied"}},
-	"ssh":     {single: []string{"config/zeroaddress"}, listed: []string{"roles"}},
+	"auth/approle":    {objects: []string{"role/"}},
+	"auth/cert":       {guards: []string{"config", "crls/"}, objects: []string{"certs/"}},
+	"auth/jwt":        jwtContent,
+	"auth/oidc":       jwtContent,
+	"auth/kubernetes": {objects: []string{"config", "role/"}, secret: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read: write it to the new server"}},
+	"auth/ldap":       {guards: []string{"groups/", "users/"}, objects: []string{"config"}, secret: map[string]string{"binddn": "bindpass cannot be read: write it to the new server"}},
+	"auth/token":      {objects: []string{"roles/"}},
+	"auth/userpass":   {objects: []string{"users/"}},
+	"database":        {objects: []string{"config/", "roles/"}, lost: map[string]string{"static-roles": "a new server would change the password at once: create the role after the switch"}},
+	"generic":         {},
+	"kv":              {},
+	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, lost: map[string]string{
+		"keys":                    "private keys cannot be read: import a snapshot, or create a new issuer",
+		"issuers":                 "issuers are not copied without their keys: import a snapshot, or create a new issuer",
+		"certs":                   "certificates and their revocations are not copied",
+		"eab":                     "the key cannot be read: create a new one",
+		"acme/mgmt/account/keyid": "ACME accounts are not copied: the client must register again",
+	}},
+	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
 	"totp":    {lost: map[string]string{"keys": "its secret cannot be read: create the key again"}},
-	"transit": {},
+	"transit": {guards: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
 }
 
 // copy copies what is in the mount.
 func (m *mount) copy(ctx context.Context) error {
-	kind := m.kind
-	switch kind {
-	case "kv", "generic":
-		return m.secrets(ctx)
-	case "oidc":
-		kind = "jwt"
+	c := contents[m.class()]
+	if m.v2 {
+		c.guards = []string{"config"}
 	}
-	c, known := contents[kind]
-	if !known {
-		m.lose(m.path, "what is in a "+m.kind+" mount is not copied")
+	cause := m.restriction()
+	for _, name := range c.guards {
+		complete, err := m.copyAll(ctx, name)
+		if err != nil {
+			return err
+		}
+		if !complete && cause == "" {
+			cause = m.path + strings.TrimSuffix(name, "/") + " is not copied completely"
+		}
+	}
+	if cause != "" {
+		return m.withholdContent(ctx, c, cause)
+	}
+	for _, name := range c.objects {
+		if _, err := m.copyAll(ctx, name); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.lost)) {
+		if err := m.reportAll(ctx, m.path+name, c.lost[name]); err != nil {
+			return err
+		}
+	}
+	if m.kind == "kv" || m.kind == "generic" {
+		if err := m.secrets(ctx); err != nil {
+			return err
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.kind == "token" {
+		m.report.Counts["token roles"] += int(m.records.Load())
+	} else {
+		m.report.Mounts = append(m.report.Mounts, takeover.Mount{Path: m.realm.path + m.path, Type: m.kind, Records: int(m.records.Load())})
+	}
+	return nil
+}
+
+// withholdContent reports that the mount stays empty, and deletes the logins that an earlier copy has created in it.
+func (m *mount) withholdContent(ctx context.Context, c content, cause string) error {
+	m.alert(m.path, "its content is not copied, because "+cause)
+	if m.class() == m.kind { // a secrets engine
 		return nil
 	}
-	for _, name := range c.single {
-		if err := m.single(ctx, name, c.secret); err != nil {
-			return err
+	if m.kind == "ldap" { // its configuration alone lets people log in, and cannot be deleted
+		if here, _ := read(ctx, m.to, m.path+"config"); !isZero(here["userdn"]) || !isZero(here["upndomain"]) {
+			m.alert(m.path+"config", "the new server has it, and allows logins without the restriction: disable the auth method there")
 		}
+		return nil
 	}
-	if err := m.special(ctx); err != nil {
-		return err
-	}
-	for _, name := range c.listed {
-		if err := m.eachIn(ctx, name, func(ctx context.Context, at string) error { return m.one(ctx, at, "") }); err != nil {
-			return err
-		}
-	}
-	for name, why := range c.lost {
-		names, err := list(ctx, m.from, m.path+name)
-		if broken(err) {
-			return err
-		}
-		for i, n := range names {
-			if i == namedLosses {
-				m.lose(m.path+name, fmt.Sprintf("the same is true of %d more", len(names)-i))
-				break
-			}
-			m.lose(m.path+name+"/"+n, why)
-		}
-	}
-	return nil
-}
-
-// special copies what needs more than to be read and written.
-func (m *mount) special(ctx context.Context) error {
-	switch m.kind {
-	case "approle":
-		return m.eachIn(ctx, "role", m.appRole)
-	case "userpass":
-		return m.eachIn(ctx, "users", m.user)
-	case "database":
-		return m.eachIn(ctx, "config", m.connection)
-	case "transit":
-		return m.eachIn(ctx, "keys", m.transitKey)
-	case "ssh":
-		ca, err := read(ctx, m.from, m.path+"config/ca")
-		if ca != nil && err == nil {
-			m.lose(m.path+"config/ca", "the private key of the authority cannot be read: move the snapshot, or make a new authority")
-		}
-	}
-	return nil
-}
-
-// single copies the one thing at a path, and says what secret of it is missing.
-func (m *mount) single(ctx context.Context, name string, secret map[string]string) error {
-	data, err := read(ctx, m.from, m.path+name)
-	if broken(err) {
-		return err
-	}
-	if err != nil || data == nil {
-		return nil // not every server has it, and most are not configured
-	}
-	for parameter, why := range secret {
-		if v := data[parameter]; v != nil && v != "" && v != false {
-			m.lose(m.path+name, why)
-		}
-	}
-	m.put(ctx, m.path+name, given(data))
-	return nil
-}
-
-// eachIn calls do with the paths of all that is listed at name, and deletes on the new server what is listed no more.
-func (m *mount) eachIn(ctx context.Context, name string, do func(context.Context, string) error) error {
-	names, whole, err := m.names(ctx, m.path+name)
+	list := m.path + c.objects[len(c.objects)-1] // of roles, users or certificates
+	names, _, err := m.names(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
 	}
+	return each(ctx, names, func(ctx context.Context, name string) error {
+		data, err := m.source(ctx, list+name)
+		if err == nil && !m.retract(ctx, list+name, data) {
+			m.alert(list+name, "the new server has its own version, which allows logins without the restriction: check it")
+		}
+		return err
+	})
+}
+
+// copyAll copies an entry of a content, and reports whether all of it was copied. It deletes what a list no longer has.
+func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err error) {
+	if !strings.HasSuffix(name, "/") {
+		return m.single(ctx, name)
+	}
+	names, whole, err := m.names(ctx, m.path+strings.TrimSuffix(name, "/"))
+	if err != nil {
+		return false, err
+	}
+	var failed atomic.Bool
 	err = each(ctx, names, func(ctx context.Context, n string) error {
-		m.records.Add(1)
-		return do(ctx, m.path+name+"/"+n)
+		copied, err := m.copier(name)(ctx, m.path+name+n)
+		if copied {
+			m.records.Add(1)
+		} else {
+			failed.Store(true)
+		}
+		return err
 	})
 	if err != nil {
-		return err
+		return false, err
 	}
-	m.prune(ctx, whole, m.path+name+"/", names)
-	return nil
+	m.prune(ctx, whole, m.path+name, names)
+	return whole && !failed.Load(), nil
+}
+
+// copier returns the function that copies one object of a list.
+func (m *mount) copier(list string) func(ctx context.Context, at string) (bool, error) {
+	switch m.kind + " " + list {
+	case "approle role/":
+		return m.appRole
+	case "userpass users/":
+		return m.user
+	case "cert crls/":
+		return m.crl
+	case "database config/":
+		return m.connection
+	case "database roles/":
+		return m.databaseRole
+	case "transit keys/":
+		return m.transitKey
+	}
+	return m.object
+}
+
+// object copies a role or the like.
+func (m *mount) object(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
+	}
+	return m.putRestricted(ctx, at, data)
+}
+
+// single copies the one object at a path, and reports the secret that it lacks. One that is not configured counts as copied.
+func (m *mount) single(ctx context.Context, name string) (bool, error) {
+	at := m.path + name
+	data, err := read(ctx, m.from, at)
+	if err != nil && !unset(err) {
+		_, err = m.source(ctx, at)
+		return false, err
+	}
+	if data == nil {
+		return true, nil
+	}
+	for parameter, why := range contents[m.class()].secret {
+		if !isZero(data[parameter]) {
+			m.lose(at, why)
+		}
+	}
+	switch name {
+	case "config/ca":
+		m.lose(at, "the private key of the CA cannot be read: import a snapshot, or create a new CA")
+		return false, nil
+	case "config/zeroaddress":
+		if isZero(data["roles"]) {
+			return true, nil
+		}
+	case "config/auto-tidy": // the rest needs no tidying here, and only feeds Vault's metrics
+		data["enabled"] = flag(data["enabled"]) && (flag(data["tidy_cert_store"]) || flag(data["tidy_revoked_certs"]) || flag(data["tidy_expired_issuers"]))
+		delete(data, "maintain_stored_certificate_counts")
+		delete(data, "publish_stored_certificate_count_metrics")
+	}
+	return m.putRestricted(ctx, at, data)
 }
 
 // appRole copies a role with its role ID.
-func (m *mount) appRole(ctx context.Context, at string) error {
-	if err := m.one(ctx, at, ""); err != nil {
-		return err
+func (m *mount) appRole(ctx context.Context, at string) (bool, error) {
+	if copied, err := m.object(ctx, at); !copied {
+		return false, err
 	}
-	if err := m.one(ctx, at+"/role-id", "", "role_id"); err != nil {
-		return err
+	if _, err := m.one(ctx, at+"/role-id", "role_id"); err != nil {
+		return false, err
 	}
 	ids, err := list(ctx, m.from, at+"/secret-id")
 	if len(ids) > 0 {
-		m.lose(at+"/secret-id", "secret IDs cannot be read: make new ones")
+		m.lose(at+"/secret-id", "secret IDs cannot be read: create new ones")
 	}
-	if broken(err) {
-		return err
-	}
-	return nil
+	return true, unless(err)
 }
 
 // user copies a user with a password that nobody knows.
-func (m *mount) user(ctx context.Context, at string) error {
-	data, err := read(ctx, m.from, at)
-	if err != nil || data == nil {
-		return unless(err)
+func (m *mount) user(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
 	}
-	m.lose(at, "its password cannot be read: set one with 'vault write "+at+"/password'")
-	want := given(data)
 	if have, err := read(ctx, m.to, at); err == nil && have == nil {
-		want["password"] = rand.Text()
+		data["password"] = rand.Text()
 	}
-	m.put(ctx, at, want)
-	return nil
+	copied, err := m.putRestricted(ctx, at, data)
+	if copied {
+		m.lose(at, "its password cannot be read: write a new one to its password path")
+	}
+	return copied, err
 }
 
 // unless is err if the copy cannot go on with it.
@@ -184,42 +242,61 @@ func unless(err error) error {
 }
 
 // connection copies a connection to a database, without its password.
-func (m *mount) connection(ctx context.Context, at string) error {
-	data, err := read(ctx, m.from, at)
-	if err != nil || data == nil {
-		return unless(err)
+func (m *mount) connection(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
 	}
-	want := given(data)
-	for name, value := range object(data["connection_details"]) {
-		want[name] = value
+	maps.Copy(data, object(data["connection_details"]))
+	data["root_rotation_statements"], data["verify_connection"] = data["root_credentials_rotate_statements"], false
+	for _, name := range []string{"connection_details", "root_credentials_rotate_statements", "backend"} {
+		delete(data, name)
 	}
-	delete(want, "connection_details")
-	want["verify_connection"] = false
-	m.lose(at, "its password cannot be read: write it to the new server")
-	m.put(ctx, at, want)
-	return nil
+	if strings.Contains(text(data["plugin_version"]), "+builtin") {
+		delete(data, "plugin_version")
+	}
+	copied, err := m.putRestricted(ctx, at, data)
+	if copied {
+		m.lose(at, "its password cannot be read: write it to the new server")
+	}
+	return copied, err
 }
 
-// transitKey copies a key with all its versions, if the old server gives it.
-func (m *mount) transitKey(ctx context.Context, at string) error {
-	data, err := read(ctx, m.from, at)
-	if err != nil || data == nil {
-		return unless(err)
+// databaseRole copies a role, unless its connection is not copied.
+func (m *mount) databaseRole(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
 	}
-	changed, _ := m.fresh(at, stateOf(data))
-	if !changed {
-		return nil
+	if m.before(m.path+"config/"+text(data["db_name"])) == (state{}) {
+		m.lose(at, "not copied, because its connection is not")
+		return false, nil
 	}
-	name := at[strings.LastIndexByte(at, '/')+1:]
-	have, err := read(ctx, m.to, at)
-	if err == nil && have != nil && holds(have, map[string]any{"latest_version": data["latest_version"], "min_decryption_version": data["min_decryption_version"], "keys": data["keys"]}) {
-		return nil
+	return m.putRestricted(ctx, at, data)
+}
+
+// transitKey copies a key with all its versions and settings, if the old server gives it.
+func (m *mount) transitKey(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
+	}
+	if changed, _ := m.fresh(at, stateOf(data)); !changed {
+		return true, nil
+	}
+	compared := map[string]any{}
+	for _, name := range []string{"keys", "latest_version", "min_available_version", "min_decryption_version", "min_encryption_version", "deletion_allowed", "auto_rotate_period"} {
+		compared[name] = data[name]
+	}
+	if have, err := read(ctx, m.to, at); err == nil && have != nil && holds(have, given(compared)) {
+		return true, nil
 	}
 	if !flag(data["exportable"]) || !flag(data["allow_plaintext_backup"]) {
 		m.forget(at)
-		m.lose(at, "the key may not be read: allow it on the old server with 'vault write "+at+"/config exportable=true allow_plaintext_backup=true', or move the snapshot")
-		return nil
+		m.lose(at, "the key may not be read: write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
+		return false, nil
 	}
+	name := at[strings.LastIndexByte(at, '/')+1:]
 	backup, err := read(ctx, m.from, m.path+"backup/"+name)
 	if err == nil {
 		_, err = m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": true})
@@ -227,8 +304,8 @@ func (m *mount) transitKey(ctx context.Context, at string) error {
 	if err != nil {
 		m.forget(at)
 		m.lose(at, "the key is not copied: "+short(err))
-		return unless(err)
+		return false, unless(err)
 	}
 	m.wrote()
-	return nil
+	return true, nil
 }

@@ -1,115 +1,168 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"slices"
 )
 
 // identities copies entities, groups and their aliases. The new server gives them IDs of its own.
+// An entity whose restriction is missing is copied disabled: without it, its next login would create an unrestricted one.
 func (r *realm) identities(ctx context.Context) error {
-	ids, _, err := r.names(ctx, "identity/entity/id")
+	groups := map[string]map[string]any{}
+	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
+		groups[id] = data
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	for _, id := range ids {
-		if err := r.entity(ctx, id); err != nil {
+	for id, group := range groups {
+		r.restrictGroup(groups, id, cmp.Or(r.mfa.identities[id], r.missing.ofPolicies(group)))
+	}
+	if err := r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error { return r.entity(ctx, id, data) }); err != nil {
+		return err
+	}
+	if len(r.entities)+len(groups) > 0 {
+		r.lose("identity/entity/id", "entities and groups have other IDs on the new server: check policies and paths that contain one")
+	}
+	visited := map[string]bool{}
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		if err := r.group(ctx, groups, id, visited); err != nil {
 			return err
 		}
 	}
-	if len(ids) > 0 {
-		r.lose("identity/entity/id", "the new server gives entities and groups other IDs: look at policies that name one")
-	}
-	groups, _, err := r.names(ctx, "identity/group/id")
+	return nil
+}
+
+// eachIdentity calls do with each entity or group, and deletes those that the old server no longer has.
+// One that cannot be read may be disabled or have a deny policy, so then all logins are restricted.
+func (r *realm) eachIdentity(ctx context.Context, kind string, do func(id string, data map[string]any) error) error {
+	ids, whole, err := r.names(ctx, "identity/"+kind+"/id")
 	if err != nil {
 		return err
 	}
-	for range 2 { // the second time all groups are known, for those that hold others
-		for _, id := range groups {
-			if err := r.group(ctx, id); err != nil {
-				return err
-			}
+	var names []string
+	for _, id := range ids {
+		data, err := read(ctx, r.from, "identity/"+kind+"/id/"+id)
+		if whole = whole && err == nil; data != nil {
+			names, err = append(names, text(data["name"])), do(id, data)
+		}
+		if broken(err) {
+			return err
 		}
 	}
-	for _, kind := range []string{"identity/mfa/method", "identity/mfa/login-enforcement", "identity/oidc/key", "identity/oidc/role", "identity/oidc/client"} {
-		names, _ := list(ctx, r.from, kind) // what cannot be listed cannot be named either
-		for _, name := range names {
-			if name != "default" {
-				r.lose(kind+"/"+name, "it is not copied: create it again, or move the snapshot")
-			}
-		}
+	if !whole {
+		r.missing.all = "the token may not read all of " + r.path + "identity/" + kind + " on the old server"
+		r.lose("identity/"+kind+"/id", "the old server does not give all of them")
 	}
+	r.prune(ctx, whole, "identity/"+kind+"/name/", names)
 	return nil
+}
+
+// restrictGroup passes a group's missing restriction on to its members. Any login of its alias's auth method may join an external group.
+func (r *realm) restrictGroup(groups map[string]map[string]any, id, cause string) {
+	if cause == "" || r.missing.identities[id] != "" {
+		return
+	}
+	r.missing.identities[id] = cause
+	r.restrictMethod(object(groups[id]["alias"]), cause)
+	for _, member := range slices.Concat(texts(groups[id]["member_entity_ids"]), texts(groups[id]["member_group_ids"])) {
+		r.restrictGroup(groups, member, cause)
+	}
+}
+
+// restrictMethod withholds the auth method of an alias.
+func (r *realm) restrictMethod(alias map[string]any, cause string) {
+	if accessor := text(alias["mount_accessor"]); accessor != "" {
+		r.missing.methods[accessor] = cause
+	}
 }
 
 // entity copies an entity with its aliases.
-func (r *realm) entity(ctx context.Context, id string) error {
-	data, err := read(ctx, r.from, "identity/entity/id/"+id)
-	if err != nil || data == nil {
-		return unless(err)
-	}
+func (r *realm) entity(ctx context.Context, id string, data map[string]any) error {
 	at := "identity/entity/name/" + text(data["name"])
-	if !r.put(ctx, at, given(map[string]any{"metadata": data["metadata"], "policies": data["policies"], "disabled": data["disabled"]})) {
-		return nil
+	want := given(map[string]any{"metadata": data["metadata"], "policies": append([]string{}, texts(data["policies"])...), "disabled": data["disabled"]})
+	if cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.ofPolicies(data)); cause != "" && !flag(data["disabled"]) {
+		want["disabled"] = true
+		r.alert(at, "copied as disabled, because "+cause)
 	}
-	r.count("entities")
-	here, err := read(ctx, r.to, at)
-	if err != nil || here == nil {
-		return unless(err)
+	here, err := r.putIdentity(ctx, at, id, want)
+	if err != nil {
+		return err
 	}
-	r.entities[id] = text(here["id"])
+	if here != nil {
+		r.count("entities")
+	}
 	aliases, _ := data["aliases"].([]any)
-	for _, a := range aliases {
-		alias := object(a)
-		accessor := r.accessors[text(alias["mount_accessor"])]
-		if accessor == "" {
-			r.lose("identity/entity-alias/id/"+text(alias["id"]), "its auth method is not on the new server")
-			continue
+	for _, alias := range aliases {
+		if here == nil || !r.alias(ctx, "identity/entity-alias", here["id"], here["aliases"], object(alias)) {
+			r.restrictMethod(object(alias), "the entity "+text(data["name"])+" is not copied with its alias")
 		}
-		r.alias(ctx, "identity/entity-alias", here["aliases"], map[string]any{"name": alias["name"], "mount_accessor": accessor, "canonical_id": here["id"], "custom_metadata": alias["custom_metadata"]})
 	}
 	return nil
 }
 
-// alias makes an alias that is not among those that its owner has.
-func (r *realm) alias(ctx context.Context, at string, have any, want map[string]any) {
-	all, _ := have.([]any)
-	for _, a := range all {
-		if is := object(a); is["name"] == want["name"] && is["mount_accessor"] == want["mount_accessor"] {
-			return
-		}
+// putIdentity writes an entity or a group, and returns it as the new server has it, or nil.
+func (r *realm) putIdentity(ctx context.Context, at, id string, want map[string]any) (map[string]any, error) {
+	if !r.put(ctx, at, want) {
+		return nil, nil
 	}
-	if err := r.writeSupported(ctx, at, given(want)); err != nil {
-		r.lose(at+"/"+text(want["name"]), "the new server does not take it: "+short(err))
-		return
+	here, err := read(ctx, r.to, at)
+	if here != nil {
+		r.entities[id] = text(here["id"])
 	}
-	r.wrote()
+	return here, unless(err)
 }
 
-// group copies a group with its members.
-func (r *realm) group(ctx context.Context, id string) error {
-	data, err := read(ctx, r.from, "identity/group/id/"+id)
-	if err != nil || data == nil {
-		return unless(err)
+// alias copies an alias to its owner, unless it is among those that the owner has. It reports whether the owner has it now.
+func (r *realm) alias(ctx context.Context, at string, owner, have any, old map[string]any) bool {
+	accessor := r.accessors[text(old["mount_accessor"])]
+	if accessor == "" {
+		r.lose(at+"/id/"+text(old["id"]), "its auth method is not on the new server")
+		return false
 	}
-	at := "identity/group/name/" + text(data["name"])
-	want := map[string]any{"type": data["type"], "metadata": data["metadata"], "policies": data["policies"]}
+	all, _ := have.([]any)
+	for _, a := range all {
+		if is := object(a); is["name"] == old["name"] && is["mount_accessor"] == accessor {
+			return true
+		}
+	}
+	want := map[string]any{"name": old["name"], "mount_accessor": accessor, "canonical_id": owner, "custom_metadata": old["custom_metadata"]}
+	if _, err := r.to.Logical().WriteWithContext(ctx, at, given(want)); err != nil {
+		r.lose(at+"/"+text(old["name"]), "the new server refuses it: "+short(err))
+		return false
+	}
+	r.wrote()
+	return true
+}
+
+// group copies a group with its members, after the groups among them.
+func (r *realm) group(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
+	data := groups[id]
+	if visited[id] || data == nil {
+		return nil
+	}
+	visited[id] = true
+	for _, member := range texts(data["member_group_ids"]) {
+		if err := r.group(ctx, groups, member, visited); err != nil {
+			return err
+		}
+	}
+	want := map[string]any{"type": data["type"], "metadata": data["metadata"], "policies": append([]string{}, texts(data["policies"])...)}
 	if text(data["type"]) != "external" {
 		want["member_entity_ids"], want["member_group_ids"] = r.members(data["member_entity_ids"]), r.members(data["member_group_ids"])
 	}
-	if !r.put(ctx, at, given(want)) {
-		return nil
+	here, err := r.putIdentity(ctx, "identity/group/name/"+text(data["name"]), id, given(want))
+	cause := "the group " + text(data["name"]) + " is not copied completely"
+	if here == nil {
+		r.missing.all = cause
+		return err
 	}
-	here, err := read(ctx, r.to, at)
-	if err != nil || here == nil {
-		return unless(err)
-	}
-	if r.entities[id] == "" {
-		r.count("groups")
-	}
-	r.entities[id] = text(here["id"])
-	alias := object(data["alias"])
-	if accessor := r.accessors[text(alias["mount_accessor"])]; accessor != "" {
-		r.alias(ctx, "identity/group-alias", []any{maps.Clone(object(here["alias"]))}, map[string]any{"name": alias["name"], "mount_accessor": accessor, "canonical_id": here["id"]})
+	r.count("groups")
+	if alias := object(data["alias"]); len(alias) > 0 && !r.alias(ctx, "identity/group-alias", here["id"], []any{here["alias"]}, alias) {
+		r.restrictMethod(alias, cause)
 	}
 	return nil
 }

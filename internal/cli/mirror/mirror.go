@@ -11,6 +11,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -40,6 +41,8 @@ type Mirror struct {
 	writes int             // of this look
 	known  map[string]state
 	news   *news
+
+	described sync.Map // by path: the parameters that the new server knows there
 }
 
 // state is what the last look has found at a path of the old server.
@@ -103,36 +106,57 @@ func (m *Mirror) look(ctx context.Context) (*takeover.Report, error) {
 	if _, err := m.From.Auth().Token().LookupSelfWithContext(ctx); err != nil {
 		return nil, fmt.Errorf("the old server does not take the token: %w", err)
 	}
-	if err := m.realm(ctx, ""); err != nil {
+	if err := m.realm(ctx, "", newRestrictions()); err != nil {
 		return nil, err
 	}
-	m.lose("auth/token/", "tokens, and leases of what was lent, cannot be read: clients log in again")
-	m.lose("sys/audit", "audit devices are enabled anew")
+	m.lose("auth/token/", "tokens and leases cannot be read: clients log in again")
 	slices.SortFunc(m.report.Mounts, func(a, b takeover.Mount) int { return strings.Compare(a.Path, b.Path) })
 	return m.report, nil
 }
 
-// realm copies the namespace at below, seen from those of the two clients, with all below it.
-func (m *Mirror) realm(ctx context.Context, below string) error {
-	r := &realm{Mirror: m, path: below, from: inside(m.From, below), to: inside(m.To, below), accessors: map[string]string{}, entities: map[string]string{}}
-	for _, part := range []func(context.Context) error{r.policies, r.mounts, r.identities, r.quotas} {
+// realm copies the namespace at below, seen from those of the two clients, with all below it. mfa are the restrictions of the namespaces above.
+// Restrictions come before what they restrict, so that no login ever works without them.
+func (m *Mirror) realm(ctx context.Context, below string, mfa *restrictions) error {
+	r := &realm{
+		Mirror: m, path: below, from: inside(m.From, below), to: inside(m.To, below), accessors: map[string]string{}, entities: map[string]string{},
+		missing: newRestrictions(), mfa: &restrictions{all: mfa.all, methods: maps.Clone(mfa.methods), identities: maps.Clone(mfa.identities)},
+	}
+	mounts, err := r.enableMounts(ctx)
+	if err != nil {
+		return err
+	}
+	parts := []func(context.Context) error{r.policies, r.sentinel, r.enforcements, r.identities}
+	for _, mount := range mounts {
+		parts = append(parts, mount.copy)
+	}
+	for _, part := range append(parts, r.oidc, r.mfaMethods, r.namespaces, r.cluster) {
 		if err := part(ctx); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// namespaces copies those below r.
+func (r *realm) namespaces(ctx context.Context) error {
 	children, err := list(ctx, r.from, "sys/namespaces")
-	if err != nil { // a server without namespaces, or a token that may not see them
-		return ctx.Err()
+	if err != nil && !unset(err) {
+		r.lose("sys/namespaces", "the old server does not list it: "+short(err))
 	}
 	for _, child := range children {
-		if !r.put(ctx, "sys/namespaces/"+strings.Trim(child, "/"), map[string]any{}) {
+		at := "sys/namespaces/" + strings.Trim(child, "/")
+		data, err := r.source(ctx, at)
+		if err != nil {
+			return err
+		}
+		if !r.put(ctx, at, given(map[string]any{"custom_metadata": data["custom_metadata"]})) {
 			continue
 		}
-		if err := m.realm(ctx, below+child); err != nil {
+		if err := r.Mirror.realm(ctx, r.path+child, r.mfa); err != nil {
 			return err
 		}
 	}
-	return nil
+	return ctx.Err()
 }
 
 // inside is client in a namespace below its own.
@@ -150,19 +174,24 @@ type realm struct {
 	from, to  *api.Client
 	accessors map[string]string // of mounts: those there, and here
 	entities  map[string]string // the same of the IDs of entities and groups
+	missing   *restrictions     // of this namespace
+	mfa       *restrictions     // of enforcements, which also apply to the namespaces below
 }
 
-// lose notes what does not come along, once for each path and reason.
-func (m *Mirror) lose(at, reason string) {
+// once adds an entry to the report, unless that has the same path and text.
+func (m *Mirror) once(add func(r *takeover.Report, at, text string), at, text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if key := at + "\n" + reason; !m.lost[key] {
+	if key := at + "\n" + text; !m.lost[key] {
 		m.lost[key] = true
-		m.report.Lose(at, reason)
+		add(m.report, at, text)
 	}
 }
 
-func (r *realm) lose(at, reason string) { r.Mirror.lose(r.path+at, reason) }
+func (m *Mirror) lose(at, reason string) { m.once((*takeover.Report).Lose, at, reason) }
+func (r *realm) lose(at, reason string)  { r.Mirror.lose(r.path+at, reason) }
+func (r *realm) alert(at, reason string) { r.once((*takeover.Report).Alert, r.path+at, reason) }
+func (r *realm) note(at, text string)    { r.once((*takeover.Report).Note, r.path+at, text) }
 
 // wrote counts a write.
 func (m *Mirror) wrote() {

@@ -14,9 +14,6 @@ func (m *mount) secrets(ctx context.Context) error {
 	prefix, do := "", m.secret1
 	if m.v2 {
 		prefix, do = "metadata/", m.secret2
-		if err := m.one(ctx, m.path+"config", "", "max_versions", "cas_required", "delete_version_after"); err != nil {
-			return err
-		}
 	}
 	all, whole, err := m.walk(ctx, prefix, "", do)
 	if err != nil || !whole {

@@ -55,7 +55,6 @@ func refuseUnsupported(v *visit) error {
 			}
 			data, _, err := engine.Decode([]engine.Field{{Name: name, Type: engine.Any}}, v.req.Body, v.query(), nil)
 			if err != nil || !isDefault(data.Raw(name), p.accepted) {
-				// "operator import -from" recognizes this wording, and writes the rest.
 				return engine.Invalidf("%s is not supported here, so leave it out: %s", name, p.advice)
 			}
 		}

@@ -1,0 +1,62 @@
+package mirror
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"math/big"
+	"time"
+)
+
+// crl copies a CRL of a certificate method, and reports whether the new server revokes all that the old one does.
+func (m *mount) crl(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
+	}
+	serials := object(data["serials"])
+	here, err := read(ctx, m.to, at)
+	if broken(err) {
+		return false, err
+	}
+	if here == nil || !same(here["serials"], serials) {
+		list, err := buildCRL(serials)
+		if err == nil {
+			_, err = m.to.Logical().WriteWithContext(ctx, at, map[string]any{"crl": list})
+		}
+		if err != nil {
+			m.alert(at, "not copied: "+short(err))
+			return false, nil
+		}
+		m.wrote()
+	}
+	m.remember(at, stateOf(serials))
+	if text(object(data["cdp"])["url"]) != "" {
+		m.alert(at, "the new server does not fetch CRLs from a URL: write the CRL itself on the old server, copy again, and update it whenever it changes")
+		return false, nil
+	}
+	return true, nil
+}
+
+// buildCRL returns a PEM CRL with these decimal serial numbers. The old server keeps only the numbers,
+// and the new one checks no signature, so a throwaway key signs it.
+func buildCRL(serials map[string]any) (string, error) {
+	now := time.Now()
+	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: now, NextUpdate: now}
+	for digits := range serials {
+		n, ok := new(big.Int).SetString(digits, 10)
+		if !ok {
+			return "", fmt.Errorf("the serial number %q is not decimal", digits)
+		}
+		list.RevokedCertificateEntries = append(list.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: n, RevocationTime: now})
+	}
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return "", err
+	}
+	der, err := x509.CreateRevocationList(rand.Reader, list, &x509.Certificate{KeyUsage: x509.KeyUsageCRLSign, SubjectKeyId: []byte{1}}, key)
+	return string(pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der})), err
+}
