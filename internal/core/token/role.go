@@ -35,6 +35,8 @@ type Role struct {
 	Type                   string   `json:"type" param:"token_type" help:"\"service\" or \"batch\"; \"default-service\" or \"default-batch\" if the maker does not choose."`
 
 	Legacy param.OldNames `json:"legacy,omitempty"`
+	// NullAliases is set by an import where Vault showed allowed_entity_aliases as null, so that the response stays the same.
+	NullAliases bool `json:"null_aliases,omitempty" param:"-"`
 }
 
 // Complete brings what was written of r into the form that is stored, and checks the whole; before is the type

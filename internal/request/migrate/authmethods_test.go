@@ -18,6 +18,9 @@ func TestAuthMethodsReadBackAsInVault(t *testing.T) {
 				delete(want, "explicit_max_ttl") // this server always shows it under both names
 			}
 			sameMembers(t, path, want, got)
+			if was, is := want["allowed_entity_aliases"], got["allowed_entity_aliases"]; (was == nil) != (is == nil) {
+				t.Errorf("%s: allowed_entity_aliases is %#v, and was %#v in Vault", path, is, was)
+			}
 		}
 	})
 }

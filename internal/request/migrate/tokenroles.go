@@ -40,6 +40,7 @@ func (r holders) tokenRoles(ctx context.Context, in *realm, w *writer, below str
 			r.report.Lose(at, "not imported: "+err.Error())
 			continue
 		}
+		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"
 		r.report.Counts["token roles"]++
 		if err := w.do(ctx, func(tx *storage.Tx) error { return in.tokens.PutRole(tx, strings.ToLower(name), role) }); err != nil {
 			return err

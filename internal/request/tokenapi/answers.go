@@ -40,7 +40,7 @@ type tokenRole struct {
 	AllowedPoliciesGlob    []string `json:"allowed_policies_glob"`
 	DisallowedPolicies     []string `json:"disallowed_policies"`
 	DisallowedPoliciesGlob []string `json:"disallowed_policies_glob"`
-	AllowedEntityAliases   []string `json:"allowed_entity_aliases"`
+	AllowedEntityAliases   []string `json:"allowed_entity_aliases" api:"null"`
 	OldBoundCIDRs          []string `json:"bound_cidrs,omitempty"`
 	BoundCIDRs             []string `json:"token_bound_cidrs"`
 	OldExplicitMaxTTL      int64    `json:"explicit_max_ttl"`

@@ -57,6 +57,9 @@ func readTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		"explicit_max_ttl": r.ExplicitMaxTTL, "token_explicit_max_ttl": r.ExplicitMaxTTL, "period": r.Period, "token_period": r.Period,
 		"token_no_default_policy": r.NoDefaultPolicy, "token_num_uses": r.NumUses, "token_type": r.Type,
 	}
+	if r.NullAliases && len(r.AllowedEntityAliases) == 0 {
+		data["allowed_entity_aliases"] = nil
+	}
 	if slices.Contains(r.Legacy, "bound_cidrs") {
 		data["bound_cidrs"] = data["token_bound_cidrs"]
 	}
