@@ -3,6 +3,7 @@ package migrate_test
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -168,6 +169,9 @@ func validate(t *testing.T, s *activetest.Server, mount, user, method, url strin
 	resp, err := s.Do("", engine.Update, "auth/"+mount+"/login/"+user, `{"password":"pw"}`)
 	if err != nil {
 		return err
+	}
+	if resp.MFA == nil {
+		return errors.New("the login asks for no code")
 	}
 	id := decoded(t, resp.MFA).(map[string]any)["mfa_request_id"]
 	_, err = s.Do("", engine.Update, "sys/mfa/validate", fmt.Sprintf(`{"mfa_request_id":%q,"mfa_payload":{%q:[%q]}}`, id, method, code))
