@@ -18,16 +18,19 @@ var credentialTypes = []string{"password", "rsa_private_key", "client_certificat
 
 // Import implements takeover.Importer. It connects to no database.
 func (importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	refused := map[string]bool{} // connections
+	refused := map[string]*connection{} // their plugins and allowed roles
 	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := importConnection(ctx, into, name, r)
-		refused[name] = !stored
+		if !stored {
+			refused[name] = &connection{Plugin: r.Text("plugin_name")}
+			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // otherwise it allows none
+		}
 		return err
 	}); err != nil {
 		return err
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		if refused[r.Text("db_name")] {
+		if refused[r.Text("db_name")] != nil {
 			into.Lost("roles/"+name, "not imported, because its connection is not")
 			return nil
 		}

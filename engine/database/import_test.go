@@ -60,3 +60,18 @@ func TestImportFinishesRotations(t *testing.T) {
 	m.must(engine.Update, "config/pg", object{"allowed_roles": "pending"})
 	m.fails(engine.Read, "static-creds/done", nil, engine.Invalid, "not an allowed role")
 }
+
+// A static role outlives its refused connection only if that allowed it.
+func TestImportWithoutConnection(t *testing.T) {
+	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
+	const last, period = "2020-01-01T00:00:00Z", `"rotation_period":60000000000`
+	report := takeovertest.Report(t, m.Mounted, map[string]string{
+		"config/pg":           fmt.Sprintf(`{"plugin_name":%q,"allowed_roles":["allowed"],"connection_details":{"connection_url":"host=/nonexistent"}}`, plugin),
+		"static-role/allowed": oldStaticRole("a", "old", last, period),
+		"static-role/other":   oldStaticRole("b", "old", last, period),
+	})
+	if got := m.must(engine.Read, "static-creds/allowed", nil)["password"]; got != "old" || !strings.Contains(fmt.Sprint(report.Dangerous()), "static-roles/allowed") {
+		t.Errorf("password %v, report %v", got, report.Lost)
+	}
+	m.fails(engine.Read, "static-creds/other", nil, engine.Invalid, "unknown role")
+}

@@ -29,8 +29,9 @@ type oldStatic struct {
 	}
 }
 
-// importStaticRoles imports all static roles but those of refused connections.
-func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover.Target, refused map[string]bool) error {
+// importStaticRoles imports the static roles. One whose connection was refused keeps its password,
+// if that connection allowed it and can be written again here.
+func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
 		old := &oldStatic{name: name, Record: credential(r)}
@@ -38,17 +39,20 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 			return takeover.Malformed("the stored static role %s", name)
 		}
 		const advice = ": read its credentials on the old server before the switch"
-		switch at := "static-roles/" + name; {
-		case refused[r.Text("db_name")]:
+		at, c := "static-roles/"+name, refused[r.Text("db_name")]
+		switch {
+		case c != nil && (c.Plugin != "postgresql-database-plugin" || !c.allows(name)):
 			into.Lost(at, "not imported, because its connection is not"+advice)
+			return nil
 		case !old.Blank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
 			into.Lost(at, "not imported, because only passwords that the connection's user changes are supported"+advice)
+			return nil
+		case c != nil:
+			into.Alert(at, "imported with its password, which is not rotated until you write its connection again")
 		case !old.Blank("credential_config"):
 			into.Alert(at, "imported without credential_config: new passwords follow the connection's password_policy")
-			fallthrough
-		default:
-			all = append(all, old)
 		}
+		all = append(all, old)
 		return nil
 	}); err != nil {
 		return err

@@ -53,9 +53,7 @@ func TestEnginesOfVault(t *testing.T) {
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
 		var lost []string
 		for _, l := range old.Import(t, s).Lost {
-			if l.Path != "agent-registry/" {
-				lost = append(lost, l.Path)
-			}
+			lost = append(lost, l.Path)
 		}
 		if want := []string{"lossy-database/config/my", "lossy-database/config/my", "lossy-database/roles/app"}; !slices.Equal(lost, want) {
 			t.Errorf("lost %q, want %q", lost, want)
