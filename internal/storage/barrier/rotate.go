@@ -30,7 +30,7 @@ func (b *Barrier) RootKey(ctx context.Context) (secret.Bytes, error) {
 // keys go on opening what they sealed.
 func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 	tx := storage.Begin(b.store)
-	k, root, err := b.stored(ctx, tx)
+	k, root, err := readStoredKeys(ctx, b, tx)
 	if err != nil {
 		return 0, err
 	}
@@ -52,7 +52,7 @@ func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 // newRoot: the keyring and the root key inside the barrier, and checks that neither
 // has changed. After the commit the caller calls Refresh.
 func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Bytes) error {
-	k, root, err := b.stored(ctx, tx)
+	k, root, err := readStoredKeys(ctx, b, tx)
 	if err != nil {
 		return err
 	}
@@ -71,8 +71,8 @@ func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Byte
 	return nil
 }
 
-// stored reads keyring and root key in tx. The caller zeroes both.
-func (b *Barrier) stored(ctx context.Context, tx *storage.Tx) (*keyring, secret.Bytes, error) {
+// readStoredKeys reads the keyring and the root key of b in tx. The caller zeroes both.
+func readStoredKeys(ctx context.Context, b *Barrier, tx *storage.Tx) (*keyring, secret.Bytes, error) {
 	r, err := b.refresh(ctx)
 	if err != nil {
 		return nil, nil, err
