@@ -63,6 +63,8 @@ type Group struct {
 	Children []string          `json:"children,omitempty"` // IDs of the groups that are members
 	Parents  []string          `json:"parents,omitempty"`  // IDs of the groups it is a member of
 	Alias    *Alias            `json:"alias,omitempty"`    // of an external one
+	// ModifyIndex is how often the server that it was imported from had written it. It is only shown.
+	ModifyIndex uint64 `json:"modify_index,omitempty"`
 }
 
 // Clone is a copy of e to change and put.

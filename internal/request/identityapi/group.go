@@ -155,7 +155,7 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 	}
 	return &engine.Response{Data: map[string]any{
 		"alias": alias, "creation_time": instant(g.Created), "id": g.ID, "last_update_time": instant(g.Updated), "member_entity_ids": entities,
-		"member_group_ids": auth.Shown(g.Children), "metadata": nullable(g.Metadata), "modify_index": 1, "name": g.Name, "namespace_id": c.Namespace,
+		"member_group_ids": auth.Shown(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
 		"parent_group_ids": auth.Shown(g.Parents), "policies": auth.Shown(g.Policies), "type": groupType(g),
 	}}, nil
 }

@@ -289,6 +289,8 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 			g.Created, err = f.Nanoseconds()
 		case 8:
 			g.Updated, err = f.Nanoseconds()
+		case 9:
+			g.ModifyIndex = f.Number
 		case 11:
 			var a identity.Alias
 			a, err = readAlias(f.Bytes)

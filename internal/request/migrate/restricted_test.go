@@ -271,7 +271,7 @@ func TestUnknownParameterWithholdsItsObject(t *testing.T) {
 }
 
 func TestSettingsReadAsInVault(t *testing.T) {
-	c := restricted(t)
+	c := restricted(t, patch{"logical/", "H\x01R\x18packer/group", "H\x07R\x18packer/group"})
 	var recorded struct{ Responses map[string]any }
 	if err := json.Unmarshal(c.Values, &recorded); err != nil || len(recorded.Responses) == 0 {
 		t.Fatal(err)
@@ -289,7 +289,8 @@ func TestSettingsReadAsInVault(t *testing.T) {
 		if got := s.Must("", engine.Update, "auth/site/login/eve", `{"password":"pw"}`).Auth.EntityID; got != c.Value(t, "local_entity") {
 			t.Errorf("a login on the local mount has the entity %s", got)
 		}
-		for path, want := range map[string]string{"sys/config/auditing/request-headers/Authorization": "hmac:true", "sys/quotas/config": "[sys/health sys/leader]"} {
+		for path, want := range map[string]string{"sys/config/auditing/request-headers/Authorization": "hmac:true", "sys/quotas/config": "[sys/health sys/leader]",
+			"identity/group/name/dangling": "modify_index:7"} {
 			if got := fmt.Sprint(activetest.Data(t, s.Must(s.Root, engine.Read, path, ""))); !strings.Contains(got, want) {
 				t.Errorf("%s is %s", path, got)
 			}
