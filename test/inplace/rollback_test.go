@@ -82,3 +82,20 @@ func TestRefusesDataThatChangedSinceStartup(t *testing.T) {
 	s.succeeds(n, importInPlace)
 	s.hasSecrets(n, "again deleted early")
 }
+
+// A Vault pod that never joined its cluster has files, but no data.
+func TestUninitializedVaultDoesNotBlockInit(t *testing.T) {
+	s := stopped(t, "other", 1)
+	n := s.Nodes[0]
+	volumes.Unpack(t, "empty", n.Data)
+	vaultUnchanged := s.unchanged(false)
+	s.start(n)
+	s.must(s.Ready(t.Context()))
+	s.start(n)
+	s.unseal(n)
+	vaultUnchanged()
+	s.stop(n)
+	volumes.Unpack(t, "other", n.Data, n.ClusterAddr)
+	s.start(n)
+	s.fails(n, "status", "is out of date and is not served")
+}

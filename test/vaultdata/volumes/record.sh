@@ -7,6 +7,7 @@
 # other               The only node of another cluster.
 # transit             The only node of a cluster with a transit seal. transit-key is a backup of the seal's key.
 # file, file-again    storage "file", before and after kv/again was written.
+# empty               A Raft node that was never initialized.
 # NAME.json           The output of "operator init".
 set -eu
 VAULT=$(readlink -f "$1") OUT=$(dirname "$(readlink -f "$0")") WORK=$(mktemp -d)
@@ -71,6 +72,8 @@ sleep 8
 kill -9 "${PID[@]}"
 stop n0 n1 n2
 for i in 0 1 2; do save n$i restarted-$i; done
+
+configure empty raft; start empty; stop empty; save empty empty
 
 configure file file; found file file; stop file; save file file
 start file; unseal file file; retry at file write kv/again value=again; stop file; save file file-again
