@@ -3,6 +3,8 @@ package takeover
 import (
 	"archive/tar"
 	"bytes"
+	"debug/elf"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,12 +36,30 @@ func buildImages(t *testing.T, vault string) []string {
 	image := must(platforms.Image(must(platforms.IndexManifest())(t).Manifests[0].Digest))(t)
 
 	var layer bytes.Buffer
-	binary, files := must(os.ReadFile(vault))(t), tar.NewWriter(&layer)
-	check(t, files.WriteHeader(&tar.Header{Name: "bin/vault", Mode: 0o755, Size: int64(len(binary))}))
-	must(files.Write(binary))(t)
+	files, sources := tar.NewWriter(&layer), map[string]string{"/bin/vault": vault}
+	if loader := dynamicLoader(t, vault); loader != "" {
+		sources[loader] = loader
+	}
+	for path, source := range sources {
+		content := must(os.ReadFile(source))(t)
+		check(t, files.WriteHeader(&tar.Header{Name: path[1:], Mode: 0o755, Size: int64(len(content))}))
+		must(files.Write(content))(t)
+	}
 	check(t, files.Close())
 	image = must(mutate.AppendLayers(image, static.NewLayer(layer.Bytes(), types.OCIUncompressedLayer)))(t)
 	archive := filepath.Join(dir, "vault.tar")
 	check(t, tarball.WriteToFile(archive, must(name.NewTag("localhost/vault:real"))(t), image))
 	return []string{filepath.Join(dir, "strongroom.tar"), archive}
+}
+
+// dynamicLoader returns the path of a binary's loader, if it has one. conda-forge's Vault needs it, but no library.
+func dynamicLoader(t *testing.T, binary string) string {
+	file := must(elf.Open(binary))(t)
+	defer file.Close()
+	for _, segment := range file.Progs {
+		if segment.Type == elf.PT_INTERP {
+			return string(bytes.TrimRight(must(io.ReadAll(segment.Open()))(t), "\x00"))
+		}
+	}
+	return ""
 }

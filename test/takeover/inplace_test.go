@@ -22,14 +22,18 @@ func TestInPlace(t *testing.T) {
 	agent := startAgent(t, s, w.balancer.url)
 	s.dryRun(t)
 
+	// The import will run on a node that has missed a write.
+	lagging := s.Nodes[(slices.Index(s.Nodes, s.active(t))+1)%len(s.Nodes)]
+	lagging.Kill()
+	check(t, put(s.root(t), "late", "missed by one node"))
 	stopped := time.Now()
-	wasActive := s.stop(t)
+	s.stop(t)
 	vaultFiles, writtenToVault := s.vaultFiles(t), w.writer.names()
 	audited := must(os.Stat(w.auditFile))(t).Size()
 	s.start(t, "")
 	s.checkWaiting(t)
-	// A standby stopped first, so its data is not the newest.
-	s.takeOver(t, s.Nodes[(slices.Index(s.Nodes, wasActive)+1)%len(s.Nodes)])
+	s.takeOver(t, lagging)
+	check(t, expect(s.root(t), "late", "missed by one node"))
 	t.Logf("all nodes serve %v after Vault began to stop", time.Since(stopped).Round(time.Second))
 	takenOver := time.Now()
 

@@ -16,6 +16,7 @@ import (
 // pods is a release of Vault on a Kubernetes with nodes.
 type pods struct {
 	terminal
+	name    string
 	count   int
 	members int    // how many of the pods belong to Vault's cluster
 	token   string // of a client's Kubernetes login
@@ -34,8 +35,8 @@ func TestPods(t *testing.T) {
 	check(t, os.WriteFile(chart+"/values.yaml", []byte(values), 0o600))
 
 	// HashiCorp's chart has no retry_join. Whoever omits "raft join" has one node, and two pods with empty Raft files.
-	for name, p := range map[string]*pods{"raft": {count: 3, members: 3}, "unjoined": {count: 3, members: 1}, "file": {count: 1, members: 1}} {
-		t.Run(name, func(t *testing.T) {
+	for _, p := range []*pods{{name: "raft", count: 3, members: 3}, {name: "file", count: 1, members: 1}, {name: "unjoined", count: 3, members: 1}} {
+		t.Run(p.name, func(t *testing.T) {
 			p.terminal = terminal{dir: "../..", env: k.Env(), keys: &cluster.Keys{}}
 			defer func() {
 				if !t.Failed() {
