@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/cluster"
 )
 
 // A loop repeats one client's work with the token of its only login.
@@ -25,12 +27,14 @@ type loop struct {
 // errWrong marks a successful response with the wrong content.
 var errWrong = errors.New("wrong response")
 
-func (l *loop) run(ctx context.Context) {
+func (l *loop) run(ctx context.Context, vaultStops *atomic.Bool) {
 	for ctx.Err() == nil {
 		var response *api.ResponseError
+		stopping := vaultStops.Load()
 		switch err := l.work(); {
 		case err == nil:
 			l.passes.Add(1)
+		case stopping || vaultStops.Load():
 		case errors.Is(err, errWrong), errors.As(err, &response) && response.StatusCode < 500 && response.StatusCode != http.StatusPreconditionFailed:
 			err = fmt.Errorf("at %s: %w", time.Now().Format("15:04:05.000"), err)
 			l.fault.CompareAndSwap(nil, &err)
@@ -45,18 +49,27 @@ func (l *loop) run(ctx context.Context) {
 type clients struct {
 	loops []*loop
 	stop  func()
+	// vaultStops excuses all errors: Vault responds with 400 when it loses its quorum during a renewal.
+	vaultStops atomic.Bool
 }
 
 func startClients(t *testing.T, loops []*loop) *clients {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
+	c := &clients{loops: loops, stop: func() { cancel(); running.Wait() }}
 	for _, l := range loops {
-		running.Go(func() { l.run(ctx) })
+		running.Go(func() { l.run(ctx, &c.vaultStops) })
 	}
-	c := &clients{loops, func() { cancel(); running.Wait() }}
 	t.Cleanup(c.stop)
 	c.awaitProgress(t)
 	return c
+}
+
+// stopVault stops Vault under the clients, and returns the node that was active.
+func (c *clients) stopVault(t *testing.T, s *servers) *cluster.Node {
+	c.vaultStops.Store(true)
+	defer c.vaultStops.Store(false)
+	return s.stop(t)
 }
 
 // awaitProgress waits until each client has done its work twice more, so once from start to end. None may ever have been refused.

@@ -27,7 +27,7 @@ func TestInPlace(t *testing.T) {
 	lagging.Kill()
 	check(t, put(s.root(t), "late", "missed by one node"))
 	stopped := time.Now()
-	s.stop(t)
+	w.stopVault(t, s)
 	vaultFiles, writtenToVault := s.vaultFiles(t), w.writer.names()
 	audited := must(os.Stat(w.auditFile))(t).Size()
 	s.start(t, "")

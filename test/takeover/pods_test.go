@@ -59,6 +59,7 @@ func (p *pods) testGuide(t *testing.T) {
 	p.run(t, "kubectl rollout status -n vault deployment/vault-agent-injector --timeout=5m")
 	p.run(t, `kubectl run probe -n vault --image=none --dry-run=server -o yaml --annotations=vault.hashicorp.com/agent-inject=true --annotations=vault.hashicorp.com/role=app | grep 'name: vault-agent'`)
 	p.logIn(t)
+	p.run(t, "kubectl exec -n vault vault-0 -- grep -c auth/kubernetes/login /vault/logs/audit.log")
 	check(t, put(p.client(t, 0), "app", "written to Strongroom"))
 	p.checkClient(t, "written to Strongroom")
 
@@ -140,6 +141,7 @@ func (p *pods) setUpVault(t *testing.T) {
 	}
 	p.unsealFirst(t, p.members)
 	setUpSecrets(t, root)
+	write(t, root, "sys/audit/file", fields{"type": "file", "options": fields{"file_path": "/vault/logs/audit.log"}})
 	const account = "kubectl exec -n vault vault-0 -- cat /var/run/secrets/kubernetes.io/serviceaccount/"
 	write(t, root, "sys/auth/kubernetes", fields{"type": "kubernetes"})
 	write(t, root, "auth/kubernetes/config", fields{

@@ -26,16 +26,18 @@ import (
 // servers are three nodes whose directories, configuration files and ports stay the same, whichever binary runs.
 type servers struct {
 	*cluster.Cluster
-	vault  string // Vault's binary
-	binary string // what the next start runs; "": Strongroom
-	tlsDir string
+	vault    string // Vault's binary
+	binary   string // what the next start runs; "": Strongroom
+	tlsDir   string
+	auditDir string
 }
 
 // startVault starts an unsealed Vault cluster with Raft and TLS.
 func startVault(t *testing.T) *servers {
-	s := &servers{vault: vaultBinary(t), tlsDir: selfSigned(t, "server")}
+	s := &servers{vault: vaultBinary(t), tlsDir: selfSigned(t, "server"), auditDir: t.TempDir()}
+	config := fmt.Sprintf("audit_directories = [%q]", s.auditDir) // as the guide says
 	s.binary = s.vault
-	s.Cluster = cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, TLSDir: s.tlsDir, Wrap: func(_ int, command []string) []string {
+	s.Cluster = cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, TLSDir: s.tlsDir, Config: config, Wrap: func(_ int, command []string) []string {
 		if s.binary != "" {
 			command[0] = s.binary
 		}

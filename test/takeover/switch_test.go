@@ -24,7 +24,7 @@ func TestSwitch(t *testing.T) {
 				term.run(t, strings.ReplaceAll(lines[0], "https://old:8200", old.active(t).Addr))
 				old.stop(t)
 			} else {
-				importLine = strings.ReplaceAll(lines[2], "/opt/vault/data", old.stop(t).Data)
+				importLine = strings.ReplaceAll(lines[2], "/opt/vault/data", w.stopVault(t, old).Data)
 			}
 			term.env = append(term.env, "VAULT_TOKEN="+fresh.Keys.Root)
 			term.run(t, strings.ReplaceAll(importLine, "https://new:8200", fresh.Nodes[0].Addr))

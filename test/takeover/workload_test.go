@@ -29,7 +29,7 @@ type workload struct {
 // startWorkload configures Vault, logs in once with every method, and keeps those clients working.
 func startWorkload(t *testing.T, s *servers) *workload {
 	root, identityDir := s.root(t), selfSigned(t, "app")
-	w := &workload{balancer: startBalancer(t, s.Nodes), auditFile: filepath.Join(t.TempDir(), "audit.log")}
+	w := &workload{balancer: startBalancer(t, s.Nodes), auditFile: filepath.Join(s.auditDir, "audit.log")}
 	w.newClient = func(t *testing.T) *api.Client {
 		config := api.DefaultConfig()
 		config.Address, config.MaxRetries = w.balancer.url, 0
