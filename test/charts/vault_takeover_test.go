@@ -69,7 +69,9 @@ func (r release) fields(t *testing.T, paths map[string][]string) map[string]stri
 	found := map[string]string{}
 	for _, item := range list.Items {
 		var o object
-		o.Object = item
+		if o.Object = item; o.GetName() == "default" { // Kubernetes creates it, at its own pace
+			continue
+		}
 		for _, path := range paths[o.GetKind()] {
 			found[o.GetKind()+"/"+o.GetName()+path] = field(t, o, path)
 		}
@@ -101,6 +103,7 @@ func TestUpgradeFromHashiCorpChart(t *testing.T) {
 		t.Run(name, func(t *testing.T) { testUpgradeAndRollback(t, installPrevious(t, cp, name, values)) })
 	}
 	t.Run("refusals", func(t *testing.T) { testTakeoverRefusals(t, cp) })
+	t.Run("argo", func(t *testing.T) { testTakeoverWithoutHelm(t, release{cp, "vault-argo"}) })
 	t.Run("injector", func(t *testing.T) {
 		r := installPrevious(t, cp, "vault-injector", "")
 		const path = ".spec.strategy.rollingUpdate.maxUnavailable"
@@ -140,6 +143,23 @@ func testUpgradeAndRollback(t *testing.T, r release) {
 	r.mustHelm(t, "rollback", "1")
 	r.checkFields(t, "the rollback", keptFields, kept)
 	r.checkFields(t, "the rollback", pods, original)
+}
+
+// testTakeoverWithoutHelm applies rendered manifests, as Argo CD does.
+func testTakeoverWithoutHelm(t *testing.T, r release) {
+	apply := func(chart string) {
+		cmd := r.cp.Kubectl(t.Context(), "apply", "-n", r.name, "-f", "-")
+		cmd.Stdin = strings.NewReader(namespace(r.name, "privileged") + r.mustHelm(t, "template", chart, "--skip-tests", "--set", raftValues+",injector.enabled=true"))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("apply %s: %v\n%s", chart, err, out)
+		}
+	}
+	apply(previousChart)
+	kept := r.fields(t, keptFields)
+	for _, chart := range []string{vault.dir(), previousChart} {
+		apply(chart)
+		r.checkFields(t, "applying "+chart, keptFields, kept)
+	}
 }
 
 // testTakeoverRefusals checks each refusal, and that the upgrade is accepted with what the message advises.
