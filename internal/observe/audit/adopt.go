@@ -9,6 +9,9 @@ import (
 
 // change stores what edit makes of the state in tx. It bypasses the Journal's cache, because tx may be of an import's staging store.
 func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State) error) error {
+	if err := initialize(ctx, tx, j.key); err != nil { // an import in place runs before the first active node has done so
+		return err
+	}
 	var s State
 	if _, err := storage.GetJSON(ctx, tx, j.key, &s); err != nil {
 		return err

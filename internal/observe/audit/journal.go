@@ -35,12 +35,16 @@ func stateKey(ns string) string { return "ns/" + ns + "/audit/state" }
 
 // Initialize gives a store that has none the state to begin with, in tx.
 func Initialize(ctx context.Context, tx *storage.Tx, ns string) error {
-	if v, err := tx.Version(ctx, stateKey(ns)); err != nil || v != 0 {
+	return initialize(ctx, tx, stateKey(ns))
+}
+
+func initialize(ctx context.Context, tx *storage.Tx, key string) error {
+	if e, err := tx.Get(ctx, key); err != nil || e.Exists() {
 		return err
 	}
 	s := State{Key: make([]byte, sha256.Size), Headers: map[string]Header{"user-agent": {}, "correlation-id": {}, "x-correlation-id": {}}}
 	rand.Read(s.Key)
-	return storage.PutJSON(tx, stateKey(ns), s)
+	return storage.PutJSON(tx, key, s)
 }
 
 // Journal is a Log beside the stored state, for one Session. Safe for concurrent
