@@ -169,6 +169,7 @@ created_time            {time}
 current_version         3
 custom_metadata         map[owner:a]
 delete_version_after    0s
+last_updated_by         map[actor:{any}]
 max_versions            5
 oldest_version          0
 updated_time            {time}
@@ -176,21 +177,27 @@ updated_time            {time}
 ====== Version 1 ======
 Key              Value
 ---              -----
+created_by       map[actor:{any}]
 created_time     {time}
+deleted_by       {any}
 deletion_time    n/a
 destroyed        true
 
 ====== Version 2 ======
 Key              Value
 ---              -----
+created_by       map[actor:{any}]
 created_time     {time}
+deleted_by       {any}
 deletion_time    n/a
 destroyed        false
 
 ====== Version 3 ======
 Key              Value
 ---              -----
+created_by       map[actor:{any}]
 created_time     {time}
+deleted_by       {any}
 deletion_time    n/a
 destroyed        false
 `},

@@ -7,9 +7,12 @@ import (
 	"slices"
 )
 
+// identityCopy copies the entities and groups of a namespace.
+type identityCopy struct{ *realm }
+
 // identities copies entities, groups and their aliases. The new server gives them IDs of its own.
 // An entity whose restriction is missing is copied disabled: without it, its next login would create an unrestricted one.
-func (r *realm) identities(ctx context.Context) error {
+func (r identityCopy) identities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
 		groups[id] = data
@@ -38,7 +41,7 @@ func (r *realm) identities(ctx context.Context) error {
 
 // eachIdentity calls do with each entity or group, and deletes those that the old server no longer has.
 // One that cannot be read may be disabled or have a deny policy, so then all logins are restricted.
-func (r *realm) eachIdentity(ctx context.Context, kind string, do func(id string, data map[string]any) error) error {
+func (r identityCopy) eachIdentity(ctx context.Context, kind string, do func(id string, data map[string]any) error) error {
 	ids, whole, err := r.names(ctx, "identity/"+kind+"/id")
 	if err != nil {
 		return err
@@ -62,7 +65,7 @@ func (r *realm) eachIdentity(ctx context.Context, kind string, do func(id string
 }
 
 // restrictGroup passes a group's missing restriction on to its members. Any login of its alias's auth method may join an external group.
-func (r *realm) restrictGroup(groups map[string]map[string]any, id, cause string) {
+func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
 	}
@@ -74,14 +77,14 @@ func (r *realm) restrictGroup(groups map[string]map[string]any, id, cause string
 }
 
 // restrictMethod withholds the auth method of an alias.
-func (r *realm) restrictMethod(alias map[string]any, cause string) {
+func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
 	if accessor := text(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
 	}
 }
 
 // entity copies an entity with its aliases.
-func (r *realm) entity(ctx context.Context, id string, data map[string]any) error {
+func (r identityCopy) entity(ctx context.Context, id string, data map[string]any) error {
 	at := "identity/entity/name/" + text(data["name"])
 	want := given(map[string]any{"metadata": data["metadata"], "policies": append([]string{}, texts(data["policies"])...), "disabled": data["disabled"]})
 	if cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.ofPolicies(data)); cause != "" && !flag(data["disabled"]) {
@@ -105,7 +108,7 @@ func (r *realm) entity(ctx context.Context, id string, data map[string]any) erro
 }
 
 // putIdentity writes an entity or a group, and returns it as the new server has it, or nil.
-func (r *realm) putIdentity(ctx context.Context, at, id string, want map[string]any) (map[string]any, error) {
+func (r identityCopy) putIdentity(ctx context.Context, at, id string, want map[string]any) (map[string]any, error) {
 	if !r.put(ctx, at, want) {
 		return nil, nil
 	}
@@ -117,7 +120,7 @@ func (r *realm) putIdentity(ctx context.Context, at, id string, want map[string]
 }
 
 // alias copies an alias to its owner, unless it is among those that the owner has. It reports whether the owner has it now.
-func (r *realm) alias(ctx context.Context, at string, owner, have any, old map[string]any) bool {
+func (r identityCopy) alias(ctx context.Context, at string, owner, have any, old map[string]any) bool {
 	accessor := r.accessors[text(old["mount_accessor"])]
 	if accessor == "" {
 		r.lose(at+"/id/"+text(old["id"]), "its auth method is not on the new server")
@@ -139,7 +142,7 @@ func (r *realm) alias(ctx context.Context, at string, owner, have any, old map[s
 }
 
 // group copies a group with its members, after the groups among them.
-func (r *realm) group(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
+func (r identityCopy) group(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
 	data := groups[id]
 	if visited[id] || data == nil {
 		return nil

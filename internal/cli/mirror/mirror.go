@@ -121,15 +121,16 @@ func (m *Mirror) realm(ctx context.Context, below string, mfa *restrictions) err
 		Mirror: m, path: below, from: inside(m.From, below), to: inside(m.To, below), accessors: map[string]string{}, entities: map[string]string{},
 		missing: newRestrictions(), mfa: &restrictions{all: mfa.all, methods: maps.Clone(mfa.methods), identities: maps.Clone(mfa.identities)},
 	}
-	mounts, err := r.enableMounts(ctx)
+	mounts, err := enableMounts(ctx, r)
 	if err != nil {
 		return err
 	}
-	parts := []func(context.Context) error{r.policies, r.sentinel, r.enforcements, r.identities}
+	access := accessCopy{r}
+	parts := []func(context.Context) error{access.policies, access.sentinel, access.enforcements, identityCopy{r}.identities}
 	for _, mount := range mounts {
 		parts = append(parts, mount.copy)
 	}
-	for _, part := range append(parts, r.oidc, r.mfaMethods, r.namespaces, r.cluster) {
+	for _, part := range append(parts, oidcCopy{r}.oidc, access.mfaMethods, r.namespaces, clusterCopy{r}.cluster) {
 		if err := part(ctx); err != nil {
 			return err
 		}

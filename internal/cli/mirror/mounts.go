@@ -24,7 +24,7 @@ type mount struct {
 var builtin = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts gives the new server the old one's mounts with their settings, and returns those whose content is to be copied.
-func (r *realm) enableMounts(ctx context.Context) (mounts []*mount, err error) {
+func enableMounts(ctx context.Context, r *realm) (mounts []*mount, err error) {
 	for _, table := range []struct{ at, class string }{{"sys/auth", "auth/"}, {"sys/mounts", ""}} {
 		all, err := r.source(ctx, table.at)
 		if err != nil {

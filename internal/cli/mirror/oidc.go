@@ -5,8 +5,11 @@ import (
 	"net/url"
 )
 
+// oidcCopy copies what a namespace has below identity/oidc.
+type oidcCopy struct{ *realm }
+
 // oidc copies the settings of identity tokens and OIDC providers. Signing keys and client secrets cannot be set through the API.
-func (r *realm) oidc(ctx context.Context) error {
+func (r oidcCopy) oidc(ctx context.Context) error {
 	const below = "identity/oidc/"
 	config, err := r.source(ctx, below+"config")
 	if err != nil {
@@ -40,7 +43,7 @@ func (r *realm) oidc(ctx context.Context) error {
 }
 
 // translateOIDC replaces what names something of the old server.
-func (r *realm) translateOIDC(kind, at string, data map[string]any) {
+func (r oidcCopy) translateOIDC(kind, at string, data map[string]any) {
 	switch kind {
 	case "role":
 		r.note(at, "its tokens have another signing key and subject: verifiers must fetch the keys again")

@@ -42,9 +42,12 @@ func (s *restrictions) ofPolicies(data map[string]any) string {
 	return ""
 }
 
+// accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
+type accessCopy struct{ *realm }
+
 // enforcements reports the login MFA that the new server lacks, and restricts the logins that it applies to.
 // It cannot be copied: the API gives no second factors, and a person without one may enrol with the password alone.
-func (r *realm) enforcements(ctx context.Context) error {
+func (r accessCopy) enforcements(ctx context.Context) error {
 	const at = "identity/mfa/login-enforcement"
 	names, whole, err := r.names(ctx, at)
 	if err != nil {
@@ -81,7 +84,7 @@ func (r *realm) enforcements(ctx context.Context) error {
 }
 
 // sentinel restricts all logins if the old server has Sentinel policies, which only Vault Enterprise has.
-func (r *realm) sentinel(ctx context.Context) error {
+func (r accessCopy) sentinel(ctx context.Context) error {
 	for _, at := range []string{"sys/policies/egp", "sys/policies/rgp"} {
 		names, err := list(ctx, r.from, at)
 		if broken(err) {
@@ -99,7 +102,7 @@ func (r *realm) sentinel(ctx context.Context) error {
 var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
 // policies copies policies and password policies.
-func (r *realm) policies(ctx context.Context) error {
+func (r accessCopy) policies(ctx context.Context) error {
 	const at = "sys/policies/acl"
 	names, whole, err := r.names(ctx, at)
 	if err != nil {
@@ -128,7 +131,7 @@ func (r *realm) policies(ctx context.Context) error {
 }
 
 // policy copies a policy, with the new accessors in its templates.
-func (r *realm) policy(ctx context.Context, at string) (copied bool, err error) {
+func (r accessCopy) policy(ctx context.Context, at string) (copied bool, err error) {
 	data, err := r.source(ctx, at)
 	if data == nil {
 		return false, err

@@ -82,12 +82,15 @@ func (r *realm) remove(ctx context.Context, at string) {
 }
 
 // mfaMethods reports the methods of login MFA.
-func (r *realm) mfaMethods(ctx context.Context) error {
+func (r accessCopy) mfaMethods(ctx context.Context) error {
 	return r.reportAll(ctx, "identity/mfa/method", "not copied, because second factors cannot be read: create it again, or import a snapshot")
 }
 
+// clusterCopy copies what only the root namespace has.
+type clusterCopy struct{ *realm }
+
 // cluster copies the settings of the whole cluster, unless the copy is of a namespace or into one.
-func (r *realm) cluster(ctx context.Context) error {
+func (r clusterCopy) cluster(ctx context.Context) error {
 	if r.path != "" || r.from.Namespace() != "" || r.to.Namespace() != "" {
 		return nil
 	}
@@ -116,7 +119,7 @@ func (r *realm) cluster(ctx context.Context) error {
 }
 
 // audit copies the audited headers, and reports the audit devices that the new server lacks.
-func (r *realm) audit(ctx context.Context) error {
+func (r clusterCopy) audit(ctx context.Context) error {
 	const at = "sys/config/auditing/request-headers"
 	config, err := r.source(ctx, at)
 	if err != nil {
