@@ -71,7 +71,7 @@ func (w *workload) leaseDatabaseUser(t *testing.T, root, application *api.Client
 	w.lease = must(application.Logical().Read("database/creds/app"))(t)
 	return &loop{name: "database lease", work: func() error {
 		renewed, err := application.Sys().Renew(w.lease.LeaseID, 0)
-		if err == nil && renewed.LeaseDuration != 1800 {
+		if err == nil && (renewed.LeaseDuration > 1800 || renewed.LeaseDuration < 1700) { // the time in the database is deducted
 			return fmt.Errorf("%w: renewed for %d seconds", errWrong, renewed.LeaseDuration)
 		}
 		return err
