@@ -56,6 +56,9 @@ func replay(t *testing.T, recording string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if recording == fullRecording {
+			dropNewerFields(e.Answer, answer)
+		}
 		if status != e.Status {
 			t.Errorf("request %d, %s %s: status %d, want %d: %v", n, e.Method, e.Path, status, e.Status, answer)
 			wrong++
@@ -69,6 +72,20 @@ func replay(t *testing.T, recording string) {
 	}
 	if err := lines.Err(); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// dropNewerFields removes from got the fields that the server has gained since the full recording, which needs a provider that
+// conda-forge lacks. The other recording checks them.
+func dropNewerFields(want, got any) {
+	wanted, _ := want.(map[string]any)
+	object, _ := got.(map[string]any)
+	for name, value := range object {
+		if inner, recorded := wanted[name]; recorded {
+			dropNewerFields(inner, value)
+		} else if slices.Contains([]string{"created_by", "last_updated_by", "subject_key_id"}, name) {
+			delete(object, name)
+		}
 	}
 }
 
