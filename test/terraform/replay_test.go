@@ -42,6 +42,10 @@ func replay(t *testing.T, recording string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	ignored := []string{"created_by", "deleted_by", "last_updated_by"} // the replay writes with another token
+	if recording == fullRecording {
+		ignored = append(ignored, "subject_key_id") // newer than this recording, whose provider conda-forge lacks
+	}
 	s := start(t)
 	seen := known{"‹host 1›": s.database.Addr()}
 	lines := bufio.NewScanner(text)
@@ -56,9 +60,8 @@ func replay(t *testing.T, recording string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if recording == fullRecording {
-			dropNewerFields(e.Answer, answer)
-		}
+		dropFields(e.Answer, ignored)
+		dropFields(answer, ignored)
 		if status != e.Status {
 			t.Errorf("request %d, %s %s: status %d, want %d: %v", n, e.Method, e.Path, status, e.Status, answer)
 			wrong++
@@ -75,15 +78,11 @@ func replay(t *testing.T, recording string) {
 	}
 }
 
-// dropNewerFields removes from got the fields that the server has gained since the full recording, which needs a provider that
-// conda-forge lacks. The other recording checks them.
-func dropNewerFields(want, got any) {
-	wanted, _ := want.(map[string]any)
-	object, _ := got.(map[string]any)
+// dropFields removes the fields with these names from a response, at any depth of objects.
+func dropFields(response any, names []string) {
+	object, _ := response.(map[string]any)
 	for name, value := range object {
-		if inner, recorded := wanted[name]; recorded {
-			dropNewerFields(inner, value)
-		} else if slices.Contains([]string{"created_by", "last_updated_by", "subject_key_id"}, name) {
+		if dropFields(value, names); slices.Contains(names, name) {
 			delete(object, name)
 		}
 	}
