@@ -469,6 +469,22 @@ export interface components {
         Keys: {
             keys: string[];
         };
+        KvAttributedVersion: {
+            created_by: components["schemas"]["KvAuthor"] | null;
+            created_time: string;
+            deleted_by: components["schemas"]["KvAuthor"] | null;
+            /** @description When it was, or will be; empty: it is not. */
+            deletion_time: string;
+            destroyed: boolean;
+        };
+        KvAuthor: {
+            /** @description Display name of its token. */
+            actor: string;
+            /** @description The entity's ID, or a hash of the token's policies. */
+            client_id?: string;
+            entity_id?: string;
+            operation: string;
+        };
         KvMetadata: {
             cas_required: boolean;
             created_time: string;
@@ -477,12 +493,14 @@ export interface components {
                 [key: string]: string;
             } | null;
             delete_version_after: string;
+            /** @description Who last wrote, deleted or undeleted a version. */
+            last_updated_by: components["schemas"]["KvAuthor"] | null;
             max_versions: number;
             oldest_version: number;
             updated_time: string;
             /** @description By number. */
             versions: {
-                [key: string]: components["schemas"]["KvVersion"];
+                [key: string]: components["schemas"]["KvAttributedVersion"];
             };
         };
         KvSecret: {
@@ -502,12 +520,6 @@ export interface components {
             subkeys: {
                 [key: string]: unknown;
             } | null;
-        };
-        KvVersion: {
-            created_time: string;
-            /** @description When it was, or will be; empty: it is not. */
-            deletion_time: string;
-            destroyed: boolean;
         };
         KvWritten: {
             created_time: string;
@@ -839,6 +851,24 @@ export interface components {
                 [key: string]: unknown;
             };
         };
+        PkiAccountBinding: {
+            directory: string;
+            eab_id: string;
+            key_type: string;
+        };
+        PkiAccountInfo: {
+            contacts: string[];
+            /** @description RFC 3339. */
+            created_time: string;
+            directory: string;
+            eab?: components["schemas"]["PkiAccountBinding"];
+            key_id: string;
+            /** @description At most 1000. */
+            orders: components["schemas"]["PkiOrderInfo"][];
+            /** @description RFC 3339; empty if it is not revoked. */
+            revoked_time: string;
+            status: string;
+        };
         PkiAcmeInfo: {
             allow_role_ext_key_usage: boolean;
             allowed_issuers: string[];
@@ -1014,6 +1044,8 @@ export interface components {
             key_type: string;
             private_key?: string;
             private_key_type?: string;
+            /** @description Only in a read. Bytes in hexadecimal, with colons. */
+            subject_key_id?: string;
         };
         PkiKeyListed: {
             is_default: boolean;
@@ -1025,6 +1057,16 @@ export interface components {
         };
         PkiListShown: {
             crl: string;
+        };
+        PkiOrderInfo: {
+            /** @description RFC 3339; empty until there is a certificate. */
+            cert_expiry: string;
+            cert_serial_number: string;
+            identifiers: string[];
+            /** @description RFC 3339. */
+            order_expiry: string;
+            order_id: string;
+            status: string;
         };
         PkiRenewalShown: {
             suggestedWindow: {
@@ -1064,6 +1106,8 @@ export interface components {
             success: boolean;
         };
         PkiStoredInfo: {
+            /** @description Of a stored certificate. Bytes in hexadecimal, with colons. */
+            authority_key_id?: string;
             ca_chain?: string;
             certificate: string;
             issuer_id?: string;
@@ -1410,6 +1454,12 @@ export interface components {
                 };
             };
             "pki/acme/directory": components["schemas"]["PkiDirectoryShown"];
+            "pki/acme/mgmt/account/keyid": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Keys"];
+            };
+            "pki/acme/mgmt/account/keyid/{keyid}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["PkiAccountInfo"];
+            };
             "pki/acme/renewal-info/{cert_id}": components["schemas"]["PkiRenewalShown"];
             "pki/cert/ca_chain": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["PkiStoredInfo"];
@@ -2767,7 +2817,7 @@ export interface components {
             type: "service" | "batch";
         };
         SysTokenRole: {
-            allowed_entity_aliases: string[];
+            allowed_entity_aliases: string[] | null;
             allowed_policies: string[];
             allowed_policies_glob: string[];
             bound_cidrs?: string[];
@@ -4408,6 +4458,13 @@ export interface components {
                 takes: {
                     after?: unknown;
                     limit?: unknown;
+                };
+            };
+            "pki/acme/mgmt/account/keyid/{keyid}": {
+                answers: null;
+                takes: {
+                    /** @enum {string} */
+                    status?: "valid" | "revoked";
                 };
             };
             "pki/acme/new-eab": {
@@ -6734,11 +6791,12 @@ export type DatabaseStaticRole = components['schemas']['DatabaseStaticRole'];
 export type Envelope = components['schemas']['Envelope'];
 export type InspectFlight = components['schemas']['InspectFlight'];
 export type Keys = components['schemas']['Keys'];
+export type KvAttributedVersion = components['schemas']['KvAttributedVersion'];
+export type KvAuthor = components['schemas']['KvAuthor'];
 export type KvMetadata = components['schemas']['KvMetadata'];
 export type KvSecret = components['schemas']['KvSecret'];
 export type KvSettings = components['schemas']['KvSettings'];
 export type KvSubkeys = components['schemas']['KvSubkeys'];
-export type KvVersion = components['schemas']['KvVersion'];
 export type KvWritten = components['schemas']['KvWritten'];
 export type MfaConstraint = components['schemas']['MFAConstraint'];
 export type MfaMethod = components['schemas']['MFAMethod'];
@@ -6784,6 +6842,8 @@ export type OidcapiRole = components['schemas']['OidcapiRole'];
 export type OidcapiScope = components['schemas']['OidcapiScope'];
 export type OidcapiTokens = components['schemas']['OidcapiTokens'];
 export type PasskeyOptions = components['schemas']['PasskeyOptions'];
+export type PkiAccountBinding = components['schemas']['PkiAccountBinding'];
+export type PkiAccountInfo = components['schemas']['PkiAccountInfo'];
 export type PkiAcmeInfo = components['schemas']['PkiAcmeInfo'];
 export type PkiAutoTidyInfo = components['schemas']['PkiAutoTidyInfo'];
 export type PkiBindingListed = components['schemas']['PkiBindingListed'];
@@ -6804,6 +6864,7 @@ export type PkiKeyInfo = components['schemas']['PkiKeyInfo'];
 export type PkiKeyListed = components['schemas']['PkiKeyListed'];
 export type PkiKeysConfig = components['schemas']['PkiKeysConfig'];
 export type PkiListShown = components['schemas']['PkiListShown'];
+export type PkiOrderInfo = components['schemas']['PkiOrderInfo'];
 export type PkiRenewalShown = components['schemas']['PkiRenewalShown'];
 export type PkiRequestInfo = components['schemas']['PkiRequestInfo'];
 export type PkiRevokedInfo = components['schemas']['PkiRevokedInfo'];

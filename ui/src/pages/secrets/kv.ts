@@ -3,7 +3,7 @@ import { useParams } from '@tanstack/react-router'
 import { type Envelope, list, readIn, remove, request, type WrapInfo, writeIn } from '../../api/client'
 import { now } from '../../api/clock'
 import { ApiError, isMissing } from '../../api/errors'
-import type { Keys, KvSecret, KvVersion } from '../../api/generated'
+import type { Keys, KvAttributedVersion, KvSecret } from '../../api/generated'
 import type { Confirmed } from '../../api/permits'
 import { mounts } from '../../api/queries'
 import type { Data } from './data'
@@ -18,7 +18,7 @@ export interface Kv {
   v2: boolean
   own?: boolean
 }
-export type { KvMetadata as Metadata, KvVersion as VersionInfo } from '../../api/generated'
+export type { KvAttributedVersion as VersionInfo, KvMetadata as Metadata } from '../../api/generated'
 /** version is 0 where there is nothing yet, and in engines of version 1; data is null when it was deleted or destroyed. */
 export interface Secret {
   data: Data | null
@@ -29,7 +29,7 @@ export interface Secret {
 }
 
 /** Deleted, and could be undeleted. The time may lie ahead. */
-export const isDeleted = (v: KvVersion | undefined) => !!v && !v.destroyed && v.deletion_time !== '' && Date.parse(v.deletion_time) <= now()
+export const isDeleted = (v: KvAttributedVersion | undefined) => !!v && !v.destroyed && v.deletion_time !== '' && Date.parse(v.deletion_time) <= now()
 
 export const at = {
   data: (kv: Kv, path: string) => kv.mount + (kv.v2 ? 'data/' : '') + path,
