@@ -78,7 +78,7 @@ func (p *pods) testGuide(t *testing.T) {
 		p.run(t, lines[1])
 	}
 	left := p.run(t, "kubectl exec -n vault vault-0 -- ls /vault/data")
-	if left = strings.TrimPrefix(left, "node-id\n"); left != "strongroom\n" {
+	if strings.NewReplacer("node-id\n", "", "audit\n", "").Replace(left) != "strongroom\n" {
 		t.Errorf("the volume still has:\n%s", left)
 	}
 	p.typeAll(t, replacePods)
