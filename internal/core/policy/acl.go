@@ -17,6 +17,7 @@ type ACL struct {
 	root  bool
 	none  bool        // a policy has DeniesAll
 	base  *ACL        // what With laid these rules over; nil
+	limit *ACL        // the same with the policies' Limits as rules, which must allow a request too; nil
 	rules []*compiled // its own, of highest priority first
 
 	// Two rules can match one path, and the one with the longer literal part
@@ -64,10 +65,21 @@ func Compile(policies ...*Policy) *ACL { return overlay(nil, policies) }
 // if all had been compiled together, and costs no more than these are long. a is
 // of Compile, and shared.
 func (a *ACL) With(policies ...*Policy) *ACL {
-	if a.root || a.none || !slices.ContainsFunc(policies, func(p *Policy) bool { return p != nil && (len(p.Rules) > 0 || p.Name == rootName || p.DeniesAll) }) {
+	if a.root || a.none || !slices.ContainsFunc(policies, func(p *Policy) bool {
+		return p != nil && (len(p.Rules)+len(p.Limits) > 0 || p.Name == rootName || p.DeniesAll)
+	}) {
 		return a
 	}
-	return overlay(a, policies)
+	with, limits := overlay(a, policies), &Policy{}
+	for _, p := range policies {
+		if p != nil {
+			limits.Rules = append(limits.Rules, p.Limits...)
+		}
+	}
+	if len(limits.Rules) > 0 {
+		with.limit = overlay(a, append(slices.Clip(policies), limits))
+	}
+	return with
 }
 
 func overlay(base *ACL, policies []*Policy) *ACL {
@@ -314,7 +326,7 @@ func operationBit(op engine.Operation) Capability {
 
 // Decide says whether op is allowed on path, which has no leading slash. A
 // List may be asked with or without a trailing slash. params gives the
-// request's parameters; it is called at most once, and only if the rule
+// request's parameters; it is called only if the rule
 // constrains them; nil stands for none. Lists and deletes need not have the
 // required parameters. Without constraints Decide does not allocate.
 func (a *ACL) Decide(op engine.Operation, path string, params func() map[string]Param) Decision {
@@ -337,12 +349,22 @@ func (a *ACL) Decide(op engine.Operation, path string, params func() map[string]
 			return Decision{}
 		}
 	}
-	return Decision{
-		Allowed:        true,
-		Sudo:           c.Capabilities&Sudo != 0,
-		MinWrappingTTL: c.MinWrappingTTL,
-		MaxWrappingTTL: c.MaxWrappingTTL,
+	d := Decision{Allowed: true, Sudo: c.Capabilities&Sudo != 0, MinWrappingTTL: c.MinWrappingTTL, MaxWrappingTTL: c.MaxWrappingTTL}
+	if d.MaxWrappingTTL > 0 && d.MinWrappingTTL == 0 { // as in Vault, either bound makes wrapping mandatory
+		d.MinWrappingTTL = time.Second
 	}
+	if a.limit != nil {
+		return d.and(a.limit.Decide(op, path, params))
+	}
+	return d
+}
+
+// and is the stricter of two decisions, of which d allows.
+func (d Decision) and(other Decision) Decision {
+	if !other.Allowed {
+		return Decision{}
+	}
+	return Decision{Allowed: true, Sudo: d.Sudo && other.Sudo, MinWrappingTTL: max(d.MinWrappingTTL, other.MinWrappingTTL), MaxWrappingTTL: lower(d.MaxWrappingTTL, other.MaxWrappingTTL)}
 }
 
 // ForbidsParameters reports whether the rule for path denies, or does not allow, one of params.
@@ -352,7 +374,7 @@ func (a *ACL) ForbidsParameters(op engine.Operation, path string, params func() 
 		return false
 	}
 	c := a.find(path, op.Lists())
-	return c != nil && c.checks && !c.permits(params())
+	return c != nil && c.checks && !c.permits(params()) || a.limit != nil && a.limit.ForbidsParameters(op, path, params)
 }
 
 // Capabilities returns what sys/capabilities answers for path: the names,
@@ -365,7 +387,13 @@ func (a *ACL) Capabilities(path string) []string {
 	case a.root:
 		return []string{rootName}
 	}
-	var caps Capability
+	if a.limit != nil {
+		return (a.capabilities(path) & a.limit.capabilities(path)).Names()
+	}
+	return a.capabilities(path).Names()
+}
+
+func (a *ACL) capabilities(path string) (caps Capability) {
 	if c := a.find(path, false); c != nil && c.Capabilities&Deny == 0 {
 		caps = c.Capabilities
 	}
@@ -375,7 +403,7 @@ func (a *ACL) Capabilities(path string) []string {
 			caps |= c.Capabilities & (List | Scan)
 		}
 	}
-	return caps.Names()
+	return caps
 }
 
 // AllowsUnder says whether anything is granted at prefix or below it, such as

@@ -16,6 +16,8 @@ type Policy struct {
 	Rules []Rule // one a path, in the order in which the paths first appear
 	// DeniesAll refuses every request of its holders, whatever their other policies say. Only Salvage sets it.
 	DeniesAll bool
+	// Limits are rules that only restrict: a request must be allowed both with them and without them. Only Fill sets them.
+	Limits []Rule
 }
 
 // Rule is what a policy says of one path.

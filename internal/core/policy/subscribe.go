@@ -27,7 +27,7 @@ func (a *ACL) Subscribes(path, eventType string) bool {
 	if a == nil || a.root {
 		return a != nil
 	}
-	if path == "" {
+	if path == "" || a.limit != nil && !a.limit.Subscribes(path, eventType) {
 		return false
 	}
 	c := a.find(path, false)

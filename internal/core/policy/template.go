@@ -116,11 +116,11 @@ func (p *Policy) Templated() bool {
 	return p != nil && slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.template != nil })
 }
 
-// Fill is what the rules of p with templates say once these stand for something,
-// for ACL.With; nil values stand for nothing. A rule of which one stands for nothing is left out. So is one with a value that
-// has a meaning of its own in paths, or else whoever chooses that value would
-// write the policy; but where such a rule denies, it denies all of the folder that
-// the template stands in.
+// Fill returns the templated rules of p with their values, for ACL.With. A rule is skipped if one of its values is missing.
+//
+// A rule with a value that is empty, or has a meaning in paths, grants nothing: whoever chooses that value would write the policy.
+// It still restricts, as one of Limits, since it may take precedence over a wider rule. If it denies, it also denies the whole folder
+// that the template is in.
 func (p *Policy) Fill(values Values) *Policy {
 	if !p.Templated() {
 		return nil
@@ -130,49 +130,65 @@ func (p *Policy) Fill(values Values) *Policy {
 		if r.template == nil {
 			continue
 		}
-		path, ok := fill(r.template, values, r.Capabilities&Deny != 0)
-		if ok {
-			r.Path, r.template = path, nil
+		f, found := fill(r.template, values)
+		r.Path, r.template = f.path, nil
+		switch {
+		case !found:
+		case !f.empty && !f.special:
 			out.Rules = append(out.Rules, r)
+		default:
+			out.Limits = append(out.Limits, r)
+			if !f.empty && r.Capabilities&Deny != 0 {
+				r.Path = f.folder + "*"
+				out.Rules = append(out.Rules, r)
+			}
 		}
 	}
 	return out
 }
 
-// Expand is text with its templates replaced; false if one stands for nothing, or for what is special in paths.
+// Expand replaces the templates in text. It returns false if a value is missing or empty, or has a meaning in paths.
 func Expand(text string, values Values) (string, bool) {
 	pieces, err := parseTemplate(text)
 	if err != nil || pieces == nil {
 		return text, err == nil
 	}
-	return fill(pieces, values, false)
+	f, found := fill(pieces, values)
+	if !found || f.empty || f.special {
+		return "", false
+	}
+	return f.path, true
 }
 
-func fill(pieces []piece, values Values, deny bool) (string, bool) {
+// filled is a templated path with its values.
+type filled struct {
+	path, folder   string // folder is where the first template is
+	empty, special bool   // one of the values is
+}
+
+// fill returns false if a value is missing.
+func fill(pieces []piece, values Values) (f filled, found bool) {
 	var b strings.Builder
-	prefix, refused := "", false
 	for i, p := range pieces {
 		if p.parts == nil {
 			b.WriteString(p.text)
 			if i == 0 {
-				prefix = p.text[:strings.LastIndexByte(p.text, '/')+1]
+				f.folder = p.text[:strings.LastIndexByte(p.text, '/')+1]
 			}
 			continue
 		}
 		if values == nil {
-			return "", false
+			return filled{}, false
 		}
 		v, ok := values(p.parts)
-		if !ok || v == "" {
-			return "", false
+		if !ok {
+			return filled{}, false
 		}
-		refused = refused || strings.ContainsFunc(v, special)
+		f.empty, f.special = f.empty || v == "", f.special || strings.ContainsFunc(v, special)
 		b.WriteString(v)
 	}
-	if refused && deny {
-		return prefix + "*", true
-	}
-	return b.String(), !refused
+	f.path = b.String()
+	return f, true
 }
 
 // special is what a templated value must not hold: wildcards, the separator of

@@ -215,7 +215,8 @@ func TestPolicyDemandsWrapping(t *testing.T) {
 			t.Errorf("wrapped for %s: %v, want %q", ttl, err, want)
 		}
 	}
-	s.Must(tok, engine.Read, "secret/metadata/app/db", "") // a maximum alone does not demand it
+	s.Fails(engine.Denied, "wrapped", tok, engine.Read, "secret/metadata/app/db", "") // a maximum alone demands it too
+	s.Wrap(tok, engine.Read, "secret/metadata/app/db", "")
 	s.Fails(engine.Denied, "permission denied", tok, engine.Read, "sys/policy/Reader", "")
 	s.Fails(engine.Denied, "permission denied", tok, engine.Read, "secret/data/app/none", "")
 }
