@@ -2,6 +2,7 @@ package token
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine/takeover"
@@ -15,6 +16,8 @@ const (
 
 	longPayloadField = 3
 	longTokenField   = 1 // within the payload
+
+	jwtPrefix = "eyJ" // how the base64url of a JSON object begins
 )
 
 // shortForm returns the token inside one of Vault's long tokens, and any other token unchanged.
@@ -22,6 +25,9 @@ const (
 // The long form has a signature, which Vault does not require and this function ignores. The secret is the short token:
 // whoever can build a long token around it could just as well send it alone.
 func shortForm(raw string) string {
+	if strings.HasPrefix(raw, jwtPrefix) {
+		return insideJWT(raw)
+	}
 	body, ok := strings.CutPrefix(raw, Prefix)
 	if !ok || len(body) <= shortBody || len(body) > maxLongBody || strings.ContainsAny(body, ".\r\n") { // base64 would skip line breaks
 		return raw
@@ -35,6 +41,22 @@ func shortForm(raw string) string {
 		return short
 	}
 	return raw
+}
+
+// insideJWT returns the token inside a wrapping token that Vault issued as a JWT, and any other token unchanged. The signature is
+// ignored for the same reason.
+func insideJWT(raw string) string {
+	parts := strings.Split(raw, ".")
+	if len(parts) != 3 || len(parts[1]) > 2*maxLongBody {
+		return raw
+	}
+	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
+	defer clear(payload)
+	var claims struct{ JTI, Type string }
+	if err != nil || json.Unmarshal(payload, &claims) != nil || claims.Type != "wrapping" || !strings.HasPrefix(claims.JTI, Prefix) {
+		return raw
+	}
+	return shortForm(claims.JTI)
 }
 
 // bytesField returns the last value of a field, or nil if the message lacks it or is malformed.

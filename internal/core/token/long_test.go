@@ -55,7 +55,7 @@ func FuzzShortForm(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, raw string) {
-		if short := shortForm(raw); short != raw {
+		if short := shortForm(raw); short != raw && !strings.HasPrefix(raw, jwtPrefix) {
 			message, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(raw, Prefix))
 			if err != nil || !strings.HasPrefix(short, Prefix) || !strings.Contains(string(message), short) {
 				t.Fatalf("%q gives %q, which it does not contain", raw, short)

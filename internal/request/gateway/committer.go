@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/password"
@@ -66,6 +67,9 @@ type passwords struct {
 // Generate implements engine.Passwords.
 func (p passwords) Generate(ctx context.Context, policy string) (string, error) {
 	e, err := p.tx.Get(ctx, password.Key(p.ns, policy))
+	if err == nil && !e.Exists() { // the API stores names in lower case, and only an import stores others
+		e, err = p.tx.Get(ctx, password.Key(p.ns, strings.ToLower(policy)))
+	}
 	if err != nil {
 		return "", err
 	}

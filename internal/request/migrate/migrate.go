@@ -80,7 +80,7 @@ func (r *run) work(ctx context.Context) error {
 		}
 	}
 	for _, in := range r.realms {
-		for _, part := range []func(context.Context, *realm) error{r.policies, identityStore{r}.identities, holders{r}.tokens, holders{r}.leases, r.quotas} {
+		for _, part := range []func(context.Context, *realm) error{r.policies, identityStore{r}.identities, identityStore{r}.checkTemplates, holders{r}.tokens, holders{r}.leases, r.quotas} {
 			if err := part(ctx, in); err != nil {
 				return fmt.Errorf("migrate: take over the namespace %q: %w", strings.TrimSuffix(in.path, "/"), err)
 			}

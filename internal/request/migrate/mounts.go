@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -56,10 +57,25 @@ func (r *run) tuneFixed(in *realm, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // it cannot be withheld
 		return engine.Invalidf("nothing was imported, because %s%s is %s", in.path, e.Path, unknownTuning(m))
 	}
-	if own, ok := in.table.Find(e.Path); ok && !in.moved {
-		own.Accessor, own.Description, own.Config = e.Accessor, e.Description, e.Config
+	own, ok := in.table.Find(e.Path)
+	if !ok {
+		return nil
+	}
+	factory := mount.System()
+	if untuned, _ := factory.Find(e.Path); untuned != nil && !sameJSON(own.Config, untuned.Config) && !sameJSON(own.Config, e.Config) {
+		return engine.Invalidf("nothing was imported: %s%s is tuned here, and an import overwrites nothing. Reset its tuning, and tune it again after the import", in.path, e.Path)
+	}
+	if own.Config = e.Config; !in.moved { // the root namespace has that accessor already
+		own.Accessor, own.Description = e.Accessor, e.Description
 	}
 	return nil
+}
+
+// sameJSON reports whether two settings are stored alike.
+func sameJSON(a, b any) bool {
+	first, _ := json.Marshal(a) // settings always encode
+	second, _ := json.Marshal(b)
+	return string(first) == string(second)
 }
 
 // unusedBuiltin reports whether m is a mount that the old server created by itself, and that holds nothing.

@@ -20,7 +20,8 @@ import (
 type policyUse struct {
 	stored       map[string]bool // the names of the old server's policies
 	ofIdentities []string        // the names that entities and groups have, without repeats
-	namesGroups  bool            // a template may depend on the name of a group
+	templated    []*policy.Policy
+	namesGroups  bool // a template may depend on the name of a group
 }
 
 // noteHeld records that an entity or group has these policies.
@@ -89,17 +90,32 @@ func (r *run) policy(ctx context.Context, tx *storage.Tx, in *realm, name string
 	case refusal != nil:
 		r.report.Note(at, fmt.Sprintf("it works as before, but this server refuses its text when you write it again: %v", refusal))
 	}
-	acls := acl.Open(in.id, in.identities)
+	if err := r.storePolicy(ctx, tx, acl.Open(in.id, in.identities), name, text); err != nil {
+		return err
+	}
+	in.policies.stored[name] = true
+	if parsed.Templated() {
+		in.policies.templated = append(in.policies.templated, parsed.Policy)
+	}
+	in.policies.namesGroups = in.policies.namesGroups || strings.Contains(text, "identity.groups")
+	return nil
+}
+
+// storePolicy stores a policy. It refuses the import if this cluster has another one of that name, since the holders of one would
+// get the other. Only an unchanged default policy is replaced.
+func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	have, found, err := acls.Text(ctx, tx, name)
 	if err != nil {
 		return err
 	}
-	if found && have != text && name != "default" {
+	switch {
+	case !found || have == text || name == "default" && policy.Current(name, have) == policy.Default:
+	case name == "default":
+		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import overwrites nothing. Write the old server's text there first", r.home.called())
+	default:
 		return engine.Invalidf("nothing was imported: %s has another policy named %q, which imported tokens and roles would get. Rename or delete it here", r.home.called(), name)
 	}
 	acls.Adopt(tx, name, text)
-	in.policies.stored[name] = true
-	in.policies.namesGroups = in.policies.namesGroups || strings.Contains(text, "identity.groups")
 	r.report.Counts["policies"]++
 	return nil
 }
@@ -115,7 +131,7 @@ func denyPaths(p *policy.Policy) string {
 }
 
 func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error {
-	below := in.prefix + "sys/password_policy/"
+	below, renamed := in.prefix+"sys/password_policy/", map[string]bool{}
 	for key, err := range r.from.Names(below) {
 		if err != nil {
 			return err
@@ -128,6 +144,15 @@ func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error 
 		if _, err := password.Parse(p.Policy); err != nil {
 			r.report.Lose(in.path+"sys/policies/password/"+name, "not imported, so nothing generates passwords with it: "+err.Error())
 			continue
+		}
+		if lower := strings.ToLower(name); lower != name { // the API here knows only lower case
+			if twin, err := r.from.Get(below + lower); err != nil {
+				return err
+			} else if twin == nil && !renamed[lower] {
+				name, renamed[lower] = lower, true
+			} else {
+				r.report.Lose(in.path+"sys/policies/password/"+name, fmt.Sprintf("engines still use it, but names ignore case here, so this path leads to the policy %q. Write it again under another name", lower))
+			}
 		}
 		r.report.Counts["password policies"]++
 		if err := w.do(ctx, func(tx *storage.Tx) error {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -27,7 +28,11 @@ type oldQuota struct {
 
 // rule is the quota as it is stored here.
 func (q *oldQuota) rule() quota.Rule {
-	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: strings.TrimPrefix(q.Namespace+q.Mount+q.Suffix, "root"), Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
+	path := q.Mount + q.Suffix
+	if q.Namespace != namespace.RootID { // the paths of the others end in a slash
+		path = q.Namespace + path
+	}
+	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: path, Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
 	if q.Type == quota.RateLimit {
 		rule.Rate, rule.Interval, rule.BlockInterval, rule.GroupBy, rule.SecondaryRate = q.Rate, q.Interval, q.BlockInterval, q.GroupBy, q.SecondaryRate
 		if rule.GroupBy == "" {
@@ -90,8 +95,13 @@ func (r *run) quotas(ctx context.Context, in *realm) error {
 	}
 	tx := storage.Begin(r.store)
 	if err := quota.Open(in.id).Change(ctx, tx, func(rules *quota.Rules) error {
-		if configured {
-			rules.Config = quota.Config{ExemptPaths: append(config.Exempt, config.Absolute...), AuditLogging: config.Audit, ResponseHeaders: config.Headers}
+		old := quota.Config{ExemptPaths: append(config.Exempt, config.Absolute...), AuditLogging: config.Audit, ResponseHeaders: config.Headers}
+		switch {
+		case !configured:
+		case sameJSON(rules.Config, quota.DefaultConfig()):
+			rules.Config = old
+		case !sameJSON(rules.Config, old):
+			r.report.Lose("sys/quotas/config", "not imported: this cluster has its own settings, which stay")
 		}
 		for _, q := range all {
 			other := q.Name

@@ -125,23 +125,13 @@ func (p *placement) keepsToken(ns, name string, value []byte) bool {
 	return true
 }
 
-// policy stores a policy, unless there is another of its name.
+// policy stores a policy of the export.
 func (p *placement) policy(ctx context.Context, w *writer, id, name, text string) error {
 	if name == policy.ResponseWrapping {
 		return nil
 	}
 	return w.do(ctx, func(tx *storage.Tx) error {
-		acls := acl.Open(id, identity.Open(id))
-		have, found, err := acls.Text(ctx, tx, name)
-		if err != nil {
-			return err
-		}
-		if found && have != text && name != "default" {
-			p.report.Lose(p.home.Path+"sys/policies/acl/"+name, "another policy of this name is here already, and stays")
-			return nil
-		}
-		p.report.Counts["policies"]++
-		return acls.Put(tx, name, text)
+		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, text)
 	})
 }
 

@@ -156,3 +156,25 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 		s.Must(s.Root, engine.Read, "secret/data/app/db", "")
 	})
 }
+
+// What an operator has set before an import stays. Where the import would need to replace it, it is refused.
+func TestOwnSettingsAreNotOverwritten(t *testing.T) {
+	old := vaultdata.Load(t, "names")
+	for _, c := range []struct{ path, body, refusal string }{
+		{"sys/policies/acl/default", `{"policy":"path \"live/secret\" { capabilities = [\"deny\"] }"}`, `"default" was changed`},
+		{"sys/auth/token/tune", `{"max_lease_ttl":"1h"}`, "auth/token/ is tuned here"},
+		{"sys/quotas/config", `{"enable_rate_limit_audit_logging":true}`, ""},
+	} {
+		old.Run(t, func(t *testing.T, s *activetest.Server) {
+			s.Must(s.Root, engine.Update, c.path, c.body)
+			before := activetest.Data(t, s.Must(s.Root, engine.Read, c.path, ""))
+			_, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{})
+			if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("%s: got %v, want %q", c.path, err, c.refusal)
+			}
+			if after := activetest.Data(t, s.Must(s.Root, engine.Read, c.path, "")); !reflect.DeepEqual(after, before) {
+				t.Errorf("%s was %v, and is %v", c.path, before, after)
+			}
+		})
+	}
+}

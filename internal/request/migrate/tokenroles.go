@@ -42,7 +42,7 @@ func (r holders) tokenRoles(ctx context.Context, in *realm, w *writer, below str
 		}
 		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"
 		r.report.Counts["token roles"]++
-		if err := w.do(ctx, func(tx *storage.Tx) error { return in.tokens.PutRole(tx, strings.ToLower(name), role) }); err != nil {
+		if err := w.do(ctx, func(tx *storage.Tx) error { return in.tokens.PutRole(tx, name, role) }); err != nil {
 			return err
 		}
 	}

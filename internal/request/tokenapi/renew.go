@@ -2,7 +2,6 @@ package tokenapi
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -50,7 +49,7 @@ func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.P
 func currentLimits(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mounted, t *token.Token) (*token.Token, error) {
 	next := *t
 	if t.FollowsRole {
-		role, err := p.Tokens.Role(ctx, c.Tx, strings.ToLower(t.Role))
+		role, err := p.Tokens.Role(ctx, c.Tx, t.Role)
 		if err != nil {
 			return nil, err
 		}
