@@ -32,7 +32,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	if !ok {
 		return nil
 	}
-	due := false
+	due, retry := false, false
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		due = false
 		s, err := loadStatic(ctx, req.Storage, name)
@@ -44,11 +44,13 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 			s.Tries, s.Planned = 0, s.Schedule.next(time.Now())
 			return s.save(req, s.Planned)
 		}
-		due = true
-		return s.intend(ctx, req)
+		due, retry = true, s.Tries > 0
+		return s.start(ctx, req)
 	})
-	if engine.KindOf(err) == engine.Invalid { // no connection, or no password policy: mended by people
-		b.logger.Warn("a password could not be changed", "role", name, "error", err)
+	if engine.KindOf(err) == engine.Invalid { // no connection, no password policy, or not allowed: an operator must correct it
+		if !retry {
+			b.logger.Warn("a password is not rotated until this is corrected", "role", name, "error", err)
+		}
 		return failed(ctx, committer, name, "", false)
 	}
 	if err != nil || !due {
@@ -64,6 +66,21 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 // have been changed already must be seen to whenever that is.
 func (s *static) late(now time.Time) bool {
 	return s.Schedule.Window > 0 && s.Doubt == 0 && now.Unix() > s.Planned+s.Schedule.Window
+}
+
+// start begins a rotation, or continues the one in flight. A role that its connection
+// does not allow gets no new password, because nobody could read it.
+func (s *static) start(ctx context.Context, req *engine.Request) error {
+	if s.Pending == "" {
+		c, err := needConnection(ctx, req.Storage, s.Connection)
+		if err != nil {
+			return err
+		}
+		if !c.allows(s.name) {
+			return c.notAllowed(s.name)
+		}
+	}
+	return s.intend(ctx, req)
 }
 
 // intend makes the password that is to be set, unless one is being set, and stores it.
@@ -202,7 +219,7 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		if s == nil {
 			return engine.Invalidf("no static role found for role name %q", name)
 		}
-		return s.intend(ctx, req)
+		return s.start(ctx, req)
 	})
 	if err != nil {
 		return nil, err
