@@ -124,9 +124,25 @@ func TestMirrorWithholds(t *testing.T) {
 
 	// The report's advice works.
 	method := must[*api.Secret](t)(v.to.Logical().Write("identity/mfa/method/totp", map[string]any{"issuer": "Example"})).Data["method_id"]
-	must[*api.Secret](t)(v.to.Logical().Write("identity/mfa/login-enforcement/held", map[string]any{"mfa_method_ids": method, "auth_method_types": "userpass"}))
-	if v.copyOnce(t); v.copied("auth/held-userpass/users/ann") == nil || v.copied("identity/entity/name/held-by-id")["disabled"] != false {
-		t.Error("logins stay withheld although the new server has the enforcement")
+	enforce := func(field string, value any) {
+		must[*api.Secret](t)(v.to.Logical().Write("identity/mfa/login-enforcement/held", map[string]any{"mfa_method_ids": method, field: value}))
+		report = v.copyOnce(t)
+	}
+	enforce("auth_method_types", "ldap") // the name alone releases nothing
+	withheld("auth/held-userpass/users/ann", "identity/entity/name/held-by-id", "identity/entity/name/held-by-group")
+	for field, value := range map[string]any{"auth_method_types": "userpass", "auth_method_accessors": v.copied("sys/auth/held-userpass")["accessor"]} {
+		must[*api.Secret](t)(v.to.Logical().Delete("identity/mfa/login-enforcement/held"))
+		if enforce(field, value); v.copied("auth/held-userpass/users/ann") == nil {
+			t.Errorf("the auth method stays withheld although %s covers it", field)
+		}
+		withheld("identity/entity/name/held-by-id", "identity/entity/name/held-by-group")
+	}
+	enforce("identity_entity_ids", v.copied("identity/entity/name/held-by-id")["id"])
+	withheld("identity/entity/name/held-by-group")
+	group := v.responses["identity/mfa/login-enforcement/held"]["identity_group_ids"].([]any)[0]
+	enforce("identity_group_ids", v.copied(fmt.Sprint("identity/group/name/", v.responses[fmt.Sprint("identity/group/id/", group)]["name"]))["id"])
+	if v.copied("identity/entity/name/held-by-id")["disabled"] != false || v.copied("identity/entity/name/held-by-group")["disabled"] != false || strings.Contains(report.Losses(100), "enforcement") {
+		t.Errorf("logins stay withheld although the new server's enforcement covers them:\n%s", report.Losses(100))
 	}
 
 	// A restriction that comes later removes the earlier copy.

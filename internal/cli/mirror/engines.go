@@ -54,6 +54,9 @@ func (m *mount) copy(ctx context.Context) error {
 	}
 	cause := m.restriction()
 	for _, name := range c.guards {
+		if m.class() == m.kind && m.hidden(ctx, name) {
+			continue
+		}
 		complete, err := m.copyAll(ctx, name)
 		if err != nil {
 			return err
@@ -90,6 +93,16 @@ func (m *mount) copy(ctx context.Context) error {
 	return nil
 }
 
+// hidden alerts if the token may not read the configuration of a secrets engine. That grants no access, so the content is still copied.
+func (m *mount) hidden(ctx context.Context, name string) bool {
+	_, err := read(ctx, m.from, m.path+name)
+	if err == nil || unset(err) || broken(err) {
+		return false
+	}
+	m.alert(m.path+name, "the token may not read it, so the mount is copied without these settings and their limits: let the token read it, and copy again")
+	return true
+}
+
 // withholdContent reports that the mount stays empty, and deletes the logins that an earlier copy has created in it.
 func (m *mount) withholdContent(ctx context.Context, c content, cause string) error {
 	m.alert(m.path, "its content is not copied, because "+cause)
@@ -103,10 +116,11 @@ func (m *mount) withholdContent(ctx context.Context, c content, cause string) er
 		return nil
 	}
 	list := m.path + c.objects[len(c.objects)-1] // of roles, users or certificates
-	names, _, err := m.names(ctx, strings.TrimSuffix(list, "/"))
+	names, whole, err := m.names(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
 	}
+	m.leftovers(ctx, whole, list, names)
 	return each(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.source(ctx, list+name)
 		if err == nil && !m.retract(ctx, list+name, data) {
@@ -139,6 +153,9 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 		return false, err
 	}
 	m.prune(ctx, whole, m.path+name, names)
+	if m.class() != m.kind && name != "crls/" { // of an auth method; a CRL only restricts
+		m.leftovers(ctx, whole, m.path+name, names)
+	}
 	return whole && !failed.Load(), nil
 }
 
@@ -273,39 +290,4 @@ func (m *mount) databaseRole(ctx context.Context, at string) (bool, error) {
 		return false, nil
 	}
 	return m.putRestricted(ctx, at, data)
-}
-
-// transitKey copies a key with all its versions and settings, if the old server gives it.
-func (m *mount) transitKey(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
-	if data == nil {
-		return false, err
-	}
-	if changed, _ := m.fresh(at, stateOf(data)); !changed {
-		return true, nil
-	}
-	compared := map[string]any{}
-	for _, name := range []string{"keys", "latest_version", "min_available_version", "min_decryption_version", "min_encryption_version", "deletion_allowed", "auto_rotate_period"} {
-		compared[name] = data[name]
-	}
-	if have, err := read(ctx, m.to, at); err == nil && have != nil && holds(have, given(compared)) {
-		return true, nil
-	}
-	if !flag(data["exportable"]) || !flag(data["allow_plaintext_backup"]) {
-		m.forget(at)
-		m.lose(at, "the key may not be read: write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
-		return false, nil
-	}
-	name := at[strings.LastIndexByte(at, '/')+1:]
-	backup, err := read(ctx, m.from, m.path+"backup/"+name)
-	if err == nil {
-		_, err = m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": true})
-	}
-	if err != nil {
-		m.forget(at)
-		m.lose(at, "the key is not copied: "+short(err))
-		return false, unless(err)
-	}
-	m.wrote()
-	return true, nil
 }

@@ -43,6 +43,7 @@ type Mirror struct {
 	news   *news
 
 	described sync.Map // by path: the parameters that the new server knows there
+	replaced  sync.Map // paths of the policies whose text on the new server this process has replaced
 }
 
 // state is what the last look has found at a path of the old server.
@@ -126,7 +127,7 @@ func (m *Mirror) realm(ctx context.Context, below string, mfa *restrictions) err
 		return err
 	}
 	access := accessCopy{r}
-	parts := []func(context.Context) error{access.policies, access.sentinel, access.enforcements, identityCopy{r}.identities}
+	parts := []func(context.Context) error{access.policies, access.sentinel, mfaCopy{r, mounts}.enforcements, identityCopy{r}.identities}
 	for _, mount := range mounts {
 		parts = append(parts, mount.copy)
 	}
@@ -144,6 +145,7 @@ func (r *realm) namespaces(ctx context.Context) error {
 	if err != nil && !unset(err) {
 		r.lose("sys/namespaces", "the old server does not list it: "+short(err))
 	}
+	r.leftovers(ctx, err == nil, "sys/namespaces/", children)
 	for _, child := range children {
 		at := "sys/namespaces/" + strings.Trim(child, "/")
 		data, err := r.source(ctx, at)

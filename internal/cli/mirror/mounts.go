@@ -34,6 +34,11 @@ func enableMounts(ctx context.Context, r *realm) (mounts []*mount, err error) {
 		if err != nil {
 			return nil, err
 		}
+		for _, name := range slices.Sorted(maps.Keys(have)) {
+			if table.class != "" && all != nil && all[name] == nil && name != "token/" {
+				r.alert(table.class+name, onlyOnTarget)
+			}
+		}
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			entry := object(all[name])
 			m := &mount{

@@ -2,6 +2,8 @@ package mirror
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,44 +47,6 @@ func (s *restrictions) ofPolicies(data map[string]any) string {
 // accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
 type accessCopy struct{ *realm }
 
-// enforcements reports the login MFA that the new server lacks, and restricts the logins that it applies to.
-// It cannot be copied: the API gives no second factors, and a person without one may enrol with the password alone.
-func (r accessCopy) enforcements(ctx context.Context) error {
-	const at = "identity/mfa/login-enforcement"
-	names, whole, err := r.names(ctx, at)
-	if err != nil {
-		return err
-	}
-	if !whole {
-		r.mfa.all = "the token may not list " + r.path + at + " on the old server"
-	}
-	for _, name := range names {
-		here, err := read(ctx, r.to, at+"/"+name)
-		if broken(err) {
-			return err
-		}
-		if here != nil {
-			continue
-		}
-		data, err := read(ctx, r.from, at+"/"+name)
-		if broken(err) {
-			return err
-		}
-		r.alert(at+"/"+name, "not copied, because second factors cannot be read: create an enforcement of this name on the new server and copy again, or import a snapshot")
-		cause := "the MFA enforcement " + r.path + name + " is not copied"
-		if err != nil {
-			r.mfa.all = cause
-		}
-		for _, method := range slices.Concat(texts(data["auth_method_types"]), texts(data["auth_method_accessors"])) {
-			r.mfa.methods[method] = cause
-		}
-		for _, id := range slices.Concat(texts(data["identity_entity_ids"]), texts(data["identity_group_ids"])) {
-			r.mfa.identities[id] = cause
-		}
-	}
-	return nil
-}
-
 // sentinel restricts all logins if the old server has Sentinel policies, which only Vault Enterprise has.
 func (r accessCopy) sentinel(ctx context.Context) error {
 	for _, at := range []string{"sys/policies/egp", "sys/policies/rgp"} {
@@ -101,6 +65,9 @@ func (r accessCopy) sentinel(ctx context.Context) error {
 // identityID matches what names an entity or a group by its ID.
 var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
+// fixedPolicies are built in, and cannot be written.
+var fixedPolicies = []string{"root", "response-wrapping", "control-group"}
+
 // policies copies policies and password policies.
 func (r accessCopy) policies(ctx context.Context) error {
 	const at = "sys/policies/acl"
@@ -112,7 +79,7 @@ func (r accessCopy) policies(ctx context.Context) error {
 		r.missing.all = "the token may not list " + r.path + at + " on the old server"
 	}
 	for _, name := range names {
-		if slices.Contains([]string{"root", "response-wrapping", "control-group"}, name) {
+		if slices.Contains(fixedPolicies, name) {
 			continue
 		}
 		copied, err := r.policy(ctx, at+"/"+name)
@@ -127,6 +94,7 @@ func (r accessCopy) policies(ctx context.Context) error {
 		r.missing.all = cause
 	}
 	r.prune(ctx, whole, at+"/", names)
+	r.leftovers(ctx, whole, at+"/", slices.Concat(names, fixedPolicies, []string{"default"}))
 	return r.each(ctx, "sys/policies/password", "password policies", "policy")
 }
 
@@ -143,12 +111,36 @@ func (r accessCopy) policy(ctx context.Context, at string) (copied bool, err err
 			return false, nil
 		}
 	}
+	foreign := r.foreignPolicy(ctx, at, rules)
 	if err := r.write(ctx, at, map[string]any{"policy": rules}); err != nil {
 		r.alert(at, "not copied, so correct it on the old server: "+short(err))
 		return false, unless(err)
 	}
+	if foreign {
+		r.replaced.Store(r.path+at, true)
+	}
+	if _, replaced := r.replaced.Load(r.path + at); replaced { // only the last report is printed
+		r.alert(at, "the new server had a different policy of this name, which is replaced: unless that was an earlier copy, check who uses it")
+	}
 	r.count("policies")
 	return true, nil
+}
+
+// initialDefault is the SHA-256 of the default policy of a new server. TestMirrorReportsReplacedPolicies fails if that changes.
+const initialDefault = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
+
+// foreignPolicy reports whether writing rules would replace a different text that this process did not write.
+func (r accessCopy) foreignPolicy(ctx context.Context, at, rules string) bool {
+	written := r.before(at)
+	if written == stateOf(map[string]any{"policy": rules}) {
+		return false
+	}
+	here, _ := read(ctx, r.to, at) // a token that may not read policies cannot compare them
+	own := text(here["policy"])
+	if own == "" || own == rules || written == stateOf(map[string]any{"policy": own}) {
+		return false
+	}
+	return at != "sys/policies/acl/default" || fmt.Sprintf("%x", sha256.Sum256([]byte(own))) != initialDefault
 }
 
 // withAccessors replaces the old accessors of mounts in a template with the new ones.

@@ -91,8 +91,11 @@ type clusterCopy struct{ *realm }
 
 // cluster copies the settings of the whole cluster, unless the copy is of a namespace or into one.
 func (r clusterCopy) cluster(ctx context.Context) error {
-	if r.path != "" || r.from.Namespace() != "" || r.to.Namespace() != "" {
+	if r.path != "" || r.from.Namespace() != "" {
 		return nil
+	}
+	if r.to.Namespace() != "" {
+		return r.omitted(ctx)
 	}
 	for _, at := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count"} {
 		if err := r.each(ctx, at, "quotas", "path", "rate", "interval", "block_interval", "role", "inheritable", "max_leases", "group_by", "secondary_rate"); err != nil {
@@ -116,6 +119,33 @@ func (r clusterCopy) cluster(ctx context.Context) error {
 		return err
 	}
 	return r.audit(ctx)
+}
+
+// omitted reports the settings of the old cluster, which a namespace of the new one cannot have.
+func (r clusterCopy) omitted(ctx context.Context) error {
+	const reason = "not copied into a namespace, because it applies to the whole cluster: set it in the root namespace if you need it"
+	for _, at := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
+		if err := r.reportAll(ctx, at, reason); err != nil {
+			return err
+		}
+	}
+	for _, setting := range []struct{ at, field string }{
+		{"sys/quotas/config", "enable_rate_limit_audit_logging"}, {"sys/quotas/config", "enable_rate_limit_response_headers"},
+		{"sys/config/cors", "enabled"}, {"sys/config/auditing/request-headers", "headers"},
+	} {
+		data, err := r.source(ctx, setting.at)
+		if err != nil {
+			return err
+		}
+		if !isZero(data[setting.field]) {
+			r.lose(setting.at, reason)
+		}
+	}
+	devices, err := r.source(ctx, "sys/audit")
+	for name := range devices {
+		r.alert("sys/audit/"+name, "audit devices are not copied: check that the root namespace of the new server has one")
+	}
+	return err
 }
 
 // audit copies the audited headers, and reports the audit devices that the new server lacks.

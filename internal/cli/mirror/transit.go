@@ -1,0 +1,146 @@
+package mirror
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"math/big"
+	"path"
+	"strconv"
+)
+
+// transitKey copies a key with all its versions and settings, if the old server gives it.
+// It replaces a key on the new server only if that is an earlier state of the same key.
+func (m *mount) transitKey(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
+	}
+	delete(data, "backup_info") // each backup changes it
+	here, err := read(ctx, m.to, at)
+	if err == nil && m.before(at) == stateOf([]any{data, here}) {
+		return true, nil
+	}
+	m.forget(at)
+	if !flag(data["exportable"]) || !flag(data["allow_plaintext_backup"]) {
+		m.lose(at, "the key may not be read: write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
+		return false, nil
+	}
+	copied := false
+	if err == nil {
+		copied, err = m.restoreKey(ctx, at, data, here)
+	}
+	if copied {
+		here, err = read(ctx, m.to, at)
+		m.remember(at, stateOf([]any{data, here}))
+	} else if err != nil {
+		m.lose(at, "the key is not copied: "+short(err))
+	}
+	return copied, unless(err)
+}
+
+// restoreKey restores the old server's backup of a key, unless that destroys key material. data and here are the key on the old and the new server.
+func (m *mount) restoreKey(ctx context.Context, at string, data, here map[string]any) (bool, error) {
+	name := path.Base(at)
+	backup, err := read(ctx, m.from, m.path+"backup/"+name)
+	if err != nil {
+		return false, err
+	}
+	if here != nil {
+		var own map[string]any
+		if flag(here["exportable"]) && flag(here["allow_plaintext_backup"]) {
+			if own, err = read(ctx, m.to, m.path+"backup/"+name); broken(err) {
+				return false, err
+			}
+		}
+		if !continues(text(backup["backup"]), text(own["backup"])) {
+			m.alert(at, "not copied: the new server keeps its key of this name, which has other versions or allows no backup to compare. It may not decrypt the old server's data: restore a backup under another name")
+			return false, nil
+		}
+		compared := map[string]any{}
+		for _, name := range []string{"latest_version", "min_available_version", "min_decryption_version", "min_encryption_version", "deletion_allowed", "auto_rotate_period"} {
+			compared[name] = data[name]
+		}
+		if holds(here, given(compared)) {
+			return true, nil
+		}
+	}
+	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": here != nil}); err != nil {
+		return false, err
+	}
+	m.wrote()
+	return true, nil
+}
+
+// continues reports whether a backup has every version of an earlier one, except the oldest, which may be trimmed.
+func continues(backup, earlier string) bool {
+	all, _, err := keyMaterial(backup)
+	own, latest, ownErr := keyMaterial(earlier)
+	if _, shared := all[latest]; err != nil || ownErr != nil || !shared {
+		return false
+	}
+	for n, sum := range own {
+		if other, ok := all[n]; ok && other != sum {
+			return false
+		}
+	}
+	return true
+}
+
+// keyVersion is the key material of one version in a backup.
+type keyVersion struct {
+	Key       []byte                `json:"key"`
+	X         *big.Int              `json:"ec_x"`
+	RSA       *struct{ N *big.Int } `json:"rsa_key"`
+	RSAPublic *struct{ N *big.Int } `json:"rsa_public_key"`
+	PublicKey string                `json:"public_key"`
+}
+
+// fingerprint identifies the version. Servers differ in which of the redundant fields they fill.
+func (v keyVersion) fingerprint() [sha256.Size]byte {
+	switch {
+	case v.RSA != nil:
+		return stateOf(v.RSA).sum
+	case v.RSAPublic != nil:
+		return stateOf(v.RSAPublic).sum
+	case v.X != nil:
+		return stateOf(v.X).sum
+	case len(v.Key) > 0:
+		return sha256.Sum256(v.Key)
+	}
+	return stateOf(v.PublicKey).sum
+}
+
+// keyMaterial returns the fingerprints of a backup's versions, by number.
+func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int, err error) {
+	var in struct {
+		Policy struct {
+			Keys   map[string]keyVersion `json:"keys"`
+			Oldest int                   `json:"min_available_version"`
+			Latest int                   `json:"latest_version"`
+		} `json:"policy"`
+		Archive struct {
+			Keys []keyVersion `json:"keys"` // from Oldest; version 0 is blank
+		} `json:"archived_keys"`
+	}
+	raw, err := base64.StdEncoding.DecodeString(backup)
+	defer clear(raw)
+	if err := errors.Join(err, json.Unmarshal(raw, &in)); err != nil {
+		return nil, 0, err
+	}
+	versions = map[int][sha256.Size]byte{}
+	for i, v := range in.Archive.Keys {
+		versions[in.Policy.Oldest+i] = v.fingerprint()
+	}
+	for name, v := range in.Policy.Keys {
+		n, err := strconv.Atoi(name)
+		if err != nil {
+			return nil, 0, err
+		}
+		versions[n] = v.fingerprint()
+	}
+	delete(versions, 0)
+	return versions, in.Policy.Latest, nil
+}
