@@ -120,7 +120,7 @@ func (m *mount) withholdContent(ctx context.Context, c content, cause string) er
 	if err != nil {
 		return err
 	}
-	m.leftovers(ctx, whole, list, names)
+	leftovers(ctx, m.realm, whole, list, names)
 	return each(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.source(ctx, list+name)
 		if err == nil && !m.retract(ctx, list+name, data) {
@@ -154,7 +154,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 	}
 	m.prune(ctx, whole, m.path+name, names)
 	if m.class() != m.kind && name != "crls/" { // of an auth method; a CRL only restricts
-		m.leftovers(ctx, whole, m.path+name, names)
+		leftovers(ctx, m.realm, whole, m.path+name, names)
 	}
 	return whole && !failed.Load(), nil
 }
@@ -173,7 +173,7 @@ func (m *mount) copier(list string) func(ctx context.Context, at string) (bool, 
 	case "database roles/":
 		return m.databaseRole
 	case "transit keys/":
-		return m.transitKey
+		return transitCopy{m}.transitKey
 	}
 	return m.object
 }

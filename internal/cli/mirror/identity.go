@@ -61,7 +61,7 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, do func(id 
 		r.lose("identity/"+kind+"/id", "the old server does not give all of them")
 	}
 	r.prune(ctx, whole, "identity/"+kind+"/name/", names)
-	r.leftovers(ctx, whole, "identity/"+kind+"/name/", names)
+	leftovers(ctx, r.realm, whole, "identity/"+kind+"/name/", names)
 	return nil
 }
 

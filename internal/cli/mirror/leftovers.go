@@ -11,7 +11,7 @@ const onlyOnTarget = "only the new server has it, and it may grant access: if it
 
 // leftovers alerts about what the new server lists below prefix and the old one does not. It does nothing unless names are all that the old one has.
 // A restarted copy cannot tell an earlier copy from the new server's own object, so it deletes neither.
-func (r *realm) leftovers(ctx context.Context, whole bool, prefix string, names []string) {
+func leftovers(ctx context.Context, r *realm, whole bool, prefix string, names []string) {
 	if !whole {
 		return
 	}
@@ -24,7 +24,7 @@ func (r *realm) leftovers(ctx context.Context, whole bool, prefix string, names 
 		exists[strings.ToLower(name)] = true
 	}
 	for _, name := range here {
-		if !exists[strings.ToLower(name)] && !r.loginEntity(ctx, prefix+name) {
+		if !exists[strings.ToLower(name)] && !loginEntity(ctx, r, prefix+name) {
 			r.alert(prefix+name, onlyOnTarget)
 		}
 	}
@@ -34,7 +34,7 @@ func (r *realm) leftovers(ctx context.Context, whole bool, prefix string, names 
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
 // loginEntity reports whether a path of the new server is an entity that a login has created, and that has no policies.
-func (r *realm) loginEntity(ctx context.Context, at string) bool {
+func loginEntity(ctx context.Context, r *realm, at string) bool {
 	if !generatedEntity.MatchString(at) {
 		return false
 	}

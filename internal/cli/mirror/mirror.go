@@ -145,7 +145,7 @@ func (r *realm) namespaces(ctx context.Context) error {
 	if err != nil && !unset(err) {
 		r.lose("sys/namespaces", "the old server does not list it: "+short(err))
 	}
-	r.leftovers(ctx, err == nil, "sys/namespaces/", children)
+	leftovers(ctx, r, err == nil, "sys/namespaces/", children)
 	for _, child := range children {
 		at := "sys/namespaces/" + strings.Trim(child, "/")
 		data, err := r.source(ctx, at)

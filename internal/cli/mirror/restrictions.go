@@ -94,7 +94,7 @@ func (r accessCopy) policies(ctx context.Context) error {
 		r.missing.all = cause
 	}
 	r.prune(ctx, whole, at+"/", names)
-	r.leftovers(ctx, whole, at+"/", slices.Concat(names, fixedPolicies, []string{"default"}))
+	leftovers(ctx, r.realm, whole, at+"/", slices.Concat(names, fixedPolicies, []string{"default"}))
 	return r.each(ctx, "sys/policies/password", "password policies", "policy")
 }
 

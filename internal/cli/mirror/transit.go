@@ -11,9 +11,12 @@ import (
 	"strconv"
 )
 
+// transitCopy copies the keys of a transit mount.
+type transitCopy struct{ *mount }
+
 // transitKey copies a key with all its versions and settings, if the old server gives it.
 // It replaces a key on the new server only if that is an earlier state of the same key.
-func (m *mount) transitKey(ctx context.Context, at string) (bool, error) {
+func (m transitCopy) transitKey(ctx context.Context, at string) (bool, error) {
 	data, err := m.source(ctx, at)
 	if data == nil {
 		return false, err
@@ -42,7 +45,7 @@ func (m *mount) transitKey(ctx context.Context, at string) (bool, error) {
 }
 
 // restoreKey restores the old server's backup of a key, unless that destroys key material. data and here are the key on the old and the new server.
-func (m *mount) restoreKey(ctx context.Context, at string, data, here map[string]any) (bool, error) {
+func (m transitCopy) restoreKey(ctx context.Context, at string, data, here map[string]any) (bool, error) {
 	name := path.Base(at)
 	backup, err := read(ctx, m.from, m.path+"backup/"+name)
 	if err != nil {
