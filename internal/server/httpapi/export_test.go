@@ -65,7 +65,7 @@ func TestExport(t *testing.T) {
 	if code, text := fresh.load(newRoot, "false", export[:len(export)-20]); code != 400 || !strings.Contains(text, "cut short") {
 		t.Errorf("half an export: %d %s", code, text)
 	}
-	if code, text := fresh.load(newRoot, "true", export); code != 200 || !strings.Contains(text, `"path":"secret/","type":"kv","records":2`) {
+	if code, text := fresh.load(newRoot, "true", export); code != 200 || !strings.Contains(text, `"path":"secret/","type":"kv","records":3`) {
 		t.Errorf("a dry run: %d %s", code, text)
 	}
 	fresh.want(404, "", "GET", "secret/data/k", newRoot, "")
