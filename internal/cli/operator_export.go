@@ -47,6 +47,7 @@ sudo on sys/storage/export.`,
 
 // receiveExport writes what the server exports to w.
 func receiveExport(ctx context.Context, client *api.Client, w io.Writer, asked map[string]any) error {
+	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return err

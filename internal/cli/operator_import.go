@@ -3,14 +3,19 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"maps"
 	"mime/multipart"
+	"net"
+	"net/http"
 	"net/url"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/hashicorp/vault/api"
 
@@ -56,8 +61,8 @@ func importCommand() *command {
 		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
-			dry := f.Bool("dry-run", false, "Change nothing, and say what would come along and what would not.")
-			strict := f.Bool("fail-on-loss", false, "Change nothing if anything would not come along.")
+			dry := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
+			strict := f.Bool("fail-on-loss", false, "Change nothing if anything would be lost.")
 			identity := f.String("identity", "", "`File` with the private key of age that opens an export.")
 			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, whose transit or static seal opens the data.")
 			var old oldServer
@@ -90,6 +95,11 @@ func importCommand() *command {
 
 // importFile imports the snapshot, data directory or export that the argument names.
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // a closed terminal must not leave an unpacked archive behind
+		defer stop()
+	}
 	file, err := c.openImport(c.args[0], identity)
 	if err != nil {
 		return err
@@ -104,9 +114,23 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	}
 	report, err := sendImport(ctx, client, file, fields)
 	if err != nil {
-		return apiError("Error importing", err)
+		return importError(err, "When the cluster is unsealed, 'vault secrets list' shows whether it has the imported mounts. If not, run this command again.")
 	}
 	return c.print(report, func() string { return describeImport(report) })
+}
+
+// importError describes a failed request to import. If the server's response was lost, it adds how to learn the outcome.
+func importError(err error, howToCheck string) error {
+	_, unknown := errors.AsType[*url.Error](err)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		unknown = false
+	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // these come from a proxy
+		unknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
+	}
+	if unknown || errors.Is(err, context.Canceled) {
+		err = fmt.Errorf("%w\n\nThe server did not report the outcome. An import is all or nothing. %s", err, howToCheck)
+	}
+	return apiError("Error importing", err)
 }
 
 // sendImport sends a form with the fields, and then file.
@@ -122,6 +146,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 		return nil, err
 	}
 	defer clear(head.Bytes())
+	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return nil, err

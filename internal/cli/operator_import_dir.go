@@ -19,6 +19,11 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	if err != nil {
 		return nil, usagef("Error reading %s: %w", name, err)
 	}
+	if dir.TakenOver {
+		dir.Close()
+		return nil, usagef("Strongroom has taken over %s, so Vault's files there lack all that was written since. To copy the current data, "+
+			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, name vault.db (Raft) or core (file backend) in the directory", name)
+	}
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {
 		dir.Close()

@@ -25,8 +25,8 @@ func (o *oldServer) declare(f *flag.FlagSet) {
 	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200, which is copied through its API instead of a file.")
 	f.StringVar(&o.namespace, "from-namespace", "", "Namespace there, of which only what is in it and below is copied.")
 	f.StringVar(&o.ca, "from-ca-cert", "", "`File` with the CA certificate of that server.")
-	f.BoolVar(&o.once, "once", false, "With -from: copy once, and don't go on with what changes.")
-	f.Var(&o.interval, "interval", "With -from: time between two looks at everything there. The default is 1m.")
+	f.BoolVar(&o.once, "once", false, "With -from: copy once and exit, without syncing later changes.")
+	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
 
 // copyFrom copies the old server, and follows it until ctx ends.

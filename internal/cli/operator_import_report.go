@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,9 @@ import (
 
 	"github.com/strongroom/strongroom/engine/takeover"
 )
+
+// countLabels replace keys of the report's counts, which must stay as they are in JSON.
+var countLabels = map[string]string{"tokens that had ended": "expired or revoked tokens, skipped"}
 
 // describeImport prints the report of an import for a person. Dangerous losses come first.
 func describeImport(r *takeover.Report) string {
@@ -23,7 +27,7 @@ func describeImport(r *takeover.Report) string {
 	parts = append(parts, table(rows))
 	var counts []string
 	for _, what := range slices.Sorted(maps.Keys(r.Counts)) {
-		counts = append(counts, fmt.Sprintf("%s: %d", what, r.Counts[what]))
+		counts = append(counts, fmt.Sprintf("%s: %d", cmp.Or(countLabels[what], what), r.Counts[what]))
 	}
 	if len(counts) > 0 {
 		parts = append(parts, strings.Join(counts, "\n"))

@@ -10,8 +10,9 @@ import (
 func TestImportReportText(t *testing.T) {
 	r := takeover.NewReport(true)
 	r.Mounts, r.Counts["tokens"] = []takeover.Mount{{Path: "kv/", Type: "kv", Records: 2}}, 3
+	r.Counts["tokens that had ended"] = 1
 	r.Note("sys/audit/file", "enable it")
-	const imported = "Path    Type    Records\n----    ----    -------\nkv/     kv      2\n\ntokens: 3\n\n"
+	const imported = "Path    Type    Records\n----    ----    -------\nkv/     kv      2\n\ntokens: 3\nexpired or revoked tokens, skipped: 1\n\n"
 	const notes, dry = "Notes and next steps:\n  sys/audit/file: enable it\n\n", "This was a dry run: nothing was changed."
 	if got := describeImport(r); got != imported+"Nothing is lost.\n\n"+notes+dry {
 		t.Errorf("without losses:\n%s", got)

@@ -94,7 +94,8 @@ func removePeerCommand() *command {
 		name: "remove-peer", synopsis: "Remove a node from the Raft cluster",
 		usage: "[options] SERVER_ID", min: 1, max: 1, output: plain,
 		help: `
-Removes a node, running or dead, and shuts it out. It can join again as a new node, with an empty storage folder.
+Removes a node, running or dead, and shuts it out. It can join again as a new node, once its data is deleted.
+That is the subdirectory "strongroom" of its storage directory if that exists, or else the whole directory.
 
     $ {cmd} vault-2`,
 		setup: func(f *flag.FlagSet) action {

@@ -57,7 +57,7 @@ func locateData(nc *node.Config, s Storage) (err error) {
 	if nc.Volume, err = inplace.Open(s.Path); err != nil {
 		return err
 	}
-	if nc.Volume == nil {
+	if nc.Volume.InRoot() {
 		nc.Dir = s.Path
 		nc.NodeID, err = ResolveNodeID(s)
 		return err

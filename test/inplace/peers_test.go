@@ -76,7 +76,7 @@ func TestRefusesPeersWithOtherData(t *testing.T) {
 	lost := "-lost-node=" + s.vaultID(odd)
 	volumes.Unpack(t, "other", odd.Data, odd.ClusterAddr)
 	s.start(odd)
-	s.fails(s.Nodes[0], importInPlace, "another cluster's data")
+	s.fails(s.Nodes[0], importInPlace, "it or this node missed a rekey", "First run the command on a node that responds")
 	s.succeeds(s.Nodes[0], importInPlace+lost)
 	s.fails(odd, "operator unseal "+s.vault.UnsealKeys[0], "was not imported from Vault's data")
 }

@@ -99,3 +99,32 @@ func TestUninitializedVaultDoesNotBlockInit(t *testing.T) {
 	s.start(n)
 	s.fails(n, "status", "is out of date and is not served")
 }
+
+// Vault needs raft/ when it returns to a volume that was replaced after the takeover.
+func TestRollbackOntoAReplacedVolume(t *testing.T) {
+	s := three(t, "crashed")
+	replaced, lost := s.Nodes[2], "-lost-node="+s.vaultID(s.Nodes[2])
+	s.stop(replaced)
+	s.must(os.RemoveAll(replaced.Data))
+	s.succeeds(s.Nodes[0], importInPlace+lost)
+	s.start(replaced)
+	s.unseal(s.Nodes[1], replaced)
+	s.must(s.AwaitVoters(t.Context(), 3))
+	if entries, err := os.ReadDir(replaced.Data); err != nil || len(entries) != 2 || entries[1].Name() != "strongroom" {
+		t.Fatalf("want only node-id and strongroom: %v, %v", entries, err)
+	}
+	s.start(replaced)
+	s.unseal(replaced)
+	s.hasSecrets(replaced, "early last late")
+
+	s.stop(s.Nodes...)
+	s.unpack("restarted", s.Nodes...)
+	s.start(s.Nodes...)
+	for _, n := range s.Nodes {
+		s.fails(n, "status", "is out of date and is not served", "added or replaced since the import")
+		s.remove(n.Data, "strongroom")
+	}
+	s.start(s.Nodes...)
+	s.succeeds(replaced, importInPlace)
+	s.hasSecrets(replaced, "again early last late")
+}

@@ -16,12 +16,13 @@ import (
 
 // data describes Vault's data as it was when this server started.
 type data struct {
-	root    string
-	storage foreign.Kind
-	seal    seal.Config // without keys
-	mark    mark
-	raft    raftState
-	peerKey ed25519.PrivateKey
+	root        string
+	storage     foreign.Kind
+	seal        seal.Config // without keys
+	sealRecords foreign.SealRecords
+	mark        mark
+	raft        raftState
+	peerKey     ed25519.PrivateKey
 }
 
 // mark changes whenever Vault writes to its data.
@@ -75,6 +76,9 @@ func readData(root string) (*data, error) {
 		d.raft.Members = append(d.raft.Members, raftMember{ID: s.ID, Address: s.Address, NonVoter: !s.Voter})
 	}
 	if d.mark, err = markOf(dir); err != nil {
+		return nil, err
+	}
+	if d.sealRecords, err = dir.SealRecords(); err != nil {
 		return nil, err
 	}
 	shared, err := dir.EncryptedRootKey()

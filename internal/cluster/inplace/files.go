@@ -32,7 +32,7 @@ func readNodeID(dir string) (string, error) {
 
 // Resume completes the files of a member at startup: the last process may have died right after it saved its identity.
 func (v *Volume) Resume() error {
-	if v == nil || v.stale || !exists(v.files().Identity()) {
+	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
 		return nil
 	}
 	if v.unreadable == nil && !exists(v.path(positionFile)) {
@@ -45,7 +45,7 @@ func (v *Volume) Resume() error {
 
 // Prepare readies the subdirectory before the node founds or joins a cluster. It removes what an interrupted import has left.
 func (v *Volume) Prepare(nodeID string) error {
-	if v == nil {
+	if v.InRoot() {
 		return nil
 	}
 	if exists(v.path(importingFile)) {

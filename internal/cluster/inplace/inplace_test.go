@@ -1,6 +1,7 @@
 package inplace
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"os"
@@ -60,6 +61,31 @@ func TestRiskCountsOnlyVotersWithALog(t *testing.T) {
 		s := survey{newest: peer{status: status{raftState: raftState{Members: members}}}, replies: c.replies}
 		if text, loses := s.risk(); loses != c.loses {
 			t.Errorf("%s: %s", name, text)
+		}
+	}
+}
+
+// The route needs no token, and reading Vault's Raft log can take seconds. Here, any read fails.
+func TestBadKeysAreRejectedWithoutReadingFiles(t *testing.T) {
+	root := t.TempDir()
+	volumes.Unpack(t, "other", root, "127.0.0.1:00001") // nothing is dialed
+	v, err := Open(root)
+	if err := errors.Join(err, os.RemoveAll(root)); err != nil {
+		t.Fatal(err)
+	}
+	keysOf := func(name string) (keys Keys) {
+		for _, text := range volumes.Load(t, name).UnsealKeys {
+			share, err := base64.StdEncoding.DecodeString(text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			keys.Shares = append(keys.Shares, share)
+		}
+		return keys
+	}
+	for want, keys := range map[string]Keys{"0 were given": {}, "not the unseal keys": keysOf("raft"), "no such file": keysOf("other")} {
+		if err := v.Authorize(t.Context(), keys); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want %q: %v", want, err)
 		}
 	}
 }

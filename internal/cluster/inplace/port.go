@@ -36,7 +36,7 @@ const (
 
 // What a connection to a cluster port can find instead of a node with the same data.
 var (
-	errOtherData    = errors.New("it has another cluster's data, or missed a rekey")
+	errOtherData    = errors.New("it responds, but it or this node missed a rekey, or has another cluster's data")
 	errMember       = errors.New("it belongs to a Strongroom cluster")
 	errOtherProgram = errors.New("it still runs Vault, or another program")
 )

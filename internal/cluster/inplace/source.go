@@ -39,7 +39,7 @@ type Source struct {
 	survey *survey
 }
 
-// Authorize checks keys against this node's data. It reads a few records, writes nothing, and asks no peer.
+// Authorize checks keys against this node's data. Anyone can call it, so it reads no file until the keys are right. It writes nothing, and asks no peer.
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
@@ -50,18 +50,13 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	if err := checkSeal(v.data.seal, keys.Auto); err != nil {
 		return err
 	}
-	dir, err := foreign.ReadDir(v.root)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	records, err := dir.SealRecords()
-	if err != nil {
-		return err
-	}
+	records := v.data.sealRecords.Snapshot()
 	defer records.Close()
 	key, err := v.data.unseal(ctx, records, keys)
 	secret.Bytes(key).Zero()
+	if err == nil {
+		_, err = foreign.Inspect(v.root) // fails if Vault has started since
+	}
 	return err
 }
 
@@ -152,7 +147,7 @@ func (s *Source) describe() error {
 	}
 	s.Seal = sealOf(barrier, recovery)
 	if info != nil && json.Unmarshal(info, &s.Name) != nil {
-		return fmt.Errorf("%w: the cluster's name is malformed", foreign.ErrDamaged)
+		return foreign.RecordError("the value at core/cluster/local/info is malformed")
 	}
 	return s.Seal.Validate()
 }

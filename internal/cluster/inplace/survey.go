@@ -65,12 +65,14 @@ func (v *Volume) survey(ctx context.Context, self Self) *survey {
 // the operator has given up.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
+	differs := false
 	for _, p := range s.sorted() {
 		if reason := p.blocks(); reason != "" {
 			blockers = append(blockers, fmt.Sprintf("  %s at %s: %s", p.ID, p.Address, reason))
 		} else if s.newest.status.hasMember(p.ID) && p.err != nil && !slices.Contains(lost, p.ID) {
 			missing = append(missing, fmt.Sprintf("  %s at %s: %v", p.ID, p.Address, p.err))
 			flags = append(flags, "-lost-node="+p.ID)
+			differs = differs || errors.Is(p.err, errOtherData)
 		}
 	}
 	if len(blockers) > 0 {
@@ -85,9 +87,13 @@ func (s *survey) check(lost []string) error {
 	}
 	if len(missing) > 0 {
 		risk, _ := s.risk()
-		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n"+
-			"Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, and the import has not run there, add %s. %s",
-			strings.Join(missing, "\n"), strings.Join(flags, " "), risk)
+		advice := "Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, and the import has not run there"
+		if differs {
+			advice = "First run the command on a node that responds, with Vault's latest keys. If it accepts them, continue there.\n" +
+				"If only this node accepts them, and the nodes that do not respond are lost for good"
+		}
+		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n%s, add %s. %s",
+			strings.Join(missing, "\n"), advice, strings.Join(flags, " "), risk)
 	}
 	return nil
 }

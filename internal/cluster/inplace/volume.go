@@ -29,13 +29,14 @@ const (
 	importingFile = "importing"       // raft/ belongs to an import that has not finished
 )
 
-// Volume is a storage directory that has Vault's data, or had it. A nil Volume is any other directory. It is safe for concurrent use.
+// Volume is a storage directory that has Vault's data, had it, or has no member's data yet. A nil Volume is any other directory. It is safe for concurrent use.
 type Volume struct {
 	root       string
 	data       *data // nil: Vault was never initialized here, or its files were deleted or cannot be read
 	unreadable error // why Vault's files cannot be read
 	stale      bool  // Vault has run since this node became a member
 
+	inRoot    atomic.Bool // this server's data goes into root itself
 	importing atomic.Bool
 	refusal   atomic.Pointer[refusal]
 }
@@ -46,7 +47,7 @@ type refusal struct {
 	at   time.Time
 }
 
-// Open inspects the storage directory root and changes nothing. It returns nil if this server keeps its data in root itself.
+// Open inspects the storage directory root and changes nothing. It returns nil if a member has its data in root itself.
 func Open(root string) (*Volume, error) {
 	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could join a cluster beside Vault's files
 		return nil, nil
@@ -54,7 +55,8 @@ func Open(root string) (*Volume, error) {
 	v := &Volume{root: root}
 	switch used := exists(v.path(nodeIDFile)); {
 	case foreign.Detect(root) == "" && !used:
-		return nil, nil
+		v.inRoot.Store(true)
+		return v, nil
 	case foreign.Detect(root) == "" || used && hasOnlyLog(root):
 		return v, nil
 	}
@@ -80,7 +82,22 @@ func exists(path string) bool {
 }
 
 // Dir is the directory of this server's own data. It may not exist yet.
-func (v *Volume) Dir() string { return filepath.Join(v.root, subdirectory) }
+func (v *Volume) Dir() string {
+	if v.InRoot() {
+		return v.root
+	}
+	return filepath.Join(v.root, subdirectory)
+}
+
+// InRoot reports whether this server keeps its data in the storage directory itself.
+func (v *Volume) InRoot() bool { return v == nil || v.inRoot.Load() }
+
+// UseSubdirectory makes a node that is not a member yet keep its data in the subdirectory. Prepare makes that durable.
+func (v *Volume) UseSubdirectory() {
+	if v != nil {
+		v.inRoot.Store(false)
+	}
+}
 
 func (v *Volume) path(name string) string { return filepath.Join(v.Dir(), name) }
 
@@ -131,6 +148,7 @@ func (v *Volume) Notice() *Notice {
 			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them first.", v.root)}
 	case v.stale:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
+			"Nodes that were added or replaced since the import may not notice this, and can serve outdated data: stop them now. "+
 			"To keep Vault's data, move %s away on every node, restart them, and run \"vault operator import -in-place\" again. "+
 			"To keep Strongroom's data and lose what Vault has written since, delete %s on every node and restart them.", v.root, v.Dir(), v.path(positionFile))}
 	case v.data == nil:

@@ -50,7 +50,7 @@ type Options struct {
 type Config struct {
 	Options
 	Files       member.Files
-	Volume      *inplace.Volume // nil unless Vault has used the storage directory
+	Volume      *inplace.Volume // nil in memory, and for a member with its data in the storage directory itself
 	ClusterAddr string          // where other nodes reach this one; "" for a node that stays alone
 	APIAddr     string          // where clients do
 	Logger      hclog.Logger
@@ -127,7 +127,7 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 	}
 	defer end()
 	if j.node.Member() != nil {
-		return false, engine.Invalidf("this node belongs to a cluster already: to join another, stop it, delete its storage folder and start it")
+		return false, engine.Invalidf("this node belongs to a cluster already: to join another, %s", member.RejoinSteps)
 	}
 	if j.config.ClusterAddr == "" {
 		return false, membership.ErrAlone
@@ -307,6 +307,9 @@ func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error
 	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge, j.config.Files.NodeID, j.config.ClusterAddr, j.wantsNoVote())
 	if err != nil {
 		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, and which one cannot be told: enter them again", inv.Seal.Threshold)
+	}
+	if inv.Origin != nil { // Vault may return to this volume, and then needs raft/ for itself
+		j.config.Volume.UseSubdirectory()
 	}
 	if err := j.config.Volume.Prepare(j.config.Files.NodeID); err != nil {
 		return nil, err

@@ -13,13 +13,26 @@ import (
 type Files struct {
 	Dir    string // "" keeps everything in memory
 	NodeID string
+	Locate func() string // if set, it replaces Dir: a new node's directory depends on the cluster that it joins
 }
 
+// Path returns the path of a file in the node's directory, or of the directory itself.
+func (f Files) Path(name ...string) string {
+	dir := f.Dir
+	if f.Locate != nil {
+		dir = f.Locate()
+	}
+	return filepath.Join(append([]string{dir}, name...)...)
+}
+
+// RejoinSteps tells the operator how a member becomes a new node. It must not suggest deleting Vault's files, which are the way back.
+const RejoinSteps = "stop it, delete its data and start it. Its data is the subdirectory \"strongroom\" of the storage directory if that exists, or else the whole directory"
+
 // Raft is the folder of the replicated state.
-func (f Files) Raft() string { return filepath.Join(f.Dir, "raft") }
+func (f Files) Raft() string { return f.Path("raft") }
 
 // Identity is the file by which the node is a member after a restart.
-func (f Files) Identity() string { return filepath.Join(f.Dir, "node-identity.pem") }
+func (f Files) Identity() string { return f.Path("node-identity.pem") }
 
 // LoadIdentity reads the node's identity; nil if it belongs to no cluster.
 func (f Files) LoadIdentity() (*cluster.Identity, error) {
@@ -33,7 +46,7 @@ func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	case err != nil:
 		return nil, fmt.Errorf("node: %w", err)
 	case id.NodeID != f.NodeID:
-		return nil, fmt.Errorf("node: the data in %s belongs to node %q, but this node is configured as %q: set node_id back, or use another path", f.Dir, id.NodeID, f.NodeID)
+		return nil, fmt.Errorf("node: the data in %s belongs to node %q, but this node is configured as %q: set node_id back, or use another path", f.Path(), id.NodeID, f.NodeID)
 	}
 	return id, nil
 }
@@ -43,7 +56,7 @@ func (f Files) SaveIdentity(id *cluster.Identity) error {
 	if f.Dir == "" {
 		return nil
 	}
-	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
+	if err := os.MkdirAll(f.Path(), 0o700); err != nil {
 		return fmt.Errorf("node: %w", err)
 	}
 	return id.Save(f.Identity())

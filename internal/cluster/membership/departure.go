@@ -179,7 +179,7 @@ func (d *Departure) leave(ctx context.Context) {
 	if d.endToRejoin() {
 		return
 	}
-	d.logger.Error("this node was removed from the cluster and serves no more; to let it join again, stop it, delete its storage folder and start it", "node_id", d.files.NodeID)
+	d.logger.Error("this node was removed from the cluster and serves no more; to let it join again, "+member.RejoinSteps, "node_id", d.files.NodeID)
 	d.removed.Store(true)
 	if d.files.Dir != "" {
 		text, _ := json.Marshal(map[string]any{"node_id": d.files.NodeID, "noticed": time.Now().UTC()})
@@ -230,7 +230,7 @@ func (d *Departure) resume() error {
 	if err := d.files.setAside(identity != nil); err != nil {
 		return fmt.Errorf("node: set the state from before this node left its cluster aside: %w", err)
 	}
-	d.logger.Info("this node had left its cluster and joins anew; what it knew before is kept", "folder", filepath.Join(d.files.Dir, asideFolder))
+	d.logger.Info("this node had left its cluster and joins anew; what it knew before is kept", "folder", d.files.Path(asideFolder))
 	return d.files.forgetIntention()
 }
 

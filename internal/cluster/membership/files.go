@@ -24,13 +24,13 @@ type intention struct {
 }
 
 // markerFile says, through a restart, that this node was removed.
-func (f leavingFiles) markerFile() string { return filepath.Join(f.Dir, "removed-from-cluster") }
+func (f leavingFiles) markerFile() string { return f.Path("removed-from-cluster") }
 
 // setAside moves the identity and then all else to asideFolder, in place of what an
 // earlier departure has left there. begin is false if an earlier process was interrupted
 // after it had moved the identity.
 func (f leavingFiles) setAside(begin bool) error {
-	aside := filepath.Join(f.Dir, asideFolder)
+	aside := f.Path(asideFolder)
 	if begin {
 		if err := os.RemoveAll(aside); err != nil {
 			return err
@@ -41,7 +41,7 @@ func (f leavingFiles) setAside(begin bool) error {
 	}
 	if begin {
 		err := os.Rename(f.Identity(), filepath.Join(aside, filepath.Base(f.Identity())))
-		if err = errors.Join(err, syncFolder(aside), syncFolder(f.Dir)); err != nil { // it goes first, after a power cut too
+		if err = errors.Join(err, syncFolder(aside), syncFolder(f.Path())); err != nil { // it goes first, after a power cut too
 			return err
 		}
 	}
@@ -50,11 +50,11 @@ func (f leavingFiles) setAside(begin bool) error {
 			return err
 		}
 	}
-	return errors.Join(syncFolder(aside), syncFolder(f.Dir))
+	return errors.Join(syncFolder(aside), syncFolder(f.Path()))
 }
 
 func (f leavingFiles) loadIntention() (*intention, error) {
-	text, err := os.ReadFile(filepath.Join(f.Dir, leavingFile))
+	text, err := os.ReadFile(f.Path(leavingFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -63,7 +63,7 @@ func (f leavingFiles) loadIntention() (*intention, error) {
 	}
 	in, err := parseIntention(text)
 	if err != nil || in.NodeID != f.NodeID {
-		return nil, fmt.Errorf("node: %s is damaged or another node's: delete it, and this node asks its cluster whether it is a member", filepath.Join(f.Dir, leavingFile))
+		return nil, fmt.Errorf("node: %s is damaged or another node's: delete it, and this node asks its cluster whether it is a member", f.Path(leavingFile))
 	}
 	return in, nil
 }
@@ -88,8 +88,8 @@ func (f leavingFiles) saveIntention(in intention) error {
 	if err != nil {
 		return fmt.Errorf("node: %w", err)
 	}
-	path := filepath.Join(f.Dir, leavingFile)
-	file, err := os.CreateTemp(f.Dir, leavingFile+".*") // mode 0600
+	path := f.Path(leavingFile)
+	file, err := os.CreateTemp(f.Path(), leavingFile+".*") // mode 0600
 	if err != nil {
 		return fmt.Errorf("node: store that this node leaves: %w", err)
 	}
@@ -100,14 +100,14 @@ func (f leavingFiles) saveIntention(in intention) error {
 	if err != nil {
 		return fmt.Errorf("node: store that this node leaves: %w", errors.Join(err, os.Remove(file.Name())))
 	}
-	return syncFolder(f.Dir)
+	return syncFolder(f.Path())
 }
 
 func (f leavingFiles) forgetIntention() error {
-	if err := os.Remove(filepath.Join(f.Dir, leavingFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(f.Path(leavingFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("node: %w", err)
 	}
-	return syncFolder(f.Dir)
+	return syncFolder(f.Path())
 }
 
 func syncFolder(path string) error {

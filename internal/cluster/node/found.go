@@ -44,7 +44,7 @@ type founder struct {
 	joiner   *join.Joiner
 	unsealer *unseal.Unsealer
 	files    member.Files
-	volume   *inplace.Volume // nil unless Vault has used the storage directory
+	volume   *inplace.Volume // may be nil
 	lock     member.Lock
 	auto     seal.Auto // nil: Shamir
 	targets  int       // nodes of retry_join
@@ -169,7 +169,7 @@ func (f *founder) abandon(made *founding) {
 		return
 	}
 	if err := os.Remove(f.files.Identity()); err != nil && !errors.Is(err, os.ErrNotExist) {
-		f.logger.Error("a failed initialization cannot be undone: move the folder away and try again", "folder", f.files.Dir, "error", err)
+		f.logger.Error("a failed initialization cannot be undone: move the folder away and try again", "folder", f.files.Path(), "error", err)
 		return
 	}
 	os.RemoveAll(f.files.Raft())

@@ -23,7 +23,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	if head, _ := file.Peek(1); string(head) == "{" {
 		return s.importExport(ctx, session, file, token, o)
 	}
-	from, err := foreign.Open(whileAlive{ctx, file}, s.dir)
+	from, err := foreign.Open(whileAlive{ctx, file}, s.files.Path())
 	if err != nil {
 		return nil, refused(err)
 	}

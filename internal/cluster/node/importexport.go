@@ -51,7 +51,7 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 
 // tempFile creates a file without a name, which is gone with the process.
 func (s *Snapshots) tempFile() (*os.File, error) {
-	file, err := os.CreateTemp(s.dir, ".import-*") // mode 0600
+	file, err := os.CreateTemp(s.files.Path(), ".import-*") // mode 0600
 	if err != nil {
 		return nil, fmt.Errorf("node: receive an export: %w", err)
 	}

@@ -19,7 +19,7 @@ import (
 // InPlace founds a cluster from the data that Vault has left in this node's storage directory.
 type InPlace struct {
 	node   *Node
-	volume *inplace.Volume // nil: an ordinary directory
+	volume *inplace.Volume // may be nil
 	lock   member.Lock
 
 	mu        sync.Mutex

@@ -33,7 +33,7 @@ import (
 type Config struct {
 	NodeID      string
 	Dir         string           // of its data; "" keeps everything in memory
-	Volume      *inplace.Volume  // nil unless Vault has used the storage directory; then Dir is Volume.Dir
+	Volume      *inplace.Volume  // if set, Volume.Dir replaces Dir
 	StorageType string           // as configured: "raft", "file" or "inmem"
 	ClusterBind string           // address the cluster port listens on; "" for a node that stays alone
 	ClusterAddr string           // the same as other nodes reach it, host:port
@@ -46,7 +46,13 @@ type Config struct {
 	Logger      hclog.Logger
 }
 
-func (c Config) files() member.Files { return member.Files{Dir: c.Dir, NodeID: c.NodeID} }
+func (c Config) files() member.Files {
+	f := member.Files{Dir: c.Dir, NodeID: c.NodeID}
+	if c.Volume != nil {
+		f.Locate = c.Volume.Dir
+	}
+	return f
+}
 
 // Session is what serves requests while the node is active.
 type Session = *active.Session
@@ -103,12 +109,12 @@ func New(config Config) *Node {
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
 		Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, n.Active, n.logger)
-	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, dir: config.Dir, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
+	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
 	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, auto: config.Unseal.Seal, targets: len(config.Join.Targets), logger: n.logger}
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr = config.APIAddr
-	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(config.Dir) }
+	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(files.Path()) }
 	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, n.Unsealer}, n.logger
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { gauges(n.ctx, emit, n.State(), n.Member(), n.Session()) })
 	return n
@@ -133,7 +139,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		if _, err := n.Enter(identity); err != nil {
 			return err
 		}
-		if err := stage.RemoveLeftovers(n.config.Dir); err != nil { // now that this process has locked the folder
+		if err := stage.RemoveLeftovers(n.config.files().Path()); err != nil { // now that this process has locked the folder
 			return err
 		}
 	}

@@ -39,7 +39,7 @@ const restoreLimit = 10 * time.Minute
 type Snapshots struct {
 	node    restorer
 	lock    member.Lock
-	dir     string                // for what is being received; "": the system's
+	files   member.Files
 	version string                // of this server
 	types   map[string]mount.Type // of mounts
 	ctx     context.Context       // ends with the node
@@ -196,7 +196,7 @@ func (s *Snapshots) replace(ctx context.Context, m *member.Member, file *os.File
 
 // spool receives r into a file without a name: it is gone with the process.
 func (s *Snapshots) spool(ctx context.Context, r io.Reader) (*os.File, error) {
-	file, err := os.CreateTemp(s.dir, ".restore-*") // mode 0600; "" is the system's folder
+	file, err := os.CreateTemp(s.files.Path(), ".restore-*") // mode 0600; "" is the system's folder
 	if err != nil {
 		return nil, fmt.Errorf("node: receive a snapshot: %w", err)
 	}
@@ -216,6 +216,9 @@ func checkSpooled(m *member.Member, file *os.File, force bool) error {
 	}
 	c, err := snapshot.Check(file, nil)
 	if errors.Is(err, snapshot.ErrDamaged) {
+		if _, seek := file.Seek(0, io.SeekStart); seek == nil && snapshot.CheckOther(file) == nil {
+			return engine.Invalidf("this is a snapshot of Vault or OpenBao, which cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
+		}
 		return engine.Invalidf("%v; nothing was changed", err)
 	}
 	if err != nil || force {

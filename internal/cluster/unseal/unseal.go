@@ -99,7 +99,7 @@ func (u *Unsealer) Seals() *Seals { return u.seals }
 // Progress is how many shares have been given, and the nonce of their collection.
 func (u *Unsealer) Progress() (shares int, nonce string) { return u.shares.Progress() }
 
-var errRemoved = engine.Errorf(engine.Unavailable, "this node was removed from the cluster: to let it join again, stop it, delete its storage folder and start it")
+var errRemoved = engine.Errorf(engine.Unavailable, "this node was removed from the cluster: to let it join again, %s", member.RejoinSteps)
 
 // Reset begins the collection anew and forgets what source has given. What others gave
 // still counts: nobody without a key can make them begin again.

@@ -5,6 +5,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,13 +58,17 @@ func Run(ctx context.Context, c Config, from *foreign.Snapshot, o Options) (*tak
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
 	}
-	return atomically(ctx, c, o, func(r *run) error {
+	report, err := atomically(ctx, c, o, func(r *run) error {
 		r.from = from
 		if err := r.plan(ctx); err != nil {
 			return err
 		}
 		return r.work(ctx)
 	})
+	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // it names the record, so the step that read it adds nothing
+		return nil, damage
+	}
+	return report, err
 }
 
 // work does all that plan has found.
@@ -75,14 +80,14 @@ func (r *run) work(ctx context.Context) error {
 				err = r.leaveOut(ctx, in, m, refusal.Error())
 			}
 			if err != nil {
-				return fmt.Errorf("migrate: take over %s%s: %w", in.path, m.apiPath(), err)
+				return fmt.Errorf("import %s%s: %w", in.path, m.apiPath(), err)
 			}
 		}
 	}
 	for _, in := range r.realms {
 		for _, part := range []func(context.Context, *realm) error{r.policies, identityStore{r}.identities, identityStore{r}.checkTemplates, holders{r}.tokens, holders{r}.leases, r.quotas} {
 			if err := part(ctx, in); err != nil {
-				return fmt.Errorf("migrate: take over the namespace %q: %w", strings.TrimSuffix(in.path, "/"), err)
+				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(in.path, "/"), "root"), err)
 			}
 		}
 	}

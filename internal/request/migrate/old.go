@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -242,6 +243,25 @@ func (r *source) readRealms() error {
 				return err
 			}
 		}
+	}
+	if err := r.requireTable("core/mounts", "logical/"); err != nil {
+		return err
+	}
+	return r.requireTable("core/auth", "auth/")
+}
+
+// requireTable fails if there are records below prefix, but no mount table at key. They would pass for the remains of disabled mounts.
+func (r *source) requireTable(key, prefix string) error {
+	for name, err := range r.from.Names(key) {
+		if err != nil || name == key || strings.HasPrefix(name, key+"/") {
+			return err
+		}
+	}
+	for _, err := range r.from.Names(prefix) {
+		if err != nil {
+			return err
+		}
+		return foreign.RecordError(fmt.Sprintf("the mount table %s is missing or empty, but %s has records", key, prefix))
 	}
 	return nil
 }

@@ -37,7 +37,19 @@ func (r *run) rest(ctx context.Context) error {
 	if err := r.unknown("", "sys/", r.report.Lose); err != nil {
 		return err
 	}
+	r.reportEmpty()
 	return r.checkOwnPolicies(ctx, r.realms[0])
+}
+
+// reportEmpty reports the empty files of the file backend. A crash or a full disk leaves them, in place of a record or as a temporary file.
+func (r *source) reportEmpty() {
+	for _, key := range r.from.Empty() {
+		report := r.report.Lose
+		if strings.HasPrefix(key, "sys/policy/") { // it may have denied something
+			report = r.report.Alert
+		}
+		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete it if a crash left it")
+	}
 }
 
 // leftBehind reports the settings that are known and never imported, and skips the bookkeeping.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -27,7 +28,7 @@ var statusCodes = map[engine.Kind]int{
 
 const (
 	sealedText        = "Vault is sealed"
-	removedText       = "Vault is sealed: this node was removed from its cluster; to let it join again, stop it, delete its storage folder and start it"
+	removedText       = "Vault is sealed: this node was removed from its cluster; to let it join again, " + member.RejoinSteps
 	uninitializedText = "Vault is not initialized: run \"vault operator init\" on one node of the cluster"
 )
 

@@ -23,6 +23,7 @@ const (
 	maxSmall  = 1 << 20  // bytes of each file beside the state
 	maxRecord = 32 << 20 // bytes of one record; Vault takes 1 MiB unless told otherwise
 	maxKey    = 32 << 10
+	maxEmpty  = 1000 // keys without a value
 )
 
 // A block of the index ends after so many records or bytes.
@@ -191,6 +192,12 @@ func (s *recordFile) index(state *bufio.Reader) error {
 			return damaged("its records are not in order")
 		}
 		last = key
+		if len(value) == 0 {
+			if s.empty = append(s.empty, key); len(s.empty) > maxEmpty {
+				return damagedRecord("over %d records are empty, such as %s", maxEmpty, key)
+			}
+			continue
+		}
 		s.note(key)
 		head = binary.AppendUvarint(head[:0], uint64(len(key)))
 		head = append(head, key...)

@@ -71,7 +71,7 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	key, ok2 := parseMessage(blob.field(5).bytes)
 	w := Wrapped{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes}
 	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
-		return Wrapped{}, damaged("a key that its seal has encrypted is missing or malformed")
+		return Wrapped{}, damagedRecord("a key that its seal has encrypted is missing or malformed")
 	}
 	return w, nil
 }
@@ -124,7 +124,7 @@ func (s *Snapshot) wrapped(path string) (Wrapped, error) {
 		return Wrapped{}, err
 	}
 	if !found {
-		return Wrapped{}, damaged("%s is missing", path)
+		return Wrapped{}, damagedRecord("%s is missing", path)
 	}
 	sealing, err := newSealing(c, r.value)
 	return sealing.Root, err

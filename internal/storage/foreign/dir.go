@@ -26,6 +26,8 @@ const (
 	logFile    = "raft/raft.db"
 	nodeIDFile = "node-id"
 	coreDir    = "core"
+
+	identityFile = "node-identity.pem" // Strongroom's
 )
 
 // ErrInUse means that a running server has the directory open.
@@ -77,6 +79,7 @@ type Info struct {
 	ClusterName string    // only newer versions store it unencrypted
 	Fingerprint string    // the same on all nodes of a cluster: a hash of its encrypted ID. "" before the first unseal
 	Modified    time.Time // of vault.db; zero for File
+	TakenOver   bool      // a member of a Strongroom cluster has its data there too. It is false if the path selects the backend
 
 	// The rest is for Raft.
 	NodeID  string   // "" if Vault's configuration set node_id, which Vault then does not store
@@ -124,9 +127,20 @@ func ReadDir(path string) (*Dir, error) {
 		return readRaftDir(path)
 	case filepath.Base(path) == coreDir && hasFileData(filepath.Dir(path)):
 		return readFileDir(filepath.Dir(path))
-	case Detect(path) == File:
+	}
+	d, err := readEitherBackend(path)
+	if err == nil {
+		d.TakenOver = exists(path, "strongroom/"+identityFile) || exists(path, identityFile)
+	}
+	return d, err
+}
+
+// readEitherBackend opens the backend that has data in the directory path.
+func readEitherBackend(path string) (*Dir, error) {
+	switch Detect(path) {
+	case File:
 		return readFileDir(path)
-	case Detect(path) == "":
+	case "":
 		return nil, damagedDir("%s has neither %s nor core/_keyring: name the path of Vault's storage stanza", path, stateFile)
 	}
 	d, err := readRaftDir(filepath.Join(path, stateFile))

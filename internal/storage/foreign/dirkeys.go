@@ -6,13 +6,23 @@ import (
 	"slices"
 )
 
-// SealRecords returns a snapshot of only the records that Unseal, UnsealAuto and VerifyRecovery read. It checks keys without a copy of the data.
-func (d *Dir) SealRecords() (*Snapshot, error) {
-	s := &Snapshot{recordFile: recordFile{seen: make([]uint64, 1), last: loaded{at: 1}}} // its only block is in memory, so it needs no file
+// SealRecords are the encrypted records that Unseal, UnsealAuto and VerifyRecovery read. They check keys without the rest of the data.
+type SealRecords struct{ records recordFile }
+
+// Snapshot returns a new, sealed snapshot of the records.
+func (r SealRecords) Snapshot() *Snapshot {
+	s := &Snapshot{recordFile: r.records}
+	s.seen = make([]uint64, 1)
+	return s
+}
+
+// SealRecords copies those records into memory. They stay valid after Close.
+func (d *Dir) SealRecords() (SealRecords, error) {
+	s := recordFile{last: loaded{at: 1}} // its only block is in memory, so it needs no file
 	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
 		value, err := d.from.get(key)
 		if err != nil {
-			return nil, err
+			return SealRecords{}, err
 		}
 		if value == nil {
 			continue
@@ -22,7 +32,7 @@ func (d *Dir) SealRecords() (*Snapshot, error) {
 			s.last.bytes = append(binary.AppendUvarint(s.last.bytes, uint64(len(part))), part...)
 		}
 	}
-	return s, nil
+	return SealRecords{s}, nil
 }
 
 // EncryptedRootKey returns the stored ciphertext of the root key, or of the keyring in a cluster from before Vault 1.3.

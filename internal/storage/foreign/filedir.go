@@ -85,7 +85,7 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 		var value []byte
 		if strings.HasSuffix(name, "/") {
 			err = f.walk(prefix+name, visit)
-		} else if value, err = f.read(prefix + name); value != nil {
+		} else if value, err = f.read(prefix + name); err == nil { // an empty file too, so that the import can report it
 			err = visit(prefix+name, value)
 		}
 		if errors.Is(err, fs.ErrNotExist) {

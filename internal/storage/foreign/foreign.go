@@ -31,6 +31,20 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
+// RecordError is an ErrDamaged about the stored records, whether they come from a snapshot or a directory.
+type RecordError string
+
+func (e RecordError) Error() string {
+	return "Vault's data is damaged: " + string(e) + ". Restore that record from a backup, or use another snapshot or another node's directory"
+}
+
+// Is makes it match ErrDamaged.
+func (e RecordError) Is(target error) bool { return target == ErrDamaged }
+
+func damagedRecord(format string, args ...any) error {
+	return RecordError(fmt.Sprintf(format, args...))
+}
+
 // Snapshot is an opened snapshot. It is used by one goroutine at a time.
 type Snapshot struct {
 	Taken time.Time // when its last entry was written, as far as the archive says; zero: unknown
@@ -50,6 +64,7 @@ type recordFile struct {
 	blocks []block
 	seen   []uint64     // a bit for each record that was asked for
 	hidden map[int]bool // numbers of the records that are temporary files
+	empty  []string     // keys without a value, which are not records
 	last   loaded
 }
 
@@ -78,6 +93,9 @@ func (s *Snapshot) Close() error {
 
 // Len is the number of records.
 func (s *Snapshot) Len() int { return s.count }
+
+// Empty returns the keys that have no value: empty files of the file backend. Vault treats them as missing, and so does Get.
+func (s *Snapshot) Empty() []string { return s.empty }
 
 // record is a stored pair. Its value is valid until the next is read.
 type record struct {

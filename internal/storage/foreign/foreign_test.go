@@ -127,7 +127,7 @@ func TestIndex(t *testing.T) {
 	sizes := map[string]int{}
 	for n := range 500 {
 		key := fmt.Sprintf("k/%04d", 2*n)
-		sizes[key] = n * n % 9001
+		sizes[key] = n*n%9001 + 1
 		state = append(state, entry(key, bytes.Repeat([]byte{byte(n)}, sizes[key]))...)
 	}
 	s, err := Open(bytes.NewReader(archive(t, state)), t.TempDir())

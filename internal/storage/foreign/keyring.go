@@ -47,7 +47,7 @@ func (s *Snapshot) Seal() (Seal, error) {
 
 func parseSeal(value []byte) (c Seal, err error) {
 	if json.Unmarshal(value, &c) != nil {
-		return Seal{}, damaged("it does not say how it is sealed")
+		return Seal{}, damagedRecord("it does not say how it is sealed (%s)", sealPath)
 	}
 	return c, nil
 }
@@ -55,7 +55,7 @@ func parseSeal(value []byte) (c Seal, err error) {
 // combine returns the key that the first shares combine to.
 func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	if s.Threshold < 1 || s.Threshold > 255 {
-		return nil, damaged("it needs %d unseal keys", s.Threshold)
+		return nil, damagedRecord("it needs %d unseal keys", s.Threshold)
 	}
 	if len(shares) < s.Threshold {
 		return nil, fmt.Errorf("%w: %d of its %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
@@ -127,7 +127,7 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 	var keys [][]byte
 	if err := json.Unmarshal(plain, &keys); err != nil || len(keys) == 0 {
-		return nil, damaged("its root key is malformed")
+		return nil, damagedRecord("its root key is malformed")
 	}
 	return keys[0], nil
 }
@@ -145,7 +145,7 @@ func (s *Snapshot) openRing(root secret.Bytes) error {
 		return err
 	}
 	if !found {
-		return damaged("it has no keyring")
+		return damagedRecord("it has no keyring")
 	}
 	first, err := newCipher(root)
 	if err != nil {
@@ -163,12 +163,12 @@ func (s *Snapshot) openRing(root secret.Bytes) error {
 		}
 	}
 	if err := json.Unmarshal(plain, &stored); err != nil || len(stored.Keys) == 0 {
-		return damaged("its keyring is malformed")
+		return damagedRecord("its keyring is malformed")
 	}
 	s.ring, s.keys = keyring{}, map[uint32]secret.Bytes{}
 	for _, k := range stored.Keys {
 		if s.ring[k.Term], err = newCipher(k.Value); err != nil {
-			return damaged("its keyring is malformed")
+			return damagedRecord("its keyring is malformed")
 		}
 		s.keys[k.Term] = k.Value
 	}
@@ -198,7 +198,7 @@ const boxHead = 5
 // open decrypts a stored value. Version 2 of the form binds it to its path.
 func (k keyring) open(path string, box []byte) ([]byte, error) {
 	if len(box) < boxHead+12 {
-		return nil, damaged("the value at %s is malformed", path)
+		return nil, damagedRecord("the value at %s is malformed", path)
 	}
 	c := k[binary.BigEndian.Uint32(box)]
 	var bound []byte
@@ -207,15 +207,15 @@ func (k keyring) open(path string, box []byte) ([]byte, error) {
 	case 2:
 		bound = []byte(path)
 	default:
-		return nil, damaged("the value at %s is in a form that is not known (%d)", path, box[4])
+		return nil, damagedRecord("the value at %s is in a form that is not known (%d)", path, box[4])
 	}
 	if c == nil {
-		return nil, damaged("the value at %s is under a key that the snapshot does not have", path)
+		return nil, damagedRecord("the value at %s is under a key that the keyring does not have", path)
 	}
 	nonce := box[boxHead : boxHead+c.NonceSize()]
 	plain, err := c.Open(nil, nonce, box[boxHead+c.NonceSize():], bound)
 	if err != nil {
-		return nil, damaged("the value at %s was altered", path)
+		return nil, damagedRecord("the value at %s was altered", path)
 	}
 	return plain, nil
 }
