@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 
 	"github.com/hashicorp/vault/api"
 
@@ -63,22 +62,7 @@ func (c *call) vaultKeys(ctx context.Context, status *sealStatus) ([]string, err
 	if status.RecoverySeal {
 		what = "Recovery Key"
 	}
-	if c.ReadPassword == nil {
-		text, err := c.pipedSecret(what)
-		if err != nil {
-			return nil, err
-		}
-		return pipedKeys(text), nil
-	}
-	var keys []string
-	for n := range status.T {
-		key, err := c.secretInput(ctx, fmt.Sprintf("Vault's %s %d of %d", what, n+1, status.T))
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, key)
-	}
-	return keys, nil
+	return c.sharesInput(ctx, what, status.T)
 }
 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {

@@ -24,7 +24,7 @@ func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig str
 		if sealConfig != "" {
 			return nil, usagef("This data is not under an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys", sealing.Threshold)
 		}
-		keys, err := c.unsealKeys(ctx, sealing.Threshold)
+		keys, err := c.sharesInput(ctx, "Unseal Key", sealing.Threshold)
 		return url.Values{"key": keys}, err
 	}
 	var key []byte
@@ -39,17 +39,18 @@ func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig str
 	return url.Values{"unwrapped_key": {base64.StdEncoding.EncodeToString(key)}}, nil
 }
 
-func (c *call) unsealKeys(ctx context.Context, threshold int) ([]string, error) {
+// sharesInput prompts for threshold key shares, or reads them from stdin. what is "Unseal Key" or "Recovery Key".
+func (c *call) sharesInput(ctx context.Context, what string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
-		text, err := c.pipedSecret("Unseal Key")
+		text, err := c.pipedSecret(what)
 		if err != nil {
-			return nil, err
+			return nil, usagef("Cannot read the old cluster's keys from stdin. Pipe them in, one per line, or run the command in a terminal")
 		}
-		return pipedKeys(text), nil
+		return pipedKeys(text)
 	}
 	var keys []string
 	for n := range threshold {
-		key, err := c.secretInput(ctx, fmt.Sprintf("Unseal Key %d of %d of the old cluster", n+1, threshold))
+		key, err := c.secretInput(ctx, fmt.Sprintf("%s %d of %d of the old cluster", what, n+1, threshold))
 		if err != nil {
 			return nil, err
 		}
@@ -60,17 +61,20 @@ func (c *call) unsealKeys(ctx context.Context, threshold int) ([]string, error) 
 
 // pipedKeys returns the keys in text: one per line, or the JSON of an init or rekey.
 // Recovery keys count too, because a migration away from an auto seal turns them into unseal keys.
-func pipedKeys(text string) []string {
+func pipedKeys(text string) ([]string, error) {
 	var response map[string]json.RawMessage
 	if json.Unmarshal([]byte(text), &response) == nil {
 		for _, name := range []string{"unseal_keys_b64", "keys_base64", "recovery_keys_b64", "recovery_keys_base64"} {
 			var keys []string
 			if json.Unmarshal(response[name], &keys) == nil && len(keys) > 0 {
-				return keys
+				return keys, nil
 			}
 		}
 	}
-	return strings.Fields(text)
+	if strings.Contains(text, "{") {
+		return nil, usagef("The JSON on stdin is malformed or has no keys. Pipe in the unchanged output of 'operator init -format=json', or one key per line")
+	}
+	return strings.Fields(text), nil
 }
 
 // unwrappedKey reads the result of the command that unwrapHelp prints, and checks it.
