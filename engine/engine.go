@@ -213,7 +213,7 @@ type Grant struct {
 	DisplayName     string            // the mount's name is put before it
 	Metadata        map[string]string // shown with the token and in audit
 	Alias           string            // the name of the caller in this method
-	AliasMetadata   map[string]string // stored with the alias, for policy templates; nil: Metadata
+	AliasMetadata   map[string]string `json:",omitempty"` // stored with the alias, for policy templates; nil: Metadata
 	Groups          []string          // the names in this method of the groups that the caller is in
 	TTL             time.Duration     // 0: the mount's default
 	MaxTTL          time.Duration     // 0: the mount's maximum
