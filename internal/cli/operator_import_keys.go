@@ -14,7 +14,7 @@ import (
 // foreignKeys returns the form fields that open file: its unseal keys, or the key that its auto seal has unwrapped.
 func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.opened == nil {
-		return nil, usagef("What is on stdin is no export. Name the file of a snapshot: stdin may have its keys")
+		return nil, usagef("The data on stdin is not an export. Name the file of a snapshot: stdin may have its keys")
 	}
 	sealing, err := file.sealing()
 	if err != nil {

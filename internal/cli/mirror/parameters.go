@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// informational reports whether a field of a response is no setting, or tunes what the new server does not need.
+// informational reports whether a field of a response is not a setting, or tunes what the new server does not need.
 func informational(name string, value any) bool {
 	return name == "schema" && value == "openldap" || slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
