@@ -35,7 +35,10 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
     return (
       <div className="front-card stack">
         <h1>This node was removed</h1>
-        <Note kind="bad">It is no longer part of its cluster and cannot be unsealed. To rejoin, stop it, delete its data and start it again. Its data is the subdirectory “strongroom” of the storage directory if that exists, or else the whole directory.</Note>
+        <Note kind="bad">
+          It is no longer part of its cluster and cannot be unsealed. To rejoin, stop it, delete its data and start it again. Its data is the subdirectory
+          “strongroom” of the storage directory if that exists, or else the whole directory.
+        </Note>
       </div>
     )
   const auto = status.recovery_seal // then people hold shares of the recovery key
