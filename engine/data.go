@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -19,8 +20,8 @@ type Type int
 const (
 	String     Type = iota
 	Name            // text, folded to lower case
-	Int             // a number, or its text
-	Bool            // true, false, or what strconv.ParseBool takes
+	Int             // a number, also as a string; "" is 0
+	Bool            // true, false, or what strconv.ParseBool takes; "" is false, but refused if the default is true
 	Duration        // seconds, or text such as "90", "24h", "30d"; not negative
 	StringList      // a list, or text separated by commas
 	StringMap       // an object of texts, or a list of "k=v"
@@ -156,6 +157,10 @@ func (d *Data) decodeBody(body []byte) (unknown []string, err error) {
 // set converts raw to the field's type.
 func (d *Data) set(f Field, raw json.RawMessage) error {
 	v, err := convert(f.Type, raw)
+	if f.Default == true && string(raw) == `""` {
+		// Most such flags are checks, such as bind_secret_id. A script's unset variable must not turn one off.
+		err = fmt.Errorf("it is empty: send true or false, or leave it out")
+	}
 	if err != nil {
 		return Invalidf("Field validation failed: error converting input for field %q: %v", f.Name, err)
 	}
@@ -256,7 +261,7 @@ func convert(t Type, raw json.RawMessage) (any, error) {
 	case Name:
 		return strings.ToLower(text), nil
 	case Int:
-		n, err := strconv.ParseInt(text, 10, 64)
+		n, err := strconv.ParseInt(cmp.Or(text, "0"), 10, 64)
 		if err != nil {
 			if f, ferr := strconv.ParseFloat(text, 64); ferr == nil && f >= -1<<63 && f < 1<<63 && f == math.Trunc(f) {
 				return int64(f), nil
@@ -265,7 +270,7 @@ func convert(t Type, raw json.RawMessage) (any, error) {
 		}
 		return n, nil
 	case Bool:
-		b, err := strconv.ParseBool(strings.ToLower(text))
+		b, err := strconv.ParseBool(cmp.Or(strings.ToLower(text), "false"))
 		if err != nil {
 			return nil, fmt.Errorf("true or false is needed")
 		}

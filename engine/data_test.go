@@ -49,7 +49,9 @@ func TestDecodeTypes(t *testing.T) {
 		{body: `{"i":"NaN"}`, err: invalid("i", whole)},
 		{body: `{"i":"Inf"}`, err: invalid("i", whole)},
 		{body: `{"i":"secret"}`, err: invalid("i", whole)},
-		{body: `{"i":""}`, err: invalid("i", whole)},
+		{body: `{"i":""}`, want: int64(0)},
+		{body: `{"i":" "}`, err: invalid("i", whole)},
+		{body: `{"b":""}`, want: false},
 		{body: `{"b":true}`, want: true},
 		{body: `{"b":"TRUE"}`, want: true},
 		{body: `{"b":0}`, want: false},
@@ -230,5 +232,19 @@ func TestParseDuration(t *testing.T) {
 		if why, ok := want.(string); ok && (err == nil || err.Error() != why) {
 			t.Errorf("%q: got %s %v, want %s", text, got, err, why)
 		}
+	}
+}
+
+func TestEmptyStringDoesNotTurnOffADefault(t *testing.T) {
+	fields := []Field{{Name: "check", Type: Bool, Default: true}, {Name: "flag", Type: Bool}, {Name: "version", Type: Int}}
+	if _, _, err := Decode(fields, []byte(`{"check":""}`), nil, nil); KindOf(err) != Invalid {
+		t.Errorf("in the body: %v", err)
+	}
+	if _, _, err := Decode(fields, nil, map[string][]string{"check": {""}}, nil); KindOf(err) != Invalid {
+		t.Errorf("in the query: %v", err)
+	}
+	d, _, err := Decode(fields, nil, map[string][]string{"flag": {""}, "version": {""}}, nil)
+	if err != nil || !d.Bool("check") || d.Bool("flag") || d.Int("version") != 0 {
+		t.Errorf("got %v, %v", d, err)
 	}
 }
