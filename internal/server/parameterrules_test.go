@@ -56,7 +56,7 @@ func (s *fullServer) sendEveryWay(o apiOperation, token string, params map[strin
 		responses = map[string]*httptest.ResponseRecorder{"query": s.send(o.method, path+toQuery(params), token, "")}
 	case o.method != http.MethodPost && o.method != http.MethodPatch:
 		responses["query"] = s.send(o.method, path+toQuery(params), token, "")
-	case strings.HasSuffix(path, "/authorize"):
+	case o.method == http.MethodPost:
 		responses["form"] = s.send(o.method, path, token, toQuery(params)[1:], "Content-Type", "application/x-www-form-urlencoded")
 	}
 	return responses

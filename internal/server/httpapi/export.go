@@ -25,11 +25,13 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	if err != nil || len(body) > maxExportBody {
 		return engine.Errorf(engine.TooLarge, "the parameters have over %d bytes, or were cut short", maxExportBody)
 	}
-	x.body = body
+	if x.body, err = x.bodyAsJSON(body); err != nil {
+		return err
+	}
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
 	}
-	in, err := sys.ParseExport(body)
+	in, err := sys.ParseExport(x.body)
 	if err != nil {
 		return err
 	}

@@ -180,12 +180,13 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	}
 	body, release, err := h.config.Bodies.read(ctx, w, r, h.config.MaxBody, patience, func() bool { return h.knows(x) })
 	defer release()
-	if err != nil {
-		h.respondError(w, x.id, err)
-		return
+	if err == nil {
+		x.body, err = x.bodyAsJSON(body)
 	}
-	x.body = x.unformed(body)
-	if err := h.config.JSON.check(x.body); err != nil {
+	if err == nil {
+		err = h.config.JSON.check(x.body)
+	}
+	if err != nil {
 		h.respondError(w, x.id, err)
 		return
 	}

@@ -1,7 +1,11 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
+	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -11,7 +15,7 @@ import (
 // (https://developer.hashicorp.com/vault/docs/configuration/listener/tcp).
 type JSONLimits struct {
 	Depth    int // of nesting; 300
-	String   int // bytes of one string, as it is written; 1 MiB
+	String   int // bytes of one string, after its escapes are decoded; 1 MiB
 	Entries  int // members of one object; 10,000
 	Elements int // of one array; 10,000
 	Values   int // in the whole body; 500,000. Each costs a hash of 78 bytes in an audit record
@@ -30,7 +34,7 @@ func (l JSONLimits) check(body []byte) error {
 		switch c := body[i]; c {
 		case '"':
 			end := closing(body, i+1)
-			if end-i-1 > text {
+			if end-i-1 > text && countedLength(body[i+1:min(end, len(body))]) > text {
 				return engine.Invalidf("a string of the JSON body has over %d bytes (max_json_string_value_length)", text)
 			}
 			i = end
@@ -72,4 +76,36 @@ func closing(body []byte, i int) int {
 		}
 	}
 	return i
+}
+
+// ciphertextOverhead is more than transit adds to the base64 of a plaintext: prefix, nonce, padding and tag.
+const ciphertextOverhead = 256
+
+// countedLength is the length of a JSON string, given without its quotes, that the limit applies to. An escape counts as
+// the bytes that it stands for. A transit ciphertext counts without its overhead, so that whatever was encrypted can be decrypted.
+func countedLength(s []byte) int {
+	n := 0
+	if bytes.HasPrefix(s, []byte("vault:v")) {
+		n = -ciphertextOverhead
+	}
+	for {
+		i := bytes.IndexByte(s, '\\')
+		if i < 0 {
+			return n + len(s)
+		}
+		written, decoded := escapeLength(s[i:])
+		n, s = n+i+decoded, s[i+written:]
+	}
+}
+
+// escapeLength returns the length of the escape at the start of s, as it is written and decoded.
+func escapeLength(s []byte) (written, decoded int) {
+	if len(s) < 6 || s[1] != 'u' {
+		return min(2, len(s)), 1
+	}
+	code, _ := strconv.ParseUint(string(s[2:6]), 16, 16) // the JSON parser refuses a bad one
+	if utf16.IsSurrogate(rune(code)) {
+		return 6, 2 // half of a character of four bytes
+	}
+	return 6, utf8.RuneLen(rune(code))
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"encoding/asn1"
 	"encoding/base64"
 	"encoding/json"
@@ -8,39 +9,61 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"unicode/utf8"
+
+	"github.com/strongroom/strongroom/engine"
 )
 
-// takesForms are the paths to which OpenID Connect has browsers and applications send forms: a login at another provider, and this server's own provider.
-var takesForms = regexp.MustCompile(`/oidc/callback$|(^|/)identity/oidc/provider/[^/]+/(authorize|token|userinfo)$`)
+// oidcForms are the paths to which OpenID Connect sends forms: a login at another provider, and this server's own provider.
+var oidcForms = regexp.MustCompile(`/oidc/callback$|(^|/)identity/oidc/provider/[^/]+/(authorize|token|userinfo)$`)
 
-// unformed is body in JSON where it is of a form that another standard has clients send: an OCSP question, or a form of OpenID Connect.
-// Elsewhere a form, which any page can send, is not taken.
-func (x *exchange) unformed(body []byte) []byte {
-	if x.r.Method != http.MethodPost {
-		return body
+// bodyAsJSON converts an OCSP request or a form to JSON, so that policies, audit devices and handlers all see the same parameters.
+// It returns any other body without its byte-order mark.
+func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
+	body = bytes.TrimPrefix(body, []byte("\uFEFF"))
+	if !isWrite(x.r.Method) {
+		return body, nil
 	}
-	kind, _, _ := strings.Cut(header(x.r, "Content-Type"), ";")
-	if kind == "application/json" {
-		return body
-	}
-	fields := map[string]string{}
-	switch {
+	var fields map[string]string
+	switch kind, _, _ := strings.Cut(header(x.r, "Content-Type"), ";"); {
 	case kind == "application/ocsp-request" && strings.HasSuffix(x.path, "ocsp"):
-		fields["request"] = base64.StdEncoding.EncodeToString(body)
-	case kind == "application/x-www-form-urlencoded" && takesForms.MatchString(x.path):
-		form, err := url.ParseQuery(string(body))
-		if err != nil {
-			return body
-		}
-		for name := range form {
-			fields[name] = form.Get(name)
+		fields = map[string]string{"request": base64.StdEncoding.EncodeToString(body)}
+	case strings.EqualFold(strings.TrimSpace(kind), "application/x-www-form-urlencoded") && looksLikeForm(body):
+		var err error
+		if fields, err = parseForm(string(body), oidcForms.MatchString(x.path)); err != nil {
+			return nil, err
 		}
 	default:
-		return body
+		return body, nil
 	}
-	x.r.Header.Set("Content-Type", "application/json") // for the leader, where this node passes it on
-	out, _ := json.Marshal(fields)                     // texts always encode
-	return out
+	x.r.Header.Set("Content-Type", "application/json") // for the leader, if this node forwards the request
+	return json.Marshal(fields)
+}
+
+// looksLikeForm reports whether body starts with name=value. "curl -d" labels every body as a form, JSON too. Broken JSON or a
+// mistyped file name must be refused, not stored as a parameter's name over a secret.
+func looksLikeForm(body []byte) bool {
+	i := bytes.IndexAny(body, `={["'`)
+	return i > 0 && body[i] == '='
+}
+
+// parseForm decodes a form. The values of a repeated name are joined by commas, as in Vault, unless firstOnly is set.
+func parseForm(body string, firstOnly bool) (map[string]string, error) {
+	form, err := url.ParseQuery(body)
+	if err != nil { // its text quotes the body, which may be secret
+		return nil, engine.Invalidf(`the body is not a valid form: percent-encode "%%" and ";" (curl --data-urlencode), or send JSON`)
+	}
+	fields := make(map[string]string, len(form))
+	for name, values := range form {
+		if firstOnly {
+			values = values[:1]
+		}
+		fields[name] = strings.Join(values, ",")
+		if !utf8.ValidString(name) || !utf8.ValidString(fields[name]) {
+			return nil, engine.Invalidf("the form is not valid UTF-8: encode binary values, for example with base64")
+		}
+	}
+	return fields, nil
 }
 
 // unslash writes an OCSP question in the path of a GET (RFC 6960, A.1) in the alphabet of URLs: as clients send it, slashes
