@@ -163,7 +163,7 @@ func (h *acme) open(ctx context.Context, req *engine.Request) (*visit, error) {
 // lacksForACME says what an operator has yet to set up before ACME works; "" if nothing.
 func (c *config) lacksForACME(req *engine.Request) string {
 	if c.Path == "" {
-		return "ACME feature requires local cluster 'path' field configuration to be set: write the URL of this mount, https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + ", as path to config/cluster"
+		return "ACME needs to know its own address: write the URL of this mount, https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + ", as path to config/cluster"
 	}
 	for _, name := range []string{"Replay-Nonce", "Link", "Location"} {
 		if !allowedHeader(req, name) {

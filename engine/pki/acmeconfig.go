@@ -60,8 +60,8 @@ type acmeInfo struct {
 	EABPolicy  string   `json:"eab_policy"`
 	MaxTTL     int64    `json:"max_ttl" help:"Seconds."`
 	Profiles   []string `json:"profiles"`
-	Permitted  []string `json:"challenge_permitted_ip_ranges"`
-	Excluded   []string `json:"challenge_excluded_ip_ranges"`
+	Permitted  []string `json:"challenge_permitted_ip_ranges" api:"null"`
+	Excluded   []string `json:"challenge_excluded_ip_ranges" api:"null"`
 }
 
 func (h *acme) configRoutes() []engine.Route {
@@ -92,9 +92,13 @@ func (h *acme) configRoutes() []engine.Route {
 func (c *config) describeACME(req *engine.Request) *engine.Response {
 	a := c.acme()
 	resp := &engine.Response{Data: acmeInfo{a.Enabled, a.Issuers, a.Roles, a.RoleUsages, a.Policy, a.Resolver, a.EABPolicy, int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
-		append([]string{}, a.Profiles...), append([]string{}, a.Permitted...), append([]string{}, a.Excluded...)}}
+		append([]string{}, a.Profiles...), append([]string(nil), a.Permitted...), append([]string(nil), a.Excluded...)}}
 	if lacks := c.lacksForACME(req); a.Enabled && lacks != "" {
 		resp.Warnings = []string{lacks}
+	}
+	if f, err := a.addressFilter(); a.Enabled && err == nil && f.allowsLoopbackByDefault() {
+		resp.Warnings = append(resp.Warnings, "ACME challenges may connect to this server's own loopback addresses. To prevent that, set "+
+			excludedRanges+"=127.0.0.0/8,::1, or list your networks in "+permittedRanges+".")
 	}
 	return resp
 }

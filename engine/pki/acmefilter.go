@@ -57,3 +57,9 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	contains := func(p netip.Prefix) bool { return p.Contains(ip) }
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }
+
+// allowsLoopbackByDefault reports whether challenges may reach loopback although nobody permitted that. Earlier releases allow it,
+// and clients on the server's host rely on it, so config/acme only warns.
+func (f addressFilter) allowsLoopbackByDefault() bool {
+	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
+}

@@ -78,7 +78,7 @@ func TestACMEChallengesStayInPermittedRanges(t *testing.T) {
 		})
 	}
 	must(t, m, "PUT config/acme", with("max_ttl", "1h"))
-	if got := must(t, m, "GET config/acme", ""); field(got, permittedRanges) != "[]" || field(got, excludedRanges) != "[::1]" {
+	if got := must(t, m, "GET config/acme", ""); got[permittedRanges] != nil || field(got, excludedRanges) != "[::1]" {
 		t.Errorf("config/acme is %v", got)
 	}
 	for _, parameter := range []string{permittedRanges, excludedRanges} {

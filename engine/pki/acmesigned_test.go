@@ -114,7 +114,7 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 			t.Errorf("%s, %v; want %q", resp.Raw.Body, shown.Warnings, want)
 		}
 	}
-	must(t, m, "PUT config/acme", with("enabled", true))
+	must(t, m, "PUT config/acme", with("enabled", true, permittedRanges, "127.0.0.1"))
 	lacks("config/cluster")
 	must(t, m, "PUT config/cluster", with("path", "https://a.test/v1/pki"))
 	lacks("vault secrets tune -allowed-response-headers=Replay-Nonce")

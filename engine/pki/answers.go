@@ -47,6 +47,7 @@ type certificateInfo struct {
 	Certificate string   `json:"certificate"`
 	Serial      string   `json:"serial_number" help:"Bytes in hexadecimal, with colons."`
 	Expiration  int64    `json:"expiration" help:"Seconds since 1970."`
+	AuthorityID string   `json:"authority_key_id,omitempty" help:"Identifies the issuer's key. Bytes in hexadecimal, with colons."`
 	IssuingCA   string   `json:"issuing_ca,omitempty"`
 	Chain       []string `json:"ca_chain,omitempty"`
 	privateKey
@@ -152,7 +153,7 @@ type storedInfo struct {
 	RevokedAt   *int64 `json:"revocation_time,omitempty" help:"Seconds since 1970; 0: it has not been revoked."`
 	RevokedRFC  string `json:"revocation_time_rfc3339,omitempty"`
 	IssuerID    string `json:"issuer_id,omitempty"`
-	AuthorityID string `json:"authority_key_id,omitempty" help:"Of a stored certificate. Bytes in hexadecimal, with colons."`
+	AuthorityID string `json:"authority_key_id,omitempty" help:"Identifies the issuer's key. Bytes in hexadecimal, with colons."`
 	Subject     string `json:"subject,omitempty" help:"This and the next three as an issuer has them; of a list there are none."`
 	Serial      string `json:"serial_number,omitempty"`
 	NotBefore   string `json:"not_before,omitempty"`

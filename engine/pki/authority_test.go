@@ -39,7 +39,7 @@ func TestIntermediate(t *testing.T) {
 	if got := must(t, in, "PUT issue/any", with("common_name", "one.test", "remove_roots_from_chain", true)); len(got["ca_chain"].([]any)) != 1 {
 		t.Errorf("without roots: %v", got["ca_chain"])
 	}
-	if text := field(must(t, in, "PUT issue/any", with("common_name", "one.test", "format", "pem_bundle")), "certificate"); strings.Count(text, "BEGIN CERTIFICATE") != 2 {
+	if text := field(must(t, in, "PUT issue/any", with("common_name", "one.test", "format", "pem_bundle")), "certificate"); strings.Count(text, "BEGIN CERTIFICATE") != 3 {
 		t.Errorf("the bundle is %s", text)
 	}
 }
@@ -80,7 +80,7 @@ func TestLessonConstraintsOfAllAboveHold(t *testing.T) {
 		t.Errorf("the path length below 1 is %d", got.MaxPathLen)
 	}
 	csr := first(request(t, named("Lower")))
-	refused(t, in, "PUT root/sign-intermediate", with("csr", csr, "common_name", "Lower"), "max path length of zero")
+	refused(t, in, "PUT root/sign-intermediate", with("csr", csr, "common_name", "Lower"), "may sign only leaf certificates")
 	refused(t, m, "PUT root/sign-intermediate", with("csr", csr, "common_name", "Lower", "max_path_length", 1), "is more than the signing certificate")
 	accepted(t, must(t, in, "PUT issue/any", with("common_name", "a.example.com", "ip_sans", "192.168.0.1")))
 	refused(t, in, "PUT issue/any", with("common_name", "a.example.org"), "would not be valid under issuer")
@@ -143,7 +143,7 @@ func TestImport(t *testing.T) {
 	from := mount(t)
 	root := must(t, from, "PUT root/generate/exported", with("common_name", "Root", "key_type", "ed25519"))
 	m := mount(t)
-	refused(t, m, "PUT issuers/import/cert", with("pem_bundle", field(root, "private_key")), "private keys found in the PEM bundle")
+	refused(t, m, "PUT issuers/import/cert", with("pem_bundle", field(root, "private_key")), "pem_bundle contains a private key")
 	got := must(t, m, "PUT issuers/import/cert", with("pem_bundle", root["certificate"]))
 	id := field(map[string]any{"id": got["imported_issuers"].([]any)[0]}, "id")
 	if got["mapping"].(map[string]any)[id] != "" {
@@ -173,12 +173,12 @@ func TestIssuers(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
 	first := must(t, m, "GET issuer/default", "")
-	if first["usage"] != usagesKnown || first["leaf_not_after_behavior"] != "err" || first["manual_chain"] != nil || first["issuer_name"] != "root" {
+	if first["usage"] != "crl-signing,issuing-certificates,ocsp-signing,read-only" || first["leaf_not_after_behavior"] != "err" || first["manual_chain"] != nil || first["issuer_name"] != "root" {
 		t.Errorf("the issuer is %v", first)
 	}
 	must(t, m, "PUT root/rotate/internal", with("common_name", "Root 2", "key_type", "ec", "not_after", "2100-01-01T00:00:00Z"))
 	refused(t, m, "PUT root/generate/internal", with("common_name", "Root 3", "issuer_name", "next"), "issuer name already in use")
-	refused(t, m, "PUT root/generate/internal", with("common_name", "Root 3", "issuer_name", "default"), "reserved keyword")
+	refused(t, m, "PUT root/generate/internal", with("common_name", "Root 3", "issuer_name", "default"), "always refers to the default issuer")
 	refused(t, m, "PUT root/generate/kms", with("common_name", "Root 3"), "managed keys")
 	if got := must(t, m, "PUT root/replace", ""); got["default"] == first["issuer_id"] || got["default"] != must(t, m, "GET issuer/next", "")["issuer_id"] {
 		t.Errorf("replaced by %v", got)
@@ -191,7 +191,7 @@ func TestIssuers(t *testing.T) {
 	if leaf := cert(t, got); len(certs(t, chainText(got))) != 2 || leaf.IssuingCertificateURL[0] != "http://a.test/"+field(first, "issuer_id") {
 		t.Errorf("issued with %v %v", leaf.IssuingCertificateURL, got["ca_chain"])
 	}
-	refused(t, m, "PATCH issuer/root", with("manual_chain", "next"), "expected the first item")
+	refused(t, m, "PATCH issuer/root", with("manual_chain", "next"), "must start with this issuer")
 	refused(t, m, "PATCH issuer/root", with("usage", "everything"), "unknown usage")
 	refused(t, m, "PATCH issuer/root", with("leaf_not_after_behavior", "maybe"), "leaf_not_after_behavior")
 	refused(t, m, "PUT config/urls", with("issuing_certificates", "nonsense"), "invalid URL")

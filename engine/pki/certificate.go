@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -88,6 +89,17 @@ func (c *config) urlsOf(i *issuer) (urls, error) {
 	return i.URLs.filled(c, i.ID)
 }
 
+// put writes the URLs into a certificate.
+func (u urls) put(t *x509.Certificate) error {
+	t.IssuingCertificateURL, t.CRLDistributionPoints, t.OCSPServer = u.Issuing, u.CRL, u.OCSP
+	if len(u.Delta) == 0 {
+		return nil
+	}
+	ext, err := freshestCRL(u.Delta)
+	t.ExtraExtensions = append(t.ExtraExtensions, ext)
+	return err
+}
+
 // signature is how the key of an issuer signs.
 type signature struct {
 	bits int64 // of the hash, for RSA: 256, 384, 512, or 0 for the usual one
@@ -133,21 +145,45 @@ func (s signature) algorithm(public crypto.PublicKey) x509.SignatureAlgorithm {
 	return x509.SHA256WithRSA
 }
 
-// parseAlgorithm finds a signature algorithm by the name that Go's crypto/x509 gives it.
+// signatureAlgorithm is an algorithm, its name in the API, and the type of key that signs with it.
+type signatureAlgorithm struct {
+	id            x509.SignatureAlgorithm
+	name, keyType string
+}
+
+var signatureAlgorithms = []signatureAlgorithm{
+	{x509.SHA256WithRSA, "SHA256WithRSA", "rsa"}, {x509.SHA384WithRSA, "SHA384WithRSA", "rsa"}, {x509.SHA512WithRSA, "SHA512WithRSA", "rsa"},
+	{x509.SHA256WithRSAPSS, "SHA256WithRSAPSS", "rsa"}, {x509.SHA384WithRSAPSS, "SHA384WithRSAPSS", "rsa"}, {x509.SHA512WithRSAPSS, "SHA512WithRSAPSS", "rsa"},
+	{x509.ECDSAWithSHA256, "ECDSAWithSHA256", "ec"}, {x509.ECDSAWithSHA384, "ECDSAWithSHA384", "ec"}, {x509.ECDSAWithSHA512, "ECDSAWithSHA512", "ec"},
+	{x509.PureEd25519, "Ed25519", "ed25519"}, {x509.PureEd25519, "PureEd25519", "ed25519"},
+}
+
+// parseAlgorithm finds a signature algorithm for a key by its name, in any case. An empty name leaves the choice to the key.
 func parseAlgorithm(name string, public crypto.PublicKey) (x509.SignatureAlgorithm, error) {
 	if name == "" {
 		return 0, nil
 	}
-	allowed := map[string]map[string]x509.SignatureAlgorithm{
-		"rsa": {"SHA256WithRSA": x509.SHA256WithRSA, "SHA384WithRSA": x509.SHA384WithRSA, "SHA512WithRSA": x509.SHA512WithRSA,
-			"SHA256WithRSAPSS": x509.SHA256WithRSAPSS, "SHA384WithRSAPSS": x509.SHA384WithRSAPSS, "SHA512WithRSAPSS": x509.SHA512WithRSAPSS},
-		"ec":      {"ECDSAWithSHA256": x509.ECDSAWithSHA256, "ECDSAWithSHA384": x509.ECDSAWithSHA384, "ECDSAWithSHA512": x509.ECDSAWithSHA512},
-		"ed25519": {"Ed25519": x509.PureEd25519, "PureEd25519": x509.PureEd25519},
+	var suitable []string
+	for _, a := range signatureAlgorithms {
+		if a.keyType != kindOf(public).name {
+			continue
+		}
+		if strings.EqualFold(a.name, name) {
+			return a.id, nil
+		}
+		suitable = append(suitable, a.name)
 	}
-	if a, ok := allowed[kindOf(public).name][name]; ok {
-		return a, nil
+	return 0, engine.Invalidf("unknown or unsuitable signature algorithm %q: this issuer's key can use %s", name, strings.Join(suitable, ", "))
+}
+
+// algorithmName is the API's name of an algorithm, or empty if it has none.
+func algorithmName(id x509.SignatureAlgorithm) string {
+	for _, a := range signatureAlgorithms {
+		if a.id == id {
+			return a.name
+		}
 	}
-	return 0, engine.Invalidf("unknown or unsuitable signature algorithm %q: for this issuer's key it may be one of the names of Go's x509.SignatureAlgorithm, such as SHA256WithRSA or ECDSAWithSHA256", name)
+	return ""
 }
 
 // keyID names a public key in certificates: method 1 of RFC 5280, 4.2.1.2.
@@ -183,13 +219,8 @@ func (s *signer) sign(t *x509.Certificate, public crypto.PublicKey, how signatur
 			return nil, err
 		}
 	}
-	t.IssuingCertificateURL, t.CRLDistributionPoints, t.OCSPServer = s.urls.Issuing, s.urls.CRL, s.urls.OCSP
-	if len(s.urls.Delta) > 0 {
-		ext, err := freshestCRL(s.urls.Delta)
-		if err != nil {
-			return nil, err
-		}
-		t.ExtraExtensions = append(t.ExtraExtensions, ext)
+	if err := s.urls.put(t); err != nil {
+		return nil, err
 	}
 	t.SignatureAlgorithm = how.algorithm(s.key.Public())
 	der, err := x509.CreateCertificate(rand.Reader, t, s.cert, public, s.key)

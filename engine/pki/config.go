@@ -106,7 +106,7 @@ func checkName(name string, taken bool, what string) error {
 	case name == "":
 		return nil
 	case name == "default":
-		return engine.Invalidf("reserved keyword 'default' can not be used as %s name", what)
+		return engine.Invalidf("the name default always refers to the default %s: choose another name", what)
 	case !validName(name) || uuid.Validate(name) == nil:
 		return engine.Invalidf("%s name is invalid: it is made of letters, digits, _, - and ., begins and ends with none of the latter two, and is no UUID", what)
 	case taken:
@@ -164,6 +164,8 @@ type crlConfig struct {
 	MaxEntries  int64  `json:"max_crl_entries,omitempty"` // -1: no limit
 	Delta       bool   `json:"enable_delta,omitempty"`
 	DeltaEvery  int64  `json:"delta_rebuild_interval,omitempty"`
+	// Written has the durations as the user wrote them, by parameter. Vault returns them so, and Terraform compares the strings.
+	Written map[string]string `json:"written,omitempty"`
 }
 
 func decodeConfig(b []byte) (*config, error) {
@@ -260,7 +262,7 @@ func writeIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Respo
 	}
 	resp := &engine.Response{Data: map[string]any{"default": c.DefaultIssuer, "default_follows_latest_issuer": c.FollowLatest}}
 	if keyless {
-		resp.Warnings = append(resp.Warnings, "This selected default issuer has no key associated with it. Some operations like issuing certificates and signing CRLs will be unavailable with the requested default issuer until a key is imported or the default issuer is changed.")
+		resp.Warnings = append(resp.Warnings, "This mount lacks the private key of the new default issuer, so that issuer can sign neither certificates nor CRLs. Import the key at keys/import, or choose another issuer.")
 	}
 	return resp, nil
 }
@@ -328,7 +330,7 @@ func (u *urls) edit(d engine.Data, templated string) error {
 		}
 		for _, s := range *list {
 			if !u.Templated && !isURL(s) || u.Templated && !isURL(sample.Replace(s)) {
-				return engine.Invalidf("invalid URL found in %s: %q: it must begin with http://, https:// or ldap:// (or, with %s, be made of {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}})", name, s, templated)
+				return engine.Invalidf("invalid URL found in %s: %q: it must begin with http://, https://, ldap://, ldaps:// or ftp:// (or, with %s, be made of {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}})", name, s, templated)
 			}
 		}
 	}
@@ -337,7 +339,7 @@ func (u *urls) edit(d engine.Data, templated string) error {
 
 func isURL(s string) bool {
 	u, err := url.Parse(s)
-	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https" || u.Scheme == "ldap")
+	return err == nil && u.Host != "" && slices.Contains([]string{"http", "https", "ldap", "ldaps", "ftp"}, u.Scheme)
 }
 
 // filled are the URLs that a certificate by the issuer id names.

@@ -105,14 +105,14 @@ func (c *crlConfig) renewed() time.Duration {
 func (m *revocationLists) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "config/crl", Help: "How lists of revoked certificates are made.", Fields: []engine.Field{
-			{Name: "expiry", Type: engine.Duration, Help: "How long a list is good for; 72 h."},
+			{Name: "expiry", Help: "How long a list is good for; 72 h."},
 			{Name: "disable", Type: engine.Bool, Help: "Lists are empty."},
 			{Name: "ocsp_disable", Type: engine.Bool, Help: "The OCSP responder answers nobody: unauthorized."},
-			{Name: "ocsp_expiry", Type: engine.Duration, Help: "How long an OCSP answer is good for; 12 h; 0: it does not say."},
+			{Name: "ocsp_expiry", Help: "How long an OCSP answer is good for; 12 h; 0: it does not say."},
 			{Name: "auto_rebuild", Type: engine.Bool, Help: "A revocation waits for the next list, instead of making one."},
-			{Name: "auto_rebuild_grace_period", Type: engine.Duration, Help: "A list is renewed so long before it ends; 12 h."},
+			{Name: "auto_rebuild_grace_period", Help: "A list is renewed so long before it ends; 12 h."},
 			{Name: "enable_delta", Type: engine.Bool, Help: "Delta lists tell of what was revoked since the last list; needs auto_rebuild."},
-			{Name: "delta_rebuild_interval", Type: engine.Duration, Help: "A revocation stands in a delta list after so long at the most; 15 min."},
+			{Name: "delta_rebuild_interval", Help: "A revocation stands in a delta list after so long at the most; 15 min."},
 			{Name: "cross_cluster_revocation", Type: engine.Bool, Help: "Refused."}, {Name: "unified_crl", Type: engine.Bool, Help: "Refused."},
 			{Name: "unified_crl_on_existing_paths", Type: engine.Bool, Help: "Refused."},
 			{Name: "max_crl_entries", Type: engine.Int, Help: "Certificates that a list holds at the most; 100000; -1: no limit."},
@@ -127,9 +127,15 @@ func (c *crlConfig) describe() map[string]any {
 	if entries == 0 {
 		entries = crlEntries
 	}
-	return map[string]any{"expiry": short(c.lives()), "disable": c.Disable, "ocsp_disable": c.OCSPDisable, "ocsp_expiry": short(c.ocspLives()), "auto_rebuild": c.AutoRebuild,
+	data := map[string]any{"expiry": short(c.lives()), "disable": c.Disable, "ocsp_disable": c.OCSPDisable, "ocsp_expiry": short(c.ocspLives()), "auto_rebuild": c.AutoRebuild,
 		"auto_rebuild_grace_period": short(orDefault(c.Grace, crlGrace)), "enable_delta": c.Delta, "delta_rebuild_interval": short(orDefault(c.DeltaEvery, deltaEvery)), "cross_cluster_revocation": false,
 		"unified_crl": false, "unified_crl_on_existing_paths": false, "max_crl_entries": entries}
+	for name, text := range c.Written {
+		if d, err := engine.ParseDuration(text); err == nil && short(d) == data[name] { // not if fractions of a second were dropped
+			data[name] = text
+		}
+	}
+	return data
 }
 
 // short is a duration as people write it: 72h, not 72h0m0s.
@@ -172,17 +178,8 @@ func (c *crlConfig) edit(d engine.Data) error {
 			*at = d.Bool(name)
 		}
 	}
-	for name, at := range map[string]*int64{"expiry": &c.Expiry, "auto_rebuild_grace_period": &c.Grace, "delta_rebuild_interval": &c.DeltaEvery} {
-		if !d.Has(name) {
-			continue
-		}
-		if *at = int64(d.Duration(name) / time.Second); *at < 1 {
-			return engine.Invalidf("%s must be a second or more", name)
-		}
-	}
-	if d.Has("ocsp_expiry") {
-		seconds := int64(d.Duration("ocsp_expiry") / time.Second)
-		c.OCSPExpiry = &seconds
+	if err := c.editDurations(d); err != nil {
+		return err
 	}
 	if d.Has("max_crl_entries") {
 		if c.MaxEntries = d.Int("max_crl_entries"); c.MaxEntries < -1 {
@@ -190,9 +187,35 @@ func (c *crlConfig) edit(d engine.Data) error {
 		}
 	}
 	if c.AutoRebuild && orDefault(c.Grace, crlGrace) >= c.lives() {
-		return engine.Invalidf("CRL auto-rebuilding grace period (%s) must be strictly shorter than CRL expiry (%s) value when auto-rebuilding of CRLs is enabled", orDefault(c.Grace, crlGrace), c.lives())
+		return engine.Invalidf("auto_rebuild_grace_period (%s) must be shorter than expiry (%s), or each CRL would be due for renewal at once", orDefault(c.Grace, crlGrace), c.lives())
 	}
 	return c.checkDelta()
+}
+
+// editDurations sets the durations that d gives, and remembers how they were written.
+func (c *crlConfig) editDurations(d engine.Data) error {
+	var ocsp int64
+	for name, at := range map[string]*int64{"expiry": &c.Expiry, "auto_rebuild_grace_period": &c.Grace, "delta_rebuild_interval": &c.DeltaEvery, "ocsp_expiry": &ocsp} {
+		text := strings.TrimSpace(d.String(name))
+		if text == "" {
+			continue
+		}
+		value, err := engine.ParseDuration(text)
+		*at = int64(value / time.Second)
+		switch {
+		case err != nil || value < 0:
+			return engine.Invalidf("%s must be a duration, such as 72h", name)
+		case at == &ocsp:
+			c.OCSPExpiry = &ocsp
+		case *at < 1:
+			return engine.Invalidf("%s must be a second or more", name)
+		}
+		if c.Written == nil {
+			c.Written = map[string]string{}
+		}
+		c.Written[name] = text
+	}
+	return nil
 }
 
 func (m *revocationLists) rotate(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -293,10 +316,10 @@ func (m *revocationLists) expireList(ctx context.Context, req *engine.Request, a
 }
 
 // list is the list of certificates that the authority of i has revoked, or its delta
-// list, signed; nil if i cannot sign it, or no delta lists are made.
+// list, signed; nil if i cannot sign it. Without enable_delta the delta CRL is empty.
 func (m *revocationLists) list(ctx context.Context, v storage.View, i *issuer, delta bool) ([]byte, error) {
 	c, err := m.configs.settings(ctx, v)
-	if err != nil || i.Key == "" || !slices.Contains(i.Usage, useCRL) || delta && !c.CRL.Delta {
+	if err != nil || i.Key == "" || !slices.Contains(i.Usage, useCRL) {
 		return nil, err
 	}
 	authority := i.authority()

@@ -51,7 +51,8 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 		return nil, err
 	}
 	if !c.CRL.Delta {
-		return nil, engine.Invalidf("no delta lists are made: set enable_delta=true and auto_rebuild=true at config/crl")
+		const off = "Delta CRLs are off, so nothing was rebuilt. To turn them on, set enable_delta=true and auto_rebuild=true at config/crl."
+		return &engine.Response{Data: map[string]any{"success": true}, Warnings: []string{off}}, nil
 	}
 	all, err := m.issuers.authorities(ctx, req.Storage, c)
 	if err != nil {

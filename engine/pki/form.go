@@ -37,7 +37,7 @@ func parseForm(d engine.Data) (form, error) {
 	case "pem_bundle":
 		f.bundle = true
 	default:
-		return f, engine.Invalidf("the \"format\" path parameter must be \"pem\", \"der\", or \"pem_bundle\"")
+		return f, engine.Invalidf("unknown format %q: use pem, der or pem_bundle", d.String("format"))
 	}
 	switch d.String("private_key_format") {
 	case "", "der", "pem":
@@ -96,6 +96,7 @@ func (f form) certificate(cert *x509.Certificate, chain []*issuer, s crypto.Sign
 	data := map[string]any{
 		"certificate": f.text("CERTIFICATE", cert.Raw), "serial_number": serialText(cert.SerialNumber), "expiration": cert.NotAfter.Unix(),
 	}
+	putAuthorityKeyID(data, cert)
 	if len(chain) > 0 {
 		data["issuing_ca"] = f.issuer(chain[0])
 		shown := []string{}
@@ -116,13 +117,20 @@ func (f form) certificate(cert *x509.Certificate, chain []*issuer, s crypto.Sign
 	}
 	parts := []string{pemText("CERTIFICATE", cert.Raw)}
 	for _, i := range chain {
-		if !i.isRoot() { // a root is known to who verifies, or not trusted
+		if !i.cert.Equal(cert) && (!f.noRoots || !i.isRoot()) {
 			parts = append(parts, i.pem)
 		}
 	}
 	var err error
 	data["certificate"], err = f.bundled(strings.Join(parts, "\n"), s)
 	return data, err
+}
+
+// putAuthorityKeyID adds the identifier of the key that signed cert, if cert names it.
+func putAuthorityKeyID(data map[string]any, cert *x509.Certificate) {
+	if len(cert.AuthorityKeyId) > 0 {
+		data["authority_key_id"] = colons(hex.EncodeToString(cert.AuthorityKeyId))
+	}
 }
 
 // putInside adds what cert says of itself to data.

@@ -36,7 +36,7 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 			return nil, err
 		}
 		if len(bundle.keys) > 0 && !keys {
-			return nil, engine.Invalidf("private keys found in the PEM bundle but not allowed by the path; use /issuers/import/bundle")
+			return nil, engine.Invalidf("%s contains a private key, and this path imports only certificates: remove the key, or write to issuers/import/bundle", field)
 		}
 		for _, cert := range bundle.certs {
 			if !cert.BasicConstraintsValid || !cert.IsCA {
@@ -98,7 +98,7 @@ func (got *imports) add(ctx context.Context, known *issuerStore, req *engine.Req
 			got.hadIssuers = append(got.hadIssuers, had.ID)
 			continue
 		}
-		i, err := c.addIssuer(req.Storage, cert, "")
+		i, err := c.addIssuer(req.Storage, cert, "", "")
 		if err != nil {
 			return err
 		}

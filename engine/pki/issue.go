@@ -132,7 +132,7 @@ func (h *issuing) issue(ctx context.Context, req *engine.Request) (*engine.Respo
 		return nil, err
 	}
 	if r.KeyType == "any" {
-		return nil, engine.Invalidf("role key type \"any\" not allowed for issuing certificates, only signing")
+		return nil, engine.Invalidf("this role has key_type=any, so the server cannot choose a key: send a CSR to sign/%s, or set key_type in the role", req.Data.String("role"))
 	}
 	o, err := h.order(ctx, req, r)
 	if err != nil {
@@ -176,6 +176,9 @@ func (o *order) name(req *engine.Request, n *names) error {
 		return err
 	}
 	o.warnings, err = l.within(o.template, o.signer.cert, o.signer.Outlive)
+	if len([]rune(n.common)) > standardCommonName {
+		o.warnings = append(o.warnings, "Some clients reject a common name of more than 64 characters. Use alt_names, and set require_cn=false in the role.")
+	}
 	return err
 }
 
@@ -243,7 +246,7 @@ func (r *role) checkKey(public crypto.PublicKey) error {
 	}
 	want, err := parseKind(r.KeyType, r.KeyBits)
 	if err == nil && k.bits < want.bits {
-		err = engine.Invalidf("role requires a minimum of a %d-bit key, but CSR's key is %d bits", want.bits, k.bits)
+		err = engine.Invalidf("the CSR's key is too small for this role: it has %d bits and needs %d", k.bits, want.bits)
 	}
 	return err
 }

@@ -48,7 +48,7 @@ func TestIssue(t *testing.T) {
 			got := must(t, m, "PUT issue/web", with("common_name", "a.example.com", "alt_names", "b.example.com,me@c.example.com", "ip_sans", "10.0.0.1,::1", "ttl", "24h"))
 			accepted(t, got)
 			leaf := cert(t, got)
-			if leaf.IsCA || leaf.Subject.CommonName != "a.example.com" || !slices.Equal(leaf.DNSNames, []string{"b.example.com", "a.example.com"}) || !slices.Equal(leaf.EmailAddresses, []string{"me@c.example.com"}) || len(leaf.IPAddresses) != 2 {
+			if leaf.IsCA || leaf.Subject.CommonName != "a.example.com" || !slices.Equal(leaf.DNSNames, []string{"a.example.com", "b.example.com"}) || !slices.Equal(leaf.EmailAddresses, []string{"me@c.example.com"}) || len(leaf.IPAddresses) != 2 {
 				t.Errorf("the certificate is for %v %v %v %v", leaf.Subject, leaf.DNSNames, leaf.EmailAddresses, leaf.IPAddresses)
 			}
 			if leaf.KeyUsage != x509.KeyUsageDigitalSignature|x509.KeyUsageKeyAgreement|x509.KeyUsageKeyEncipherment || !slices.Equal(leaf.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}) {
@@ -135,7 +135,7 @@ func TestForms(t *testing.T) {
 	}
 	bundled := must(t, m, "PUT issue/web", with("common_name", "a.test", "format", "pem_bundle"))
 	text := field(bundled, "certificate")
-	if !strings.HasPrefix(text, "-----BEGIN EC PRIVATE KEY-----") || strings.Count(text, "BEGIN CERTIFICATE") != 1 || !strings.Contains(text, field(bundled, "private_key")) {
+	if !strings.HasPrefix(text, "-----BEGIN EC PRIVATE KEY-----") || strings.Count(text, "BEGIN CERTIFICATE") != 2 || !strings.Contains(text, field(bundled, "private_key")) {
 		t.Errorf("a bundle under a root is %s", text)
 	}
 	if got := must(t, m, "PUT issue/web", with("common_name", "a.test", "remove_roots_from_chain", true)); len(got["ca_chain"].([]any)) != 0 {
@@ -152,22 +152,21 @@ func TestRoleRefuses(t *testing.T) {
 	must(t, m, "PUT roles/web", with("allowed_domains", "example.com", "allow_subdomains", true, "allow_ip_sans", false, "key_type", "ec",
 		"allowed_uri_sans", "spiffe://example.com/*", "allowed_other_sans", "1.3.6.1.4.1.311.20.2.3;utf8:*@example.com", "allowed_user_ids", "u-*", "allowed_serial_numbers", "s-*"))
 	for body, want := range map[string]string{
-		"{}":                               "the common_name field is required",
+		"{}":                               "this role needs a common name",
 		with("common_name", "other.com"):   "common name other.com not allowed by this role",
 		with("common_name", "example.com"): "common name example.com not allowed by this role",
-		with("common_name", "a.example.com", "alt_names", "other.com"):                                 "subject alternate name other.com not allowed by this role",
+		with("common_name", "a.example.com", "alt_names", "other.com"):                                 "alternative name other.com not allowed by this role",
 		with("common_name", "a.example.com", "alt_names", "a@other.com"):                               "email address a@other.com not allowed by this role",
-		with("common_name", "a.example.com", "ip_sans", "10.0.0.1"):                                    "IP Subject Alternative Names are not allowed in this role, but was provided 10.0.0.1",
+		with("common_name", "a.example.com", "ip_sans", "10.0.0.1"):                                    "IP address 10.0.0.1 not allowed by this role",
 		with("common_name", "a.example.com", "ip_sans", "10.0.0.300"):                                  `the value "10.0.0.300" is not a valid IP address`,
-		with("common_name", "a.example.com", "uri_sans", "spiffe://other.com/a"):                       "URI Subject Alternative Name spiffe://other.com/a not allowed by this role",
+		with("common_name", "a.example.com", "uri_sans", "spiffe://other.com/a"):                       "URI spiffe://other.com/a not allowed by this role",
 		with("common_name", "a.example.com", "other_sans", "1.3.6.1.4.1.311.20.2.3;utf8:a@other.com"):  "not allowed by this role",
 		with("common_name", "a.example.com", "other_sans", "1.3.6.1.4.1.311.20.2.3;ia5:a@example.com"): "could not parse requested other SAN",
 		with("common_name", "a.example.com", "user_ids", "v-1"):                                        "user_id v-1 is not allowed by this role",
 		with("common_name", "a.example.com", "serial_number", "t-1"):                                   "serial_number t-1 not allowed by this role",
-		with("common_name", "a.example.com", "ttl", "1h", "not_after", "2100-01-01T00:00:00Z"):         "Either ttl or not_after should be provided",
+		with("common_name", "a.example.com", "ttl", "1h", "not_after", "2100-01-01T00:00:00Z"):         "ttl and not_after both set the expiry",
 		with("common_name", "a.example.com", "not_after", "2000-01-01T00:00:00Z"):                      "has passed",
 		with("common_name", "a.example.com", "cert_metadata", "eA=="):                                  "cert_metadata is not supported",
-		with("common_name", strings.Repeat("a.", 30)+"example.com"):                                    "no longer than 64 characters",
 	} {
 		refused(t, m, "PUT issue/web", body, want)
 	}
@@ -186,7 +185,7 @@ func TestRoleRefuses(t *testing.T) {
 		}
 	}
 	must(t, m, "PUT roles/any", with("key_type", "any"))
-	refused(t, m, "PUT issue/any", with("common_name", "localhost"), `role key type "any" not allowed for issuing certificates, only signing`)
+	refused(t, m, "PUT issue/any", with("common_name", "localhost"), `send a CSR to sign/any`)
 	refused(t, m, "PUT issuer/none/issue/web", with("common_name", "a.example.com"), "unable to find PKI issuer for reference: none")
 	refused(t, mount(t), "PUT root/sign-intermediate", with("csr", first(request(t, named("CA"))), "common_name", "CA"), "no default issuer")
 }
@@ -233,7 +232,7 @@ func TestLifetime(t *testing.T) {
 			t.Errorf("a time: %s", got)
 		}
 		resp, err := call(m, "PUT issue/web", with("common_name", "localhost", "ttl", "5h"))
-		if err != nil || len(resp.Warnings) != 1 || !strings.Contains(resp.Warnings[0], "is longer than permitted maxTTL") {
+		if err != nil || len(resp.Warnings) != 1 || !strings.Contains(resp.Warnings[0], "ttl 5h0m0s was shortened to 4h0m0s") {
 			t.Errorf("too long: %v, %v", resp, err)
 		}
 		if got := life("web", "ttl", "5h"); got != 4*time.Hour {
@@ -252,7 +251,7 @@ func TestLifetime(t *testing.T) {
 		}
 		for _, behavior := range []string{"err", "always_enforce_err"} {
 			must(t, m, "PATCH issuer/root", with("leaf_not_after_behavior", behavior))
-			refused(t, m, "PUT issue/long", with("common_name", "localhost"), "cannot satisfy request, as TTL would result in notAfter 2000-02-02T01:00:00Z that is beyond the expiration of the CA certificate at 2000-02-02T00:00:00Z")
+			refused(t, m, "PUT issue/long", with("common_name", "localhost"), "the certificate would expire at 2000-02-02T01:00:00Z, after its issuer (2000-02-02T00:00:00Z)")
 		}
 		must(t, m, "PUT roles/ever", with("key_type", "ec", "not_after", "9999-12-31T23:59:59Z"))
 		must(t, m, "PATCH issuer/root", with("leaf_not_after_behavior", "permit"))
@@ -281,7 +280,7 @@ func TestSign(t *testing.T) {
 		t.Errorf("signed %v %v", leaf.Subject, leaf.DNSNames)
 	}
 	must(t, m, "PATCH roles/web", with("use_csr_common_name", true, "use_csr_sans", true))
-	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("a.example.com", "other.com")))), "subject alternate name other.com not allowed by this role")
+	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("a.example.com", "other.com")))), "alternative name other.com not allowed by this role")
 	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("other.com")))), "common name other.com not allowed by this role")
 	refused(t, m, "PUT sign/web", with("csr", "nonsense"), "csr contains no data")
 	block, _ := pem.Decode([]byte(csr))
@@ -290,7 +289,7 @@ func TestSign(t *testing.T) {
 	weak := requestBy(t, named("a.example.com"), must1(rsa.GenerateKey(rand.Reader, 2048)))
 	refused(t, m, "PUT sign/web", with("csr", weak), "role requires keys of type ec")
 	must(t, m, "PUT roles/strong", with("allow_any_name", true, "key_type", "rsa", "key_bits", 3072))
-	refused(t, m, "PUT sign/strong", with("csr", weak), "role requires a minimum of a 3072-bit key, but CSR's key is 2048 bits")
+	refused(t, m, "PUT sign/strong", with("csr", weak), "it has 2048 bits and needs 3072")
 	must(t, m, "PUT roles/any", with("allow_any_name", true, "key_type", "any"))
 	accepted(t, must(t, m, "PUT sign/any", with("csr", weak)))
 }

@@ -85,7 +85,7 @@ func decodeIssuer(b []byte) (*issuerRecord, error) {
 // noIssuer says that ref names no issuer.
 func noIssuer(ref string) error {
 	if ref == "default" {
-		return engine.Invalidf("no default issuer currently configured: make or import one, or name one at config/issuers")
+		return engine.Invalidf("no default issuer: generate or import an issuer, or choose one at config/issuers")
 	}
 	return engine.Invalidf("unable to find PKI issuer for reference: %s", ref)
 }
@@ -107,6 +107,21 @@ func (m *issuerStore) issuer(ctx context.Context, v storage.View, ref string) (*
 		return nil, noIssuer(ref)
 	}
 	return m.load(ctx, v, e)
+}
+
+// read returns the issuer that a read request names.
+func (m *issuerStore) read(ctx context.Context, req *engine.Request) (*issuer, error) {
+	i, err := m.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
+	return i, missingOnRead(err)
+}
+
+// missingOnRead gives Vault's status, 500, to the read of an issuer or key that does not exist. Terraform takes that status with
+// the error's words as the sign to create the resource again. After a 400 every plan fails until someone edits the state.
+func missingOnRead(err error) error {
+	if engine.KindOf(err) == engine.Invalid {
+		return engine.Errorf(engine.Internal, "%v", err)
+	}
+	return err
 }
 
 // load is the issuer of an entry.
@@ -156,8 +171,8 @@ func selfSigned(c *x509.Certificate) bool {
 	return bytes.Equal(c.RawSubject, c.RawIssuer) && c.CheckSignatureFrom(c) == nil
 }
 
-// addIssuer writes an issuer into c, which has yet to be saved: its name has been checked.
-func (c *config) addIssuer(v storage.View, cert *x509.Certificate, name string) (*issuer, error) {
+// addIssuer writes an issuer into c, which has yet to be saved: its name has been checked. crlAlgorithm may be empty.
+func (c *config) addIssuer(v storage.View, cert *x509.Certificate, name, crlAlgorithm string) (*issuer, error) {
 	public, err := fingerprint(cert.PublicKey)
 	if err != nil {
 		return nil, err
@@ -167,7 +182,7 @@ func (c *config) addIssuer(v storage.View, cert *x509.Certificate, name string) 
 	if k := c.keyOf(public); k != nil {
 		e.Key = k.ID
 	}
-	r := &issuerRecord{Certificate: cert.Raw, Outlive: outliveErr, Usage: strings.Split(usagesKnown, ","), cert: cert, pem: pemText("CERTIFICATE", cert.Raw)}
+	r := &issuerRecord{Certificate: cert.Raw, Outlive: outliveErr, Algorithm: crlAlgorithm, Usage: strings.Split(usagesKnown, ","), cert: cert, pem: pemText("CERTIFICATE", cert.Raw)}
 	if cert.KeyUsage != 0 && cert.KeyUsage&x509.KeyUsageCRLSign == 0 {
 		r.Usage = []string{readOnly, useIssuing, useOCSP}
 	}
@@ -278,11 +293,10 @@ func (m *issuerStore) describe(ctx context.Context, v storage.View, i *issuer) (
 	if err != nil {
 		return nil, err
 	}
-	usage := slices.Clone(i.Usage)
-	slices.SortFunc(usage, func(a, b string) int { return strings.Index(usagesKnown, a) - strings.Index(usagesKnown, b) })
+	usage := slices.DeleteFunc(slices.Sorted(slices.Values(i.Usage)), func(u string) bool { return u == useIssuing && i.Revoked != 0 })
 	data := i.URLs.describe("enable_aia_url_templating")
 	for name, value := range map[string]any{
-		"issuer_id": i.ID, "issuer_name": i.Name, "key_id": i.Key, "certificate": i.pem, "ca_chain": pems(chain),
+		"issuer_id": i.ID, "issuer_name": i.Name, "key_id": i.Key, "certificate": i.pem + "\n", "ca_chain": withNewlines(pems(chain)),
 		"manual_chain": i.ManualChain, "leaf_not_after_behavior": i.Outlive, "usage": strings.Join(usage, ","),
 		"revocation_signature_algorithm": i.Algorithm, "revoked": i.Revoked != 0,
 	} {
@@ -302,4 +316,12 @@ func pems(chain []*issuer) []string {
 		out[n] = i.pem
 	}
 	return out
+}
+
+// withNewlines ends each certificate with a newline. Vault does that in responses about issuers only, and Terraform compares the strings.
+func withNewlines(certs []string) []string {
+	for n := range certs {
+		certs[n] += "\n"
+	}
+	return certs
 }

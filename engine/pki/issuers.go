@@ -14,7 +14,7 @@ func issuerFields() []engine.Field {
 	return append([]engine.Field{ref("issuer_ref"),
 		{Name: "issuer_name", Help: "Name of the issuer."},
 		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "A certificate that would outlive the issuer is refused (err; always_enforce_err: also where it is a CA's), shortened (truncate) or issued (permit)."},
-		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers whose certificates are shown as the chain, this one first; empty: it is found."},
+		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers whose certificates are shown as the chain, this one (self) first; empty: it is found."},
 		{Name: "usage", Type: engine.StringList, Default: strings.Split(usagesKnown, ","), Help: "read-only, issuing-certificates, crl-signing, ocsp-signing."},
 		{Name: "revocation_signature_algorithm", Help: "Algorithm that signs lists of revoked certificates: SHA256WithRSA, …; empty: by the key."},
 	}, urlFields("enable_aia_url_templating")...)
@@ -63,7 +63,7 @@ func (h *issuerHandlers) listIssuers(ctx context.Context, req *engine.Request) (
 }
 
 func (h *issuerHandlers) readIssuer(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
+	i, err := h.issuers.read(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -105,29 +105,36 @@ func editIssuer(d engine.Data, all bool, c *config, e *issuerEntry, r *issuerRec
 	if all || d.Has("leaf_not_after_behavior") {
 		r.Outlive = d.String("leaf_not_after_behavior")
 		if !slices.Contains([]string{outliveErr, outliveAlways, outliveTruncate, outlivePermit}, r.Outlive) {
-			return engine.Invalidf("Unknown value for field `leaf_not_after_behavior`. Possible values are `err`, `always_enforce_err`, `truncate`, and `permit`.")
+			return engine.Invalidf("leaf_not_after_behavior %q is unknown: use truncate to shorten certificates that would outlive the issuer, permit to issue them, and err or always_enforce_err to refuse them", r.Outlive)
 		}
 	}
 	if all || d.Has("usage") {
+		if r.Revoked != 0 && d.Has("usage") && slices.Contains(d.Strings("usage"), useIssuing) {
+			return engine.Invalidf("issuer %s is revoked and cannot issue again: remove %s from usage", e.ID, useIssuing)
+		}
 		if err := r.setUsage(d.Strings("usage")); err != nil {
 			return err
 		}
 	}
 	if all || d.Has("revocation_signature_algorithm") {
-		r.Algorithm = d.String("revocation_signature_algorithm")
-		if _, err := parseAlgorithm(r.Algorithm, r.cert.PublicKey); err != nil {
+		algorithm, err := parseAlgorithm(d.String("revocation_signature_algorithm"), r.cert.PublicKey)
+		if err != nil {
 			return err
 		}
+		r.Algorithm = algorithmName(algorithm)
 	}
 	if all || d.Has("manual_chain") {
 		r.ManualChain = nil
 		for n, name := range d.Strings("manual_chain") {
 			link := c.issuer(name)
+			if n == 0 && name == "self" {
+				link = e
+			}
 			switch {
 			case link == nil:
 				return noIssuer(name)
 			case n == 0 && link.ID != e.ID:
-				return engine.Invalidf("expected the first item in the manual_chain to be a self-reference, to %s", e.ID)
+				return engine.Invalidf("manual_chain must start with this issuer: put self or %s first", e.ID)
 			case slices.Contains(r.ManualChain, link.ID):
 				return engine.Invalidf("manual_chain names the issuer %s twice", link.ID)
 			}
@@ -144,7 +151,7 @@ func (r *issuerRecord) setUsage(list []string) error {
 		u = strings.ToLower(u)
 		switch {
 		case !slices.Contains(strings.Split(usagesKnown, ","), u):
-			return engine.Invalidf("unable to parse specified usages: unknown usage %q; use %s", u, usagesKnown)
+			return engine.Invalidf("unknown usage %q; use %s", u, usagesKnown)
 		case u == useCRL && r.cert.KeyUsage != 0 && r.cert.KeyUsage&x509.KeyUsageCRLSign == 0:
 			return engine.Invalidf("this issuer's certificate has no key usage CRLSign: it cannot have the usage crl-signing")
 		case !slices.Contains(usage, u):
@@ -168,7 +175,7 @@ func (h *issuerHandlers) deleteIssuer(ctx context.Context, req *engine.Request) 
 		c.Issuers = slices.DeleteFunc(c.Issuers, func(e issuerEntry) bool { return e.ID == id })
 		if c.DefaultIssuer == id {
 			c.DefaultIssuer = ""
-			resp = &engine.Response{Warnings: []string{"Deleted issuer " + id + ", which was the default; the mount has no default issuer until config/issuers names one. Some operations will be unavailable."}}
+			resp = &engine.Response{Warnings: []string{"Issuer " + id + " was the default. Choose another at config/issuers: until then, roles that use the default issuer cannot issue."}}
 		}
 		return h.issuers.rechain(ctx, req.Storage, c)
 	})

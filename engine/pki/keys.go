@@ -17,6 +17,10 @@ func kindFields() []engine.Field {
 	}
 }
 
+func managedKeyFields() []engine.Field {
+	return []engine.Field{{Name: "managed_key_name", Help: "Not supported."}, {Name: "managed_key_id", Help: "Not supported."}}
+}
+
 // typeField is the path parameter that says where a key comes from.
 func typeField(help string) engine.Field {
 	return engine.Field{Name: "type", Required: true, Help: help}
@@ -32,7 +36,7 @@ type keyHandlers struct {
 // keyRoutes are the life of keys.
 func (h *keyHandlers) routes() []engine.Route {
 	keyName := engine.Field{Name: "key_name", Help: "Name of the key."}
-	fields := append([]engine.Field{keyName, formatField(), privateFormatField()}, kindFields()...)
+	fields := slices.Concat([]engine.Field{keyName, formatField(), privateFormatField()}, kindFields(), managedKeyFields())
 	var generate []engine.Route // as Vault's API document lists them: generated clients have a function for each
 	for _, kind := range []string{"internal", "exported", "kms"} {
 		generate = append(generate, engine.Route{Path: "keys/generate/" + kind, Help: "Make a key of type " + kind + ".", Fields: fields, Answers: engine.Answers{engine.Update: keyInfo{}},
@@ -133,6 +137,7 @@ func (h *keyHandlers) importKey(ctx context.Context, req *engine.Request) (*engi
 	}
 	name := req.Data.String("key_name")
 	var data map[string]any
+	var warnings []string
 	_, err = configure(ctx, req.Storage, func(c *config) error {
 		public, err := fingerprint(bundle.keys[0].Public())
 		if err != nil {
@@ -141,6 +146,10 @@ func (h *keyHandlers) importKey(ctx context.Context, req *engine.Request) (*engi
 		if e := c.keyOf(public); e != nil {
 			data = e.describe()
 			if name == "" || name == e.Name {
+				return nil
+			}
+			if e.Name != "" { // others may refer to it by that name
+				warnings = []string{"This key is already here as " + e.Name + ", and keeps that name. To rename it, write key_name to key/" + e.Name + "."}
 				return nil
 			}
 			return c.renameKey(e, name, data)
@@ -159,7 +168,7 @@ func (h *keyHandlers) importKey(ctx context.Context, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: data}, nil
+	return &engine.Response{Data: data, Warnings: warnings}, nil
 }
 
 func (h *keyHandlers) readKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -169,7 +178,7 @@ func (h *keyHandlers) readKey(ctx context.Context, req *engine.Request) (*engine
 	}
 	e := c.key(req.Data.String("key_ref"))
 	if e == nil {
-		return nil, noKey(req.Data.String("key_ref"))
+		return nil, missingOnRead(noKey(req.Data.String("key_ref")))
 	}
 	k, err := h.keys.key(ctx, req.Storage, e.ID)
 	if err != nil {

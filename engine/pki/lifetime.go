@@ -34,7 +34,7 @@ func parseLifetime(req *engine.Request) (lifetime, error) {
 		l.before = req.Data.Duration("not_before_duration")
 	}
 	if l.ttl != 0 && l.until != "" {
-		return l, engine.Invalidf("Either ttl or not_after should be provided. Both should not be provided in the same request.")
+		return l, engine.Invalidf("ttl and not_after both set the expiry: remove one of them")
 	}
 	return l, nil
 }
@@ -50,7 +50,7 @@ func (l lifetime) period(now time.Time) (from, to time.Time, warnings []string, 
 			return from, to, nil, engine.Invalidf("not_after %s has passed", l.until)
 		}
 		if limit := now.Add(l.most); !l.anyUntil && l.most > 0 && to.After(limit) {
-			warnings = append(warnings, fmt.Sprintf("not_after %s is later than the permitted maxTTL %s allows, so the latest permitted time is being used", l.until, l.most))
+			warnings = append(warnings, fmt.Sprintf("not_after %s was not granted: the max_ttl of the role or mount is %s", l.until, l.most))
 			to = limit
 		}
 		return from, to, warnings, nil
@@ -61,7 +61,7 @@ func (l lifetime) period(now time.Time) (from, to time.Time, warnings []string, 
 	}
 	if l.most > 0 && ttl > l.most {
 		if l.ttl > 0 {
-			warnings = append(warnings, fmt.Sprintf("TTL %s is longer than permitted maxTTL %s, so maxTTL is being used", ttl, l.most))
+			warnings = append(warnings, fmt.Sprintf("ttl %s was shortened to %s, the max_ttl of the role or mount", ttl, l.most))
 		}
 		ttl = l.most
 	}
@@ -88,7 +88,7 @@ func (l lifetime) within(t *x509.Certificate, parent *x509.Certificate, behavior
 	case outliveTruncate:
 		t.NotAfter = parent.NotAfter
 	default:
-		return nil, engine.Invalidf("cannot satisfy request, as TTL would result in notAfter %s that is beyond the expiration of the CA certificate at %s",
+		return nil, engine.Invalidf("the certificate would expire at %s, after its issuer (%s): ask for a shorter ttl, renew the issuer, or set its leaf_not_after_behavior to truncate",
 			t.NotAfter.UTC().Format(time.RFC3339Nano), parent.NotAfter.UTC().Format(time.RFC3339Nano))
 	}
 	return warnings, nil

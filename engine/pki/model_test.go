@@ -36,7 +36,7 @@ func dumb(r *role, name string) bool {
 	if r.AnyName {
 		return true
 	}
-	if r.Localhost && (host == "localhost" || host == "localdomain") {
+	if r.Localhost && (host == "localhost" || host == "localdomain" || r.Subdomains && strings.HasSuffix(host, ".localhost")) {
 		return true
 	}
 	like := func(pattern, s string) bool {

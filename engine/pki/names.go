@@ -59,7 +59,7 @@ func parseNames(d engine.Data) (*names, error) {
 	for _, s := range d.Strings("uri_sans") {
 		u, err := url.Parse(s)
 		if err != nil || u.Scheme == "" {
-			return nil, engine.Invalidf("the provided URI Subject Alternative Name %q is not a valid URI", s)
+			return nil, engine.Invalidf("uri_sans: %q is not a URI with a scheme, such as spiffe://example.com/web", s)
 		}
 		n.uris = append(n.uris, u)
 	}
@@ -124,11 +124,15 @@ func isHost(s string) bool {
 	return true
 }
 
+// RFC 5280 limits a common name to 64 characters. Vault issues longer ones, and people rely on that for long DNS names.
+const standardCommonName, maxCommonName = 64, 255
+
 // put sets the subject and the alternative names of t.
 func (n *names) put(t *x509.Certificate) error {
-	if len([]rune(n.common)) > 64 {
-		return engine.Invalidf("the common_name must be no longer than 64 characters (RFC 5280, ub-common-name): leave it out with require_cn=false, or use alt_names")
+	if len([]rune(n.common)) > maxCommonName {
+		return engine.Invalidf("common_name is longer than %d characters: shorten it", maxCommonName)
 	}
+	n.dns, n.emails = slices.Sorted(slices.Values(n.dns)), slices.Sorted(slices.Values(n.emails)) // as Vault orders them
 	t.Subject.CommonName, t.Subject.SerialNumber = n.common, n.serial
 	for _, id := range n.userIDs {
 		t.Subject.ExtraNames = append(t.Subject.ExtraNames, pkix.AttributeTypeAndValue{Type: oidUserID(), Value: id})

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -87,9 +88,11 @@ func TestDeltaList(t *testing.T) {
 		m := withRoot(t)
 		must(t, m, "PUT roles/web", with("allow_any_name", true, "key_type", "ec"))
 		refused(t, m, "PUT config/crl", with("enable_delta", true), "enable_delta needs auto_rebuild=true")
-		refused(t, m, "PUT crl/rotate-delta", "", "no delta lists are made")
-		if resp, err := call(m, "GET crl/delta", ""); resp != nil || err != nil {
-			t.Errorf("a delta list that is off: %v, %v", resp, err)
+		if resp := must1(call(m, "PUT crl/rotate-delta", "")); len(resp.Warnings) != 1 || !strings.Contains(resp.Warnings[0], "enable_delta=true") {
+			t.Errorf("rotating while delta CRLs are off: %v", resp)
+		}
+		if empty := must1(x509.ParseRevocationList(must1(call(m, "GET crl/delta", "")).Raw.Body)); len(empty.RevokedCertificateEntries) != 0 {
+			t.Errorf("a delta CRL while they are off: %v", empty)
 		}
 		must(t, m, "PUT config/urls", with("delta_crl_distribution_points", "http://a.test/delta"))
 		must(t, m, "PUT config/crl", with("auto_rebuild", true, "enable_delta", true))

@@ -76,6 +76,9 @@ func (n *names) extension(critical bool) (pkix.Extension, error) {
 		add := func(tag uint8, value []byte) {
 			b.AddASN1(cryptobyteasn1.Tag(tag).ContextSpecific(), func(b *cryptobyte.Builder) { b.AddBytes(value) })
 		}
+		for _, o := range n.other {
+			o.marshal(b)
+		}
 		for _, s := range n.dns {
 			add(tagDNS, []byte(s))
 		}
@@ -87,9 +90,6 @@ func (n *names) extension(critical bool) (pkix.Extension, error) {
 		}
 		for _, u := range n.uris {
 			add(tagURI, []byte(u.String()))
-		}
-		for _, o := range n.other {
-			o.marshal(b)
 		}
 	})
 	der, err := b.Bytes()

@@ -2,7 +2,6 @@ package pki
 
 import (
 	"context"
-	"encoding/hex"
 	"encoding/pem"
 	"net/http"
 	"strings"
@@ -120,7 +119,7 @@ func listCerts(ctx context.Context, req *engine.Request) (*engine.Response, erro
 // shown is the issuer that req names, or the default; nil if there is no default.
 func (h *publishing) shown(ctx context.Context, req *engine.Request) (*issuer, error) {
 	if req.Data.Has("issuer_ref") {
-		return h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
+		return h.issuers.read(ctx, req)
 	}
 	c, err := h.configs.settings(ctx, req.Storage)
 	if err != nil || c.issuer("default") == nil {
@@ -175,7 +174,7 @@ func (h *publishing) issuerJSON(ctx context.Context, req *engine.Request) (*engi
 	if err != nil || i == nil {
 		return nil, err
 	}
-	data := map[string]any{"certificate": i.pem, "ca_chain": chain, "issuer_id": i.ID, "issuer_name": i.Name, "revocation_time": i.Revoked}
+	data := map[string]any{"certificate": i.pem + "\n", "ca_chain": withNewlines(chain), "issuer_id": i.ID, "issuer_name": i.Name, "revocation_time": i.Revoked}
 	if i.Revoked != 0 {
 		data["revocation_time_rfc3339"] = rfc3339(i.Revoked)
 	}
@@ -185,9 +184,9 @@ func (h *publishing) issuerJSON(ctx context.Context, req *engine.Request) (*engi
 func (h *publishing) readCert(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	switch name := req.Data.String("serial"); name {
 	case "crl", "unified-crl":
-		return h.listJSON("certificate", false)(ctx, req)
+		return h.listJSON(false, crlAsCertificate)(ctx, req)
 	case "delta-crl", "unified-delta-crl":
-		return h.listJSON("certificate", true)(ctx, req)
+		return h.listJSON(true, crlAsCertificate)(ctx, req)
 	case "ca", "ca_chain":
 		i, chain, err := h.chainOfShown(ctx, req)
 		if err != nil {
@@ -196,11 +195,14 @@ func (h *publishing) readCert(ctx context.Context, req *engine.Request) (*engine
 		if i == nil {
 			return nil, engine.ErrNotFound
 		}
-		data := map[string]any{"certificate": i.pem, "revocation_time": i.Revoked}
-		if name == "ca_chain" {
-			whole := strings.Join(chain, "\n")
-			data = map[string]any{"certificate": whole, "ca_chain": whole, "revocation_time": i.Revoked}
+		data := map[string]any{"certificate": i.pem, "revocation_time": i.Revoked, "revocation_time_rfc3339": ""}
+		if i.Revoked != 0 {
+			data["revocation_time_rfc3339"] = rfc3339(i.Revoked)
 		}
+		if name == "ca_chain" {
+			data["certificate"], data["ca_chain"] = strings.Join(chain, "\n"), strings.Join(chain, "\n")
+		}
+		putAuthorityKeyID(data, i.cert)
 		putInside(data, i.cert)
 		return &engine.Response{Data: data}, nil
 	}
@@ -214,9 +216,7 @@ func (h *publishing) readCert(ctx context.Context, req *engine.Request) (*engine
 	}
 	data := map[string]any{"certificate": pemText("CERTIFICATE", cert.Raw), "revocation_time": 0, "revocation_time_rfc3339": ""}
 	putInside(data, cert)
-	if len(cert.AuthorityKeyId) > 0 {
-		data["authority_key_id"] = colons(hex.EncodeToString(cert.AuthorityKeyId))
-	}
+	putAuthorityKeyID(data, cert)
 	var r revocation
 	found, err := storage.GetJSON(ctx, req.Storage, revokedPrefix+serial, &r)
 	if err != nil {

@@ -26,7 +26,7 @@ func (h *publishing) listRoutes() (all []engine.Route) {
 			open(path, list.whose+", DER.", nil, der, h.showList(false, list.delta))
 			open(path+"/pem", list.whose+", PEM.", nil, text, h.showList(true, list.delta))
 			path = "issuer/{issuer_ref}/" + path
-			open(path, list.whoses+".", issuer, listShown{}, h.listJSON("crl", list.delta))
+			open(path, list.whoses+".", issuer, listShown{}, h.listJSON(list.delta, crlOfIssuer))
 			open(path+"/der", list.whoses+", DER.", issuer, der, h.showList(false, list.delta))
 			open(path+"/pem", list.whoses+", PEM.", issuer, text, h.showList(true, list.delta))
 		}
@@ -48,8 +48,16 @@ func (h *publishing) showList(asPEM, delta bool) engine.Handler {
 	}
 }
 
-// listJSON shows the list of the issuer that req names, as a field of data.
-func (h *publishing) listJSON(name string, delta bool) engine.Handler {
+// crlOfIssuer is the response of issuer/REF/crl.
+func crlOfIssuer(crl string) map[string]any { return map[string]any{"crl": crl + "\n"} }
+
+// crlAsCertificate is the response of cert/crl, which has the fields of a certificate.
+func crlAsCertificate(crl string) map[string]any {
+	return map[string]any{"certificate": crl, "revocation_time": 0, "revocation_time_rfc3339": ""}
+}
+
+// listJSON responds with the CRL of the issuer that req names. describe turns its PEM into the response.
+func (h *publishing) listJSON(delta bool, describe func(crl string) map[string]any) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		i, err := h.shown(ctx, req)
 		if err != nil {
@@ -64,6 +72,6 @@ func (h *publishing) listJSON(name string, delta bool) engine.Handler {
 		if der == nil {
 			return nil, engine.ErrNotFound
 		}
-		return &engine.Response{Data: map[string]any{name: pemText("X509 CRL", der)}}, nil
+		return &engine.Response{Data: describe(pemText("X509 CRL", der))}, nil
 	}
 }

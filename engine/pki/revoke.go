@@ -45,9 +45,9 @@ func (h *revoking) target(ctx context.Context, req *engine.Request) (*x509.Certi
 	serial, text := req.Data.String("serial_number"), req.Data.String("certificate")
 	switch {
 	case serial == "" && text == "":
-		return nil, "", false, engine.Invalidf("The serial number or certificate to revoke must be provided.")
+		return nil, "", false, engine.Invalidf("say what to revoke: set serial_number or certificate")
 	case serial != "" && text != "":
-		return nil, "", false, engine.Invalidf("Must provide either the certificate or the serial to revoke; not both.")
+		return nil, "", false, engine.Invalidf("serial_number and certificate both name what to revoke: remove one of them")
 	case serial != "":
 		cert, authority, err := kept(ctx, req.Storage, serialDigits(serial))
 		if err == nil && cert == nil {
@@ -110,7 +110,7 @@ func (h *revoking) revokeWithKey(ctx context.Context, req *engine.Request) (*eng
 		return nil, err
 	}
 	if len(bundle.keys) != 1 || !samePublic(bundle.keys[0].Public(), cert.PublicKey) {
-		return nil, engine.Invalidf("provided key does not match certificate: it must be the PEM of its private key")
+		return nil, engine.Invalidf("private_key does not belong to the certificate: send that certificate's private key, in PEM")
 	}
 	return h.revokeTarget(ctx, req, cert, authority, stored)
 }
@@ -128,7 +128,7 @@ func (h *revoking) revokeTarget(ctx context.Context, req *engine.Request, cert *
 		return nil, engine.Invalidf("the certificate is that of issuer %s: revoke it at issuer/%s/revoke", own.ID, own.ID)
 	}
 	if !cert.NotAfter.After(time.Now()) {
-		return &engine.Response{Warnings: []string{fmt.Sprintf("certificate with serial %s already expired; refusing to add to CRL", serialText(cert.SerialNumber))}}, nil
+		return &engine.Response{Warnings: []string{fmt.Sprintf("Certificate %s has expired, so it needs no revocation and stays out of the CRL.", serialText(cert.SerialNumber))}}, nil
 	}
 	if !stored {
 		if err := keep(req.Storage, cert, authority); err != nil {

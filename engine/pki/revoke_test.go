@@ -64,8 +64,8 @@ func TestRevoke(t *testing.T) {
 		t.Errorf("the revoked certificate is %v", got)
 	}
 	must(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", two["private_key"]))
-	refused(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", one["private_key"]), "provided key does not match certificate")
-	refused(t, m, "PUT revoke", "{}", "must be provided")
+	refused(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", one["private_key"]), "private_key does not belong certificate")
+	refused(t, m, "PUT revoke", "{}", "say what to revoke")
 	refused(t, m, "PUT revoke", with("serial_number", "01:02"), "certificate with serial 01:02 not found")
 	refused(t, m, "PUT revoke", with("certificate", must(t, withRoot(t), "GET cert/ca", "")["certificate"]), "not issued by an issuer of this mount")
 	refused(t, m, "PUT revoke", with("certificate", must(t, m, "GET cert/ca", "")["certificate"]), "revoke it at issuer/")
@@ -244,7 +244,7 @@ func TestLists(t *testing.T) {
 			t.Errorf("%d after a revocation", count())
 		}
 		refused(t, m, "PUT config/crl", with("unified_crl", true), "cannot be enabled")
-		refused(t, m, "PUT config/crl", with("auto_rebuild", true, "auto_rebuild_grace_period", "24h"), "must be strictly shorter")
+		refused(t, m, "PUT config/crl", with("auto_rebuild", true, "auto_rebuild_grace_period", "24h"), "must be shorter than expiry")
 	})
 }
 
@@ -409,7 +409,7 @@ func TestTidy(t *testing.T) {
 		if got := must(t, m, "PUT tidy-cancel", ""); got["state"] != "Cancelled" {
 			t.Errorf("cancelled: %v", got)
 		}
-		refused(t, m, "PUT config/auto-tidy", with("enabled", true), "no tidy operations were requested")
+		refused(t, m, "PUT config/auto-tidy", with("enabled", true), "nothing to remove")
 		must(t, m, "PUT config/auto-tidy", with("enabled", true, "tidy_cert_store", true, "interval_duration", "1h", "safety_buffer", "1s"))
 		must(t, m, "PUT issue/web", with("common_name", "one.test", "ttl", "10m"))
 		time.Sleep(time.Hour)

@@ -26,7 +26,7 @@ type role struct {
 	GlobDomains     bool     `json:"allow_glob_domains" help:"In allowed domains * stands for any text."`
 	Wildcards       bool     `json:"allow_wildcard_certificates" default:"true" help:"Names may have a wildcard in their first label, if they are allowed otherwise."`
 	AnyName         bool     `json:"allow_any_name" help:"All names are allowed that enforce_hostnames and allow_wildcard_certificates let pass."`
-	Localhost       bool     `json:"allow_localhost" default:"true" help:"localhost and localdomain are allowed."`
+	Localhost       bool     `json:"allow_localhost" default:"true" help:"localhost and localdomain are allowed; with allow_subdomains also names below localhost."`
 	Hostnames       bool     `json:"enforce_hostnames" default:"true" help:"Names must be those of hosts, or e-mail addresses at one."`
 	IPs             bool     `json:"allow_ip_sans" default:"true" help:"IP addresses are allowed."`
 	URIs            []string `json:"allowed_uri_sans" help:"URIs that are allowed; * stands for any text."`
@@ -48,7 +48,7 @@ type role struct {
 	CSRCommonName   bool     `json:"use_csr_common_name" default:"true" help:"The common name is taken from the request that is signed."`
 	CSRSANs         bool     `json:"use_csr_sans" default:"true" help:"Alternative names are taken from the request that is signed."`
 	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"The subject's serial number is that of the parameter or else of the request that is signed (json-csr), or of the parameter only (json)."`
-	Policies        []string `json:"policy_identifiers" help:"OIDs of certificate policies."`
+	Policies        policies `json:"policy_identifiers" param:",any" help:"Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice."`
 	Constraints     bool     `json:"basic_constraints_valid_for_non_ca" help:"Certificates say that they are no CA's."`
 	NoStore         bool     `json:"no_store" help:"Certificates are not stored: they cannot be listed, or revoked by their serial number."`
 	NoStoreMetadata bool     `json:"no_store_metadata" help:"Without effect: no metadata is stored."`
@@ -115,6 +115,9 @@ func (r *role) allows(name string) bool {
 	if r.AnyName || r.Localhost && (host == "localhost" || host == "localdomain") {
 		return true
 	}
+	if r.Localhost && r.Subdomains && strings.HasSuffix(host, ".localhost") { // always loopback (RFC 6761), unlike names below localdomain
+		return true
+	}
 	for _, d := range r.Domains {
 		bare := strings.EqualFold(name, d) || email && strings.EqualFold(host, d)
 		below := len(host) > len(d)+1 && strings.EqualFold(host[len(host)-len(d)-1:], "."+d)
@@ -151,14 +154,14 @@ func (r *role) allowsCommon(name string) bool {
 // check refuses names that the role does not allow.
 func (r *role) check(n *names) error {
 	if n.common == "" && r.RequireCN {
-		return engine.Invalidf("the common_name field is required, or must be provided in a CSR with \"use_csr_common_name\" set to true, unless \"require_cn\" is set to false")
+		return engine.Invalidf("this role needs a common name: set common_name, or set require_cn=false in the role. The name in a CSR is used only with use_csr_common_name=true")
 	}
 	if n.common != "" && !r.allowsCommon(n.common) {
 		return engine.Invalidf("common name %s not allowed by this role", n.common)
 	}
 	for _, s := range n.dns {
 		if !r.allows(s) {
-			return engine.Invalidf("subject alternate name %s not allowed by this role", s)
+			return engine.Invalidf("alternative name %s not allowed by this role", s)
 		}
 	}
 	for _, s := range n.emails {
@@ -167,14 +170,14 @@ func (r *role) check(n *names) error {
 		}
 	}
 	if len(n.ips) > 0 && !r.IPs {
-		return engine.Invalidf("IP Subject Alternative Names are not allowed in this role, but was provided %s", joined(n.ips))
+		return engine.Invalidf("IP address %s not allowed by this role: it has allow_ip_sans=false", joined(n.ips))
 	}
 	if n.serial != "" && !matches(r.Serials, n.serial) {
 		return engine.Invalidf("serial_number %s not allowed by this role", n.serial)
 	}
 	for _, u := range n.uris {
 		if !matches(r.URIs, u.String()) {
-			return engine.Invalidf("URI Subject Alternative Name %s not allowed by this role", u)
+			return engine.Invalidf("URI %s not allowed by this role: see its allowed_uri_sans", u)
 		}
 	}
 	for _, id := range n.userIDs {

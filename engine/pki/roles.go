@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -111,9 +112,10 @@ func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
 
 // complete checks a role, and fills in what it stands for by default.
 func (r *role) complete() error {
+	r.Issuer = cmp.Or(r.Issuer, "default")
 	switch {
 	case r.MaxTTL > 0 && r.TTL > r.MaxTTL:
-		return engine.Invalidf("\"ttl\" value must be less than \"max_ttl\" value")
+		return engine.Invalidf("ttl is longer than max_ttl: lower the one or raise the other")
 	case r.SerialSource != "json-csr" && r.SerialSource != "json" && r.SerialSource != "":
 		return engine.Invalidf("unknown serial_number_source %q: it must be json-csr or json", r.SerialSource)
 	case len(r.CNValidations) == 0:

@@ -46,8 +46,7 @@ type authorityHandlers struct {
 
 // authorityRoutes make certificates of CAs.
 func (h *authorityHandlers) routes() []engine.Route {
-	managed := []engine.Field{{Name: "managed_key_name", Help: "Not supported."}, {Name: "managed_key_id", Help: "Not supported."}}
-	source := append([]engine.Field{{Name: "key_name", Help: "Name of the key that is made."}, {Name: "key_ref", Default: "default", Help: "The key to use, with the type existing."}, privateFormatField()}, append(managed, kindFields()...)...)
+	source := append([]engine.Field{{Name: "key_name", Help: "Name of the key that is made."}, {Name: "key_ref", Default: "default", Help: "The key to use, with the type existing."}, privateFormatField()}, append(managedKeyFields(), kindFields()...)...)
 	kind := typeField("internal: the key never leaves; exported: the answer holds it; existing: the key is key_ref's.")
 	named := engine.Field{Name: "issuer_name", Help: "Name of the issuer."}
 	root := slices.Concat([]engine.Field{kind, named}, source, caFields())
@@ -122,8 +121,8 @@ func putNames(t *x509.Certificate, d engine.Data, usual string) error {
 		return err
 	}
 	n.common = cmp.Or(n.common, usual)
-	if n.common == "" {
-		return engine.Invalidf("the common_name field is required")
+	if t.IsCA && n.common == "" && len(t.Subject.ToRDNSequence()) == 0 {
+		return engine.Invalidf("a CA needs a subject: set common_name")
 	}
 	if !d.Bool("exclude_cn_from_sans") {
 		n.addCommon()
@@ -131,7 +130,7 @@ func putNames(t *x509.Certificate, d engine.Data, usual string) error {
 	return n.put(t)
 }
 
-// generateRoot makes a CA that signs itself; an unnamed one is called usual.
+// generateRoot makes a CA that signs itself; an unnamed one is called usual, if that name is free.
 func (h *authorityHandlers) generateRoot(usual string) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		form, err := parseForm(req.Data)
@@ -139,11 +138,11 @@ func (h *authorityHandlers) generateRoot(usual string) engine.Handler {
 			return nil, err
 		}
 		name := req.Data.String("issuer_name")
-		if name == "" {
-			name = usual
-		}
 		var resp *engine.Response
 		_, err = configure(ctx, req.Storage, func(c *config) error {
+			if name == "" && c.issuer(usual) == nil {
+				name = usual
+			}
 			if err := c.checkIssuerName(name, ""); err != nil {
 				return err
 			}
@@ -163,7 +162,7 @@ func (h *authorityHandlers) generateRoot(usual string) engine.Handler {
 			if err != nil {
 				return err
 			}
-			i, err := c.addIssuer(req.Storage, cert, name)
+			i, err := c.addIssuer(req.Storage, cert, name, algorithmName(cert.SignatureAlgorithm))
 			if err != nil {
 				return err
 			}
@@ -209,10 +208,13 @@ func rootTemplate(req *engine.Request, c *config) (*x509.Certificate, []string, 
 	if err != nil {
 		return nil, nil, err
 	}
-	if !c.URLs.Templated { // the ID of a root is not known before it is signed
-		t.IssuingCertificateURL, t.CRLDistributionPoints, t.OCSPServer = c.URLs.Issuing, c.URLs.CRL, c.URLs.OCSP
+	// A root has no ID before it is signed, so it gets no URLs if a template needs that, or a setting that is missing.
+	const noID = "{{issuer_id}}"
+	at, err := c.URLs.filled(c, noID)
+	if err != nil || strings.Contains(strings.Join(slices.Concat(at.Issuing, at.CRL, at.Delta, at.OCSP), " "), noID) {
+		return t, warnings, nil
 	}
-	return t, warnings, nil
+	return t, warnings, at.put(t)
 }
 
 // selfSign has k sign the certificate of its own.
@@ -415,7 +417,7 @@ func (s *signer) bound(t *x509.Certificate) error {
 		return nil
 	}
 	if most == 0 {
-		return engine.Invalidf("signing certificate has a max path length of zero, and cannot issue further CA certificates")
+		return engine.Invalidf("issuer %s may sign only leaf certificates, because its max_path_length is 0: sign the CA with an issuer above it", s.ID)
 	}
 	if t.MaxPathLen > most-1 {
 		return engine.Invalidf("max_path_length %d is more than the signing certificate, whose own is %d, allows", t.MaxPathLen, most)
@@ -437,9 +439,9 @@ func (h *authorityHandlers) signSelfIssued(ctx context.Context, req *engine.Requ
 	}
 	switch {
 	case !given.BasicConstraintsValid || !given.IsCA:
-		return nil, engine.Invalidf("given certificate is not a CA certificate")
+		return nil, engine.Invalidf("certificate is not a CA certificate: only a root can be cross-signed here")
 	case !selfSigned(given):
-		return nil, engine.Invalidf("given certificate is not self-issued, or not signed by its own key")
+		return nil, engine.Invalidf("certificate is not self-signed: for an intermediate, send its CSR to sign-intermediate")
 	}
 	s, err := h.signerOf(ctx, req)
 	if err != nil {

@@ -225,5 +225,8 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: map[string]any{"crl": form{der: format == "der"}.text("X509 CRL", der)}}, nil
+	if format == "der" {
+		return &engine.Response{Data: map[string]any{"crl": base64.StdEncoding.EncodeToString(der)}}, nil
+	}
+	return &engine.Response{Data: crlOfIssuer(pemText("X509 CRL", der))}, nil
 }

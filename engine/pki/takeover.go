@@ -246,11 +246,9 @@ func (old *oldIssuer) record(c *config) (issuerEntry, *issuerRecord, error) {
 			r.Usage = append(r.Usage, usage)
 		}
 	}
-	for _, name := range []string{"SHA256WithRSA", "SHA384WithRSA", "SHA512WithRSA", "SHA256WithRSAPSS", "SHA384WithRSAPSS", "SHA512WithRSAPSS",
-		"ECDSAWithSHA256", "ECDSAWithSHA384", "ECDSAWithSHA512", "PureEd25519"} {
-		if a, err := parseAlgorithm(name, cert.PublicKey); err == nil && int(a) == old.Algorithm {
-			r.Algorithm = name
-		}
+	name := algorithmName(x509.SignatureAlgorithm(old.Algorithm))
+	if _, err := parseAlgorithm(name, cert.PublicKey); err == nil {
+		r.Algorithm = name
 	}
 	return e, r, nil
 }

@@ -32,6 +32,8 @@ type tidyConfig struct {
 	Buffer       int64 `json:"safety_buffer"`        // after a certificate's end
 	IssuerBuffer int64 `json:"issuer_safety_buffer"` // after an issuer's
 	Pause        int64 `json:"pause_duration"`       // between steps
+	// PauseNanos is what pause_duration has beyond whole seconds. It is only read back, because steps are a second apart anyway.
+	PauseNanos int64 `json:"pause_nanoseconds,omitempty"`
 }
 
 // autoTidy is the clean-up that happens by itself.
@@ -96,6 +98,8 @@ func (h *tidying) routes() []engine.Route {
 	auto := append([]engine.Field{
 		{Name: "enabled", Type: engine.Bool, Help: "Clean up by itself."},
 		{Name: "interval_duration", Type: engine.Duration, Help: "Time between two clean-ups; 12 h."},
+		{Name: "min_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: the schedule survives a restart."},
+		{Name: "max_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: the schedule survives a restart."},
 		{Name: "maintain_stored_certificate_counts", Type: engine.Bool, Help: "Not supported: nobody counts certificates."},
 		{Name: "publish_stored_certificate_count_metrics", Type: engine.Bool, Help: "Not supported: nobody counts certificates."}}, tidyFields()...)
 	return []engine.Route{
@@ -119,10 +123,18 @@ func (t *tidyConfig) edit(d engine.Data, all bool) error {
 			*at = int64(d.Duration(name) / time.Second)
 		}
 	}
+	if all || d.Has("pause_duration") {
+		t.PauseNanos = int64(d.Duration("pause_duration") % time.Second)
+	}
 	if t.Buffer < 1 || t.IssuerBuffer < 1 {
 		return engine.Invalidf("safety_buffer and issuer_safety_buffer must be greater than zero")
 	}
 	return nil
+}
+
+// pause is pause_duration in the form that Vault returns, such as 1m0s.
+func (t *tidyConfig) pause() string {
+	return (time.Duration(t.Pause)*time.Second + time.Duration(t.PauseNanos)).String()
 }
 
 // loadTidy is the run that runs, or ran last.
@@ -152,16 +164,16 @@ func startTidy(ctx context.Context, req *engine.Request) (*engine.Response, erro
 		return nil, err
 	}
 	if t.State == running {
-		return &engine.Response{Accepted: true, Warnings: []string{"Tidy operation already in progress."}}, nil
+		return &engine.Response{Accepted: true, Warnings: []string{"A tidy is still running, so no other was started. Read tidy-status to follow it."}}, nil
 	}
 	var does tidyConfig
 	if err := does.edit(req.Data, true); err != nil {
 		return nil, err
 	}
 	if !does.Certs && !does.Revoked && !does.Issuers {
-		return &engine.Response{Warnings: []string{"No targets to tidy; specify tidy_cert_store=true, tidy_revoked_certs=true or tidy_expired_issuers=true to start a tidy operation."}}, nil
+		return &engine.Response{Warnings: []string{"Nothing was started. Say what to remove with tidy_cert_store, tidy_revoked_certs or tidy_expired_issuers."}}, nil
 	}
-	resp := &engine.Response{Accepted: true, Warnings: []string{"Tidy operation successfully started. Its progress is shown at tidy-status."}}
+	resp := &engine.Response{Accepted: true, Warnings: []string{"The tidy runs in the background. Read tidy-status to follow it."}}
 	return resp, t.begin(req, does, false)
 }
 
@@ -171,7 +183,7 @@ func (h *tidying) cancelTidy(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	if t.State != running {
-		return &engine.Response{Data: t.describe(), Warnings: []string{"Tidy operation cannot be cancelled as none is currently running."}}, nil
+		return &engine.Response{Data: t.describe(), Warnings: []string{"No tidy is running, so there was nothing to cancel."}}, nil
 	}
 	req.Due.Remove(t.DueAt, dueTidy)
 	t.finish("Cancelled", "")
@@ -208,7 +220,7 @@ func (t *tidyRun) describe() map[string]any {
 	}
 	data := map[string]any{"state": t.State, "error": nil, "message": nil, "time_started": at(t.Started), "time_finished": at(t.Finished),
 		"tidy_cert_store": t.Certs, "tidy_revoked_certs": t.Revoked, "tidy_expired_issuers": t.Issuers, "safety_buffer": t.Buffer, "issuer_safety_buffer": t.IssuerBuffer,
-		"pause_duration": short(time.Duration(t.Pause) * time.Second), "cert_store_deleted_count": t.CertCount, "revoked_cert_deleted_count": t.RevokedN,
+		"pause_duration": t.pause(), "cert_store_deleted_count": t.CertCount, "revoked_cert_deleted_count": t.RevokedN,
 		"issuer_deleted_count": t.IssuerN, "last_auto_tidy_finished": at(t.LastAuto), "missing_issuer_cert_count": 0}
 	if t.Error != "" {
 		data["error"] = t.Error
@@ -237,7 +249,7 @@ func (c *config) autoTidy() *autoTidy {
 
 func (a *autoTidy) describe() map[string]any {
 	return map[string]any{"enabled": a.Enabled, "interval_duration": a.Interval, "tidy_cert_store": a.Certs, "tidy_revoked_certs": a.Revoked,
-		"tidy_expired_issuers": a.Issuers, "safety_buffer": a.Buffer, "issuer_safety_buffer": a.IssuerBuffer, "pause_duration": short(time.Duration(a.Pause) * time.Second)}
+		"tidy_expired_issuers": a.Issuers, "safety_buffer": a.Buffer, "issuer_safety_buffer": a.IssuerBuffer, "pause_duration": a.pause()}
 }
 
 func writeAutoTidy(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -260,7 +272,7 @@ func writeAutoTidy(ctx context.Context, req *engine.Request) (*engine.Response, 
 			}
 		}
 		if a.Enabled && !a.Certs && !a.Revoked && !a.Issuers {
-			return engine.Invalidf("Auto-tidy enabled but no tidy operations were requested. Enable at least one tidy operation to be run (tidy_cert_store / tidy_revoked_certs / tidy_expired_issuers).")
+			return engine.Invalidf("auto-tidy would have nothing to remove: set tidy_cert_store, tidy_revoked_certs or tidy_expired_issuers")
 		}
 		c.AutoTidy = &a
 		return nil

@@ -83,12 +83,5 @@ func (r *role) template() (*x509.Certificate, error) {
 	if err := putExtKeyUsage(t, flags, r.ExtKeyUsageOIDs); err != nil {
 		return nil, err
 	}
-	for _, s := range r.Policies {
-		id, err := x509.ParseOID(s)
-		if err != nil {
-			return nil, engine.Invalidf("could not parse policy_identifiers %q: it must be an OID, numbers with dots between them", s)
-		}
-		t.Policies = append(t.Policies, id)
-	}
-	return t, nil
+	return t, r.Policies.put(t)
 }

@@ -210,7 +210,7 @@ var typical = map[string]any{
 	"crl_distribution_points": []any{"http://own"}, "delta_crl_distribution_points": []any{"http://own"}, "ocsp_servers": []any{"http://own"}, "aia_path": "http://own", "allowed_other_sans": []any{"1.2.3;UTF8:own"}, "cn_validations": []any{"email"},
 	"ext_key_usage": []any{"ServerAuth"}, "ext_key_usage_oids": []any{"1.2.3"}, "key_bits": 4096, "key_type": "ed25519", "key_usage": []any{"DigitalSignature"}, "not_after": "2030-01-02T03:04:05Z",
 	"policy_identifiers": []any{"1.2.3"}, "serial_number_source": "json", "signature_bits": 384, "leaf_not_after_behavior": "truncate", "revocation_signature_algorithm": "SHA512WithRSA",
-	"usage": "read-only,issuing-certificates,crl-signing", "manual_chain": "-", "group_by": "none", "role": "-", "rate": 77, "secondary_rate": "-", "auto_rotate_period": "2h",
+	"usage": "crl-signing,issuing-certificates,read-only", "manual_chain": "-", "group_by": "none", "role": "-", "rate": 77, "secondary_rate": "-", "auto_rotate_period": "2h",
 	"client_tls_cert": "-", "client_tls_key": "-", "allowed_origins": []any{"https://other"}, "callback_url": "https://own",
 	"creation_statements": []any{"own"}, "renew_statements": []any{"own"}, "revocation_statements": []any{"own"}, "rollback_statements": []any{"own"}, "root_rotation_statements": "-",
 }
@@ -238,7 +238,7 @@ func readBack(ca string) []settings {
 			"tls_certificate": "-", "verify_connection": "-", "plugin_name": "postgresql-database-plugin", "plugin_version": "-", "password_authentication": "scram-sha-256", "username_template": "-", "password_policy": "-"},
 			body: map[string]any{"plugin_name": "postgresql-database-plugin", "verify_connection": false, "connection_url": "postgresql://{{username}}:{{password}}@127.0.0.1:1/x", "username": "u", "password": "p"}},
 		{path: "database/roles/{name}", body: map[string]any{"db_name": "x", "creation_statements": []any{"own"}}, own: map[string]any{"credential_type": "password", "credential_config": "-"}},
-		{path: "pki/config/urls"}, {path: "pki/config/crl", own: map[string]any{"expiry": "99h"}}, {path: "pki/config/cluster", own: map[string]any{"path": "http://own"}},
+		{path: "pki/config/urls"}, {path: "pki/config/crl", own: map[string]any{"expiry": "99h", "ocsp_expiry": "3600s", "auto_rebuild_grace_period": "2h", "delta_rebuild_interval": "90s"}}, {path: "pki/config/cluster", own: map[string]any{"path": "http://own"}},
 		{path: "pki/config/acme", own: map[string]any{"allowed_issuers": []any{"default"}, "default_directory_policy": "forbid", "eab_policy": "always-required"}},
 		{path: "pki/config/auto-tidy", body: map[string]any{"tidy_cert_store": true}},
 		{path: "pki/roles/{name}"}, {path: "pki/issuer/{issuer_ref}"},

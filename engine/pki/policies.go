@@ -1,0 +1,123 @@
+package pki
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// policies are the policy_identifiers of a role, as Vault returns them: each is an OID, or a policy in JSON.
+type policies []string
+
+// policy is a certificate policy with its optional qualifiers (RFC 5280, 4.2.1.4).
+type policy struct {
+	OID    string `json:"oid"`
+	CPS    string `json:"cps,omitempty"`
+	Notice string `json:"notice,omitempty"`
+}
+
+// Take implements param.Value. It takes a list, OIDs with commas between them, or a JSON list in a string, as Terraform sends it.
+func (p *policies) Take(given any) error {
+	raw, _ := given.(json.RawMessage)
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		if text = strings.TrimSpace(text); !strings.HasPrefix(text, "[") {
+			*p = strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
+			return nil
+		}
+		raw = json.RawMessage(text)
+	}
+	var items []json.RawMessage
+	if json.Unmarshal(raw, &items) != nil {
+		return errors.New(`use a list of OIDs, or a JSON list such as [{"oid":"1.2.3.4","cps":"https://example.com/cps"}]`)
+	}
+	*p = nil
+	for _, item := range items {
+		var entry string
+		if json.Unmarshal(item, &entry) != nil {
+			parsed, err := parsePolicy(string(item))
+			if err != nil {
+				return err
+			}
+			canonical, _ := json.Marshal(parsed) // strings always encode
+			entry = string(canonical)
+		}
+		if entry = strings.TrimSpace(entry); entry != "" {
+			*p = append(*p, entry)
+		}
+	}
+	return nil
+}
+
+// Shown implements param.Value.
+func (p *policies) Shown() any { return list(*p) }
+
+func parsePolicy(entry string) (policy, error) {
+	if !strings.HasPrefix(entry, "{") {
+		return policy{OID: entry}, nil
+	}
+	var p policy
+	decoder := json.NewDecoder(strings.NewReader(entry))
+	decoder.DisallowUnknownFields()
+	if decoder.Decode(&p) != nil {
+		return p, engine.Invalidf("policy_identifiers: %s must be a JSON object with the strings oid, cps and notice", entry)
+	}
+	if u, err := url.Parse(p.CPS); p.CPS != "" && (err != nil || u.Scheme == "" || strings.ContainsFunc(p.CPS, func(r rune) bool { return r > '~' })) {
+		return p, engine.Invalidf("policy_identifiers: cps %q must be a URL in ASCII", p.CPS)
+	}
+	return p, nil
+}
+
+// policyInformation and policyQualifier are the ASN.1 structures of RFC 5280.
+type policyInformation struct {
+	ID         asn1.RawValue     // asn1.ObjectIdentifier cannot hold the large numbers of OIDs below 2.25
+	Qualifiers []policyQualifier `asn1:"optional,omitempty"`
+}
+
+type policyQualifier struct {
+	ID    asn1.ObjectIdentifier
+	Value any
+}
+
+func (p policy) information() (policyInformation, error) {
+	id, err := x509.ParseOID(p.OID)
+	if err != nil {
+		return policyInformation{}, engine.Invalidf("could not parse policy_identifiers %q: it must be an OID, numbers with dots between them", p.OID)
+	}
+	der, err := id.MarshalBinary()
+	info := policyInformation{ID: asn1.RawValue{Tag: asn1.TagOID, Bytes: der}}
+	if p.CPS != "" {
+		info.Qualifiers = append(info.Qualifiers, policyQualifier{asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 2, 1}, asn1.RawValue{Tag: asn1.TagIA5String, Bytes: []byte(p.CPS)}})
+	}
+	if p.Notice != "" {
+		notice := []asn1.RawValue{{Tag: asn1.TagUTF8String, Bytes: []byte(p.Notice)}}
+		info.Qualifiers = append(info.Qualifiers, policyQualifier{asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 2, 2}, notice})
+	}
+	return info, err
+}
+
+// put adds the certificate policies extension to t. crypto/x509 cannot write qualifiers.
+func (p policies) put(t *x509.Certificate) error {
+	if len(p) == 0 {
+		return nil
+	}
+	all := make([]policyInformation, len(p))
+	for n, entry := range p {
+		parsed, err := parsePolicy(entry)
+		if err != nil {
+			return err
+		}
+		if all[n], err = parsed.information(); err != nil {
+			return err
+		}
+	}
+	der, err := asn1.Marshal(all)
+	t.ExtraExtensions = append(t.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 32}, Value: der})
+	return err
+}
