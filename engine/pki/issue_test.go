@@ -101,7 +101,7 @@ func TestRoleDefaults(t *testing.T) {
 	for body, want := range map[string]string{
 		with("key_type", "dsa"):                        "unknown key type",
 		with("key_type", "rsa", "key_bits", 1024):      "invalid key_bits",
-		with("ttl", "2h", "max_ttl", "1h"):             `"ttl" value must be less than "max_ttl" value`,
+		with("ttl", "2h", "max_ttl", "1h"):             "ttl is longer than max_ttl",
 		with("key_usage", "Everything"):                "unknown key_usage",
 		with("ext_key_usage", "Everything"):            "unknown ext_key_usage",
 		with("ext_key_usage_oids", "1.x"):              "could not parse OID",
@@ -141,7 +141,7 @@ func TestForms(t *testing.T) {
 	if got := must(t, m, "PUT issue/web", with("common_name", "a.test", "remove_roots_from_chain", true)); len(got["ca_chain"].([]any)) != 0 {
 		t.Errorf("the root is in %v", got["ca_chain"])
 	}
-	refused(t, m, "PUT issue/web", with("common_name", "a.test", "format", "text"), `must be "pem", "der", or "pem_bundle"`)
+	refused(t, m, "PUT issue/web", with("common_name", "a.test", "format", "text"), "use pem, der or pem_bundle")
 	refused(t, m, "PUT issue/web", with("common_name", "a.test", "private_key_format", "text"), "private_key_format")
 }
 
@@ -272,7 +272,7 @@ func TestSign(t *testing.T) {
 	csr, k := request(t, named("a.example.com", "b.example.com"))
 	got := must(t, m, "PUT sign/web", with("csr", csr, "common_name", "ignored.example.com", "alt_names", "ignored.example.com"))
 	accepted(t, got)
-	if leaf := cert(t, got); leaf.Subject.String() != "CN=a.example.com,O=Us" || !slices.Equal(leaf.DNSNames, []string{"b.example.com", "a.example.com"}) || !samePublic(leaf.PublicKey, k.Public()) || got["private_key"] != nil {
+	if leaf := cert(t, got); leaf.Subject.String() != "CN=a.example.com,O=Us" || !slices.Equal(leaf.DNSNames, []string{"a.example.com", "b.example.com"}) || !samePublic(leaf.PublicKey, k.Public()) || got["private_key"] != nil {
 		t.Errorf("signed %v %v", leaf.Subject, leaf.DNSNames)
 	}
 	must(t, m, "PATCH roles/web", with("use_csr_common_name", false, "use_csr_sans", false))

@@ -64,7 +64,7 @@ func TestRevoke(t *testing.T) {
 		t.Errorf("the revoked certificate is %v", got)
 	}
 	must(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", two["private_key"]))
-	refused(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", one["private_key"]), "private_key does not belong certificate")
+	refused(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", one["private_key"]), "private_key does not belong")
 	refused(t, m, "PUT revoke", "{}", "say what to revoke")
 	refused(t, m, "PUT revoke", with("serial_number", "01:02"), "certificate with serial 01:02 not found")
 	refused(t, m, "PUT revoke", with("certificate", must(t, withRoot(t), "GET cert/ca", "")["certificate"]), "not issued by an issuer of this mount")
