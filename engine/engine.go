@@ -43,6 +43,8 @@ type Mount struct {
 	Description string
 	// ResponseHeaders are those that the engine may send (allowed_response_headers); it asks nobody else.
 	ResponseHeaders []string
+	// Upgraded is when a KV mount was tuned from version 1 to 2, in Unix nanoseconds; 0 if never, or unknown.
+	Upgraded int64
 }
 
 // Operation is what a request asks of a path; policies grant by it.

@@ -24,7 +24,7 @@ const (
 	createdBy = 'c' // the version with this created_time
 	deletedBy = 'd' // the versions with this deletion_time
 	updatedBy = 'u' // the secret, while its current version has this created_time; without the entry, who created that version
-	upgraded  = 'o' // the secret with this created_time was upgraded from version 1 in Vault; it has no author
+	upgraded  = 'o' // the secret with this created_time was upgraded from version 1; it has no author
 )
 
 type authorEntry struct {
@@ -127,7 +127,15 @@ func (all authors) prune(r *record) authors {
 	})
 }
 
+// upgradeAuthors are the entries of a secret that became version 1 when its mount was upgraded.
+func upgradeAuthors(at int64) authors {
+	return authors{{kind: upgraded, at: at}, {createdBy, at, Author{Actor: "kv_upgrade", Operation: "upgrade"}.encode()}}
+}
+
 func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
+	if s.plain {
+		return upgradeAuthors(s.created), nil
+	}
 	if !s.found { // what an earlier release has left of a deleted secret is overwritten
 		return nil, nil
 	}

@@ -109,3 +109,26 @@ func FuzzAuthors(f *testing.F) {
 		}
 	})
 }
+
+// A secret of version 1 has the time of the mount's upgrade, also after its first change.
+func TestAuthorsAfterUpgrade(t *testing.T) {
+	s := newStore()
+	v1 := enginetest.New(t, s, "kv/", Factory, nil)
+	m := enginetest.New(t, s, "kv/", Factory, map[string]string{"version": "2"})
+	m.Mount.Upgraded = 1e18
+	as(m, "ann")
+	for _, c := range []struct{ call, body, want string }{
+		{"GET data/a", "", "kv_upgrade:upgrade | kv_upgrade:upgrade,-"},
+		{"PUT metadata/a", `{"max_versions":3}`, "kv_upgrade:upgrade | kv_upgrade:upgrade,-"},
+		{"PUT data/a", `{"data":{"v":2}}`, "ann:update | kv_upgrade:upgrade,- | ann:update,-"},
+		{"DELETE data/a", "", "ann:delete | kv_upgrade:upgrade,ann:delete"},
+	} {
+		do(m, "DELETE metadata/a", "")
+		do(v1, "PUT a", `{"v":1}`)
+		do(m, c.call, c.body)
+		metadata := do(m, "GET metadata/a", "")
+		if got := authorsOf(t, m); got != c.want || strings.Count(metadata, `"created_time":"2001-09-09T01:46:40Z"`) != 2 || !strings.Contains(metadata, `"oldest_version":1`) {
+			t.Errorf("after %s: %s, want %s, in %s", c.call, got, c.want, metadata)
+		}
+	}
+}

@@ -13,10 +13,7 @@ import (
 // ErrNotFound.
 func (s *secret) pick(req *engine.Request) (uint64, version, error) {
 	n := req.Data.Int("version")
-	if n < 0 {
-		return 0, version{}, engine.Invalidf("version must not be negative")
-	}
-	if n == 0 {
+	if n <= 0 { // some clients send -1 for the current version
 		n = int64(s.current)
 	}
 	v, ok := s.version(uint64(n))

@@ -2,8 +2,10 @@ package kv
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -36,6 +38,38 @@ func listing(ctx context.Context, req *engine.Request, f storage.Folder, limit i
 		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: names.JSON()}, nil
+}
+
+// listUndeleted lists the folders, and the secrets whose current version is not deleted. It reads the record of each secret.
+func listUndeleted(ctx context.Context, req *engine.Request, deep bool) (*engine.Response, error) {
+	names, err := req.Storage.Names(ctx, storage.Folder{Path: secretPrefix + folder(req), Deep: deep}, req.Data.String("after"), 0)
+	if err != nil {
+		return nil, fmt.Errorf("kv: list: %w", err)
+	}
+	var all engine.Keys
+	if names.Len() > 0 {
+		if err := json.Unmarshal(names.JSON(), &all); err != nil {
+			return nil, fmt.Errorf("kv: list: %w", err)
+		}
+	}
+	var keys []string
+	limit, now := req.Data.Int("limit"), time.Now().UnixNano()
+	for _, name := range all.Keys {
+		s, err := openPath(ctx, req, folder(req)+name) // a folder has no record
+		if err != nil {
+			return nil, err
+		}
+		if current, _ := s.version(s.current); current.deletion != 0 && current.deletion <= now {
+			continue
+		}
+		if keys = append(keys, name); int64(len(keys)) == limit {
+			break
+		}
+	}
+	if len(keys) == 0 {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: engine.Keys{Keys: keys}}, nil
 }
 
 // folder is "path" with a slash at its end; "" for the mount itself.

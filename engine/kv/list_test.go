@@ -99,3 +99,24 @@ func TestListBytes(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestListExcludesDeleted(t *testing.T) {
+	m, _ := mountV2(t)
+	do(m, "PUT metadata/later", `{"delete_version_after":"1000h"}`)
+	for _, name := range []string{"a", "b", "dir/c", "dir/d", "later"} {
+		do(m, "PUT data/"+name, `{"data":{}}`)
+	}
+	do(m, "DELETE data/a", "")
+	do(m, "DELETE data/dir/c", "")
+	for call, want := range map[string]string{
+		"LIST metadata/?exclude_deleted=true":         `{"keys":["b","dir/","later"]}`,
+		"LIST metadata/?exclude_deleted=true&limit=1": `{"keys":["b"]}`,
+		"LIST metadata/?exclude_deleted=true&after=b": `{"keys":["dir/","later"]}`,
+		"LIST metadata/dir?exclude_deleted=true":      `{"keys":["d"]}`,
+		"SCAN metadata/?exclude_deleted=true":         `{"keys":["b","dir/d","later"]}`,
+	} {
+		if got := do(m, call, ""); got != want {
+			t.Errorf("%s: %s, want %s", call, got, want)
+		}
+	}
+}

@@ -35,10 +35,16 @@ func readMetadata(ctx context.Context, req *engine.Request) (*engine.Response, e
 }
 
 func listMetadata(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	if req.Data.Bool("exclude_deleted") {
+		return listUndeleted(ctx, req, false)
+	}
 	return list(ctx, req, req.Data.Int("limit"))
 }
 
 func scanMetadata(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	if req.Data.Bool("exclude_deleted") {
+		return listUndeleted(ctx, req, true)
+	}
 	return scan(ctx, req, req.Data.Int("limit"))
 }
 
@@ -153,21 +159,21 @@ func (s *secret) patchCustom(raw json.RawMessage, values map[string]string) erro
 }
 
 func (s *secret) setCustom(values map[string]string) error {
-	const failed = "custom_metadata validation failed: "
+	const failed = "custom_metadata: "
 	if n := len(values); n > maxCustomKeys {
-		return engine.Invalidf(failed+"payload must contain at most %d keys, provided %d", maxCustomKeys, n)
+		return engine.Invalidf(failed+"%d keys are too many; the limit is %d", n, maxCustomKeys)
 	}
 	unprintable := func(s string) bool { return strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) }
 	for k, v := range values {
 		switch {
 		case k == "" || len(k) > maxCustomKey:
-			return engine.Invalidf(failed+"length of key %q is %d but must be between 1 and %d", k, len(k), maxCustomKey)
+			return engine.Invalidf(failed+"the key %q has %d bytes; use 1 to %d", k, len(k), maxCustomKey)
 		case len(v) > maxCustomValue:
-			return engine.Invalidf(failed+"length of value for key %q is %d but max allowed is %d", k, len(v), maxCustomValue)
+			return engine.Invalidf(failed+"the value of %q has %d bytes; shorten it to %d", k, len(v), maxCustomValue)
 		case unprintable(k):
-			return engine.Invalidf(failed+"key %q contains unprintable characters", k)
+			return engine.Invalidf(failed+"remove the unprintable characters from the key %q", k)
 		case unprintable(v):
-			return engine.Invalidf(failed+"value for key %q contains unprintable characters", k)
+			return engine.Invalidf(failed+"remove newlines and other unprintable characters from the value of %q", k)
 		}
 	}
 	s.custom = nil

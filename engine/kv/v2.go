@@ -45,9 +45,9 @@ func (versioned) Routes() []engine.Route {
 			Fields: []engine.Field{path, version,
 				{Name: "data", Type: engine.Object, Help: "The secret: a JSON object. PATCH merges it into the current version (RFC 7396)."},
 				{Name: "options", Type: engine.Object, Help: `"cas": write only if the current version has this number; 0: only if there is none.`}},
-			Answers: engine.Answers{engine.Read: Secret{}, engine.Update: Written{}, engine.Patch: Written{}, engine.Delete: engine.Nothing{}},
+			Answers: engine.Answers{engine.Read: Secret{}, engine.Update: Written{}, engine.Patch: Written{}, engine.Delete: engine.Nothing{}, engine.List: engine.Never{}},
 			Exists:  exists,
-			Read:    readData, Write: writeData, Patch: patchData, Delete: deleteLatest,
+			Read:    readData, Write: writeData, Patch: patchData, Delete: deleteLatest, List: misplaced,
 		},
 		{Path: "delete/{path...}", Help: "Mark versions as deleted.", Fields: versions, Answers: nothing, Write: deleteVersions},
 		{Path: "undelete/{path...}", Help: "Restore deleted versions.", Fields: versions, Answers: nothing, Write: undeleteVersions},
@@ -58,6 +58,7 @@ func (versioned) Routes() []engine.Route {
 				maxVersions, casRequired,
 				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, if that is sooner than the mount says."},
 				{Name: "custom_metadata", Type: engine.StringMap, Help: "Texts of your own, up to 64."},
+				{Name: "exclude_deleted", Type: engine.Bool, Help: "LIST and SCAN: leave out secrets whose current version is deleted."},
 				{Name: "after", Type: engine.String, Help: "LIST and SCAN: begin after this name."},
 				{Name: "limit", Type: engine.Int, Help: "LIST and SCAN: answer at most so many names."}},
 			Answers: engine.Answers{engine.Read: Metadata{}, engine.List: engine.Keys{}, engine.Scan: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Patch: engine.Nothing{}, engine.Delete: engine.Nothing{}},
@@ -74,11 +75,19 @@ func (versioned) Routes() []engine.Route {
 	}
 }
 
-// misplaced answers who uses a version 1 path here.
-func misplaced(context.Context, *engine.Request) (*engine.Response, error) {
-	return &engine.Response{Missing: true, Warnings: []string{
-		"Invalid path for a versioned K/V secrets engine. See the API docs for the appropriate API endpoints to use. " +
-			"If using the Vault CLI, use 'vault kv get' for this operation."}}, nil
+// misplaced responds to a path that version 2 does not have. Clients match the warning's first words to detect version 2.
+func misplaced(_ context.Context, req *engine.Request) (*engine.Response, error) {
+	prefix, command := "data/", "get"
+	switch req.Operation {
+	case engine.List, engine.Scan:
+		prefix, command = "metadata/", "list"
+	case engine.Create, engine.Update:
+		command = "put"
+	case engine.Patch, engine.Delete:
+		command = string(req.Operation)
+	}
+	warning := fmt.Sprintf("Invalid path for a versioned K/V secrets engine: send this request to %s%sPATH, or run 'vault kv %s'.", req.Mount.Path, prefix, command)
+	return &engine.Response{Missing: true, Warnings: []string{warning}}, nil
 }
 
 // config is what a mount says for all its secrets.
@@ -172,17 +181,27 @@ type secret struct {
 	view  storage.View
 	path  string
 	found bool
+	// plain is set if the stored value is still that of version 1, and the time of the mount's upgrade is known.
+	plain bool
 }
 
 // open loads the secret that req names; found says whether it is there.
 func open(ctx context.Context, req *engine.Request) (secret, error) {
-	s := secret{view: req.Storage, path: req.Data.String("path")}
+	return openPath(ctx, req, req.Data.String("path"))
+}
+
+func openPath(ctx context.Context, req *engine.Request, path string) (secret, error) {
+	s := secret{view: req.Storage, path: path}
 	e, err := get(ctx, s.view, secretPrefix+s.path)
 	if err != nil || !e.Exists() {
 		return s, err
 	}
 	s.found = true
 	s.record, err = decodeRecord(e.Value)
+	if at := req.Mount.Upgraded; err == nil && e.Value[0] == '{' && at != 0 {
+		s.plain, s.created, s.updated = true, at, at
+		s.set(1, version{created: at})
+	}
 	return s, err
 }
 
@@ -191,6 +210,9 @@ func (s *secret) save(now int64) {
 	s.updated = max(now, s.updated)
 	if !s.found {
 		s.created = s.updated
+	}
+	if s.plain {
+		s.view.Put(authorsPrefix+s.path, upgradeAuthors(s.created).encode())
 	}
 	s.view.Put(secretPrefix+s.path, s.encode())
 }

@@ -27,10 +27,11 @@ func change(ctx context.Context, req *engine.Request, operation string, edit fun
 		return nil, err
 	}
 	now := time.Now().UnixNano()
-	if !s.edit(numbers, now, edit) {
+	if s.edit(numbers, now, edit) {
+		tell(req, operation, dataPath(operation, s.path), &s)
+	} else if s.current == 0 { // as in Vault, a request that changes no version still has an author
 		return nil, nil
 	}
-	tell(req, operation, dataPath(operation, s.path), &s)
 	switch operation { // the names are Vault's, which records no author for destroy
 	case "delete":
 		err = s.attribute(ctx, req, "update", now, deletedBy, updatedBy)

@@ -235,11 +235,11 @@ func same(a, b engine.Mount) bool {
 	a.Options, b.Options = nil, nil
 	headers := slices.Equal(a.ResponseHeaders, b.ResponseHeaders)
 	return opts && headers && a.Path == b.Path && a.Type == b.Type && a.Accessor == b.Accessor && a.UUID == b.UUID &&
-		a.DefaultTTL == b.DefaultTTL && a.MaxTTL == b.MaxTTL && a.Description == b.Description
+		a.DefaultTTL == b.DefaultTTL && a.MaxTTL == b.MaxTTL && a.Description == b.Description && a.Upgraded == b.Upgraded
 }
 
 func (m *Manager) describe(e Entry) engine.Mount {
-	d := engine.Mount{Path: e.Path, Type: e.Type, Accessor: e.Accessor, UUID: e.UUID, Options: e.Options,
+	d := engine.Mount{Path: e.Path, Type: e.Type, Accessor: e.Accessor, UUID: e.UUID, Options: e.Options, Upgraded: e.Upgraded,
 		Description: e.Description, DefaultTTL: seconds(e.Config.DefaultLeaseTTL), MaxTTL: seconds(e.Config.MaxLeaseTTL), ResponseHeaders: e.Config.AllowedResponseHeaders}
 	if d.MaxTTL == 0 {
 		d.MaxTTL = m.ttl.Max

@@ -37,6 +37,7 @@ type Entry struct {
 	SealWrap    bool              `json:"seal_wrap,omitempty"`
 	Entropy     bool              `json:"external_entropy_access,omitempty"`
 	Config      Config            `json:"config"`
+	Upgraded    int64             `json:"upgraded,omitempty"` // see engine.Mount
 }
 
 // Config is what tuning changes. Durations are in seconds; 0 means the

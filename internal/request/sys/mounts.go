@@ -313,6 +313,9 @@ func (r mountRoutes) tune(table *mount.Table, path string, req *engine.Request) 
 		if k == "version" && e.Options["version"] == "2" && v != "2" {
 			return engine.Invalidf("cannot downgrade mount from \"2\" to \"1\"")
 		}
+		if e.Type == "kv" && k == "version" && v == "2" && e.Options[k] != v {
+			e.Upgraded = time.Now().UnixNano()
+		}
 		if e.Options == nil {
 			e.Options = map[string]string{}
 		}
