@@ -51,7 +51,8 @@ type result struct {
 	Ciphertext string  `json:"ciphertext,omitempty"`
 	HMAC       string  `json:"hmac,omitempty"`
 	Signature  string  `json:"signature,omitempty"`
-	PublicKey  []byte  `json:"publickey,omitempty"` // of a derived key
+	PublicKey  []byte  `json:"publickey,omitempty"`  // of a derived key
+	Public     []byte  `json:"public_key,omitempty"` // the same, outside a batch
 	Valid      *bool   `json:"valid,omitempty"`
 	KeyVersion int     `json:"key_version,omitempty"`
 	Error      string  `json:"error,omitempty"`

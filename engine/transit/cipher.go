@@ -49,7 +49,7 @@ func (k *key) seal(v *version, n int, plaintext []byte, p params) (string, error
 		rand.Read(raw) // never fails: crypto/rand
 	case 1:
 		if len(p.nonce) != nonceSize {
-			return "", engine.Invalidf("base64-decoded nonce must be %d bytes long when using convergent encryption with this key", nonceSize)
+			return "", engine.Invalidf("this convergent key needs a nonce of %d bytes, in base64", nonceSize)
 		}
 		copy(raw, p.nonce)
 	default:
@@ -122,7 +122,7 @@ func (k *key) cipher(v *version, context []byte) (cipher.AEAD, []byte, error) {
 // derive makes the key of context, size bytes: HKDF-SHA256 without a salt.
 func derive(secret, context []byte, size int) ([]byte, error) {
 	if len(context) == 0 {
-		return nil, engine.Invalidf("missing 'context' for key derivation; the key was created using a derived key, which means additional, per-request information must be included in order to perform operations with the key")
+		return nil, engine.Invalidf("missing 'context': this key is derived, so every request needs a context, in base64")
 	}
 	b, err := hkdf.Key(sha256.New, secret, nil, string(context), size)
 	if err != nil {

@@ -82,7 +82,7 @@ func readCache(ctx context.Context, req *engine.Request) (*engine.Response, erro
 func writeCache(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	s := cacheSettings{req.Data.Int("size")}
 	if s.Size != 0 && s.Size < minCache {
-		return nil, engine.Invalidf("size must be 0 or a value greater or equal to %d", minCache)
+		return nil, engine.Invalidf("the cache size is too small: use %d or more, or 0 for no limit", minCache)
 	}
 	return &engine.Response{
 		Data:     s,

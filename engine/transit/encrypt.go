@@ -99,7 +99,7 @@ func (h *encrypting) encryptionKey(ctx context.Context, req *engine.Request, ite
 		}
 	}
 	if contexts != 0 && contexts != len(items) {
-		return nil, engine.Invalidf("context should be set either in all the request blocks or in none")
+		return nil, engine.Invalidf("only some items of batch_input have a context: give one to each, or split the batch")
 	}
 	k, err := h.keys.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {

@@ -80,7 +80,7 @@ func TestUpsert(t *testing.T) {
 	if k := must(t, m, "GET keys/b", ""); field(k, "type") != "chacha20-poly1305" || field(k, "derived") != "true" || field(k, "convergent_encryption_version") != "3" {
 		t.Errorf("made %v", k)
 	}
-	refused(t, m, "NEW encrypt/c", with("plaintext", fox, "convergent_encryption", true), "requires derivation")
+	refused(t, m, "NEW encrypt/c", with("plaintext", fox, "convergent_encryption", true), "also needs derived=true")
 	refused(t, m, "NEW encrypt/c", with("plaintext", fox, "type", "ecdsa-p256"), "key type ecdsa-p256 not supported for this operation")
 	refused(t, m, "NEW encrypt/c", with("plaintext", fox, "type", "rot13"), "unknown key type rot13")
 	if got := must(t, m, "PUT config/keys", with("disable_upsert", true)); got["disable_upsert"] != true {
@@ -98,8 +98,7 @@ func TestDerivedAndConvergent(t *testing.T) {
 	must(t, m, "PUT keys/d", with("derived", true))
 	must(t, m, "PUT keys/c", with("derived", true, "convergent_encryption", true))
 	for _, k := range []string{"d", "c"} {
-		refused(t, m, "PUT encrypt/"+k, with("plaintext", fox), "missing 'context' for key derivation; the key was created using a derived key, which means additional, "+
-			"per-request information must be included in order to perform operations with the key")
+		refused(t, m, "PUT encrypt/"+k, with("plaintext", fox), "missing 'context': this key is derived")
 		refused(t, m, "PUT encrypt/"+k, with("plaintext", fox, "context", here, "nonce", b64("twelve bytes")), "nonce provided when not allowed")
 		c := must(t, m, "PUT encrypt/"+k, with("plaintext", fox, "context", here))["ciphertext"]
 		if got := must(t, m, "PUT decrypt/"+k, with("ciphertext", c, "context", here)); field(got, "plaintext") != fox {
@@ -121,8 +120,8 @@ func TestDerivedAndConvergent(t *testing.T) {
 		}
 		seen[nonce] = true
 	}
-	refused(t, m, "PUT keys/x", with("convergent_encryption", true), "convergent encryption requires derivation to be enabled")
-	refused(t, m, "PUT keys/x", with("derived", true, "convergent_encryption", true, "type", "ed25519"), "convergent encryption not supported")
+	refused(t, m, "PUT keys/x", with("convergent_encryption", true), "also needs derived=true")
+	refused(t, m, "PUT keys/x", with("derived", true, "convergent_encryption", true, "type", "ed25519"), "leave out convergent_encryption")
 	refused(t, m, "PUT keys/x", with("derived", true, "type", "rsa-2048"), "key derivation not supported for key type rsa-2048")
 }
 
@@ -172,13 +171,13 @@ func TestCiphertextErrors(t *testing.T) {
 		with("plaintext", "s3cr?t"):            "failed to base64-decode plaintext: illegal base64 data at input byte",
 		with("plaintext", fox, "context", "?"): "failed to base64-decode context",
 		with("plaintext", fox, "key_version", 1, "associated_data", ""): "", // min_encryption_version is 0, but version 1 is too old to decrypt
-		with("plaintext", fox, "key_version", 3):                        "requested version for encryption is higher than the latest key version",
+		with("plaintext", fox, "key_version", 3):                        "there is no version 3 for encryption: the latest is 2",
 		with("plaintext", fox, "key_version", -1):                       "requested version for encryption is negative",
 	} {
 		refused(t, m, "PUT encrypt/k", body, want)
 	}
 	must(t, m, "PUT keys/k/config", with("min_encryption_version", 2))
-	refused(t, m, "PUT encrypt/k", with("plaintext", fox, "key_version", 1), "requested version for encryption is less than the minimum encryption key version")
+	refused(t, m, "PUT encrypt/k", with("plaintext", fox, "key_version", 1), "version 1 is retired for encryption")
 	refused(t, m, "PUT decrypt/none", with("ciphertext", c), "encryption key not found")
 	must(t, m, "PUT keys/e", with("type", "ed25519"))
 	refused(t, m, "PUT encrypt/e", with("plaintext", fox), "message encryption not supported for key type ed25519")
@@ -241,7 +240,7 @@ func TestBatch(t *testing.T) {
 	refused(t, m, "PUT encrypt/k", with("batch_input", "s3cret"), "failed to parse batch_input")
 	refused(t, m, "PUT encrypt/k", with("batch_input", []any{map[string]any{"plaintext": 5}}), "failed to parse batch_input")
 	refused(t, m, "PUT encrypt/k", `{"batch_input":[`+strings.Repeat("{},", maxItems)+`{}]}`, "more than 100000 items")
-	refused(t, m, "PUT encrypt/k", with("batch_input", []any{map[string]any{"plaintext": fox, "context": here}, good}), "context should be set either in all the request blocks or in none")
+	refused(t, m, "PUT encrypt/k", with("batch_input", []any{map[string]any{"plaintext": fox, "context": here}, good}), "only some items of batch_input have a context")
 	refused(t, m, "PUT encrypt/k", with("batch_input", []any{good}, "partial_failure_response_code", 204), "partial_failure_response_code")
 	refused(t, m, "PUT decrypt/none", with("batch_input", []any{good}), "encryption key not found")
 }

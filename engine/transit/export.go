@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/transit/keywrap"
@@ -68,7 +69,13 @@ func (h *exporting) export(ctx context.Context, req *engine.Request) (*engine.Re
 	if !k.Exportable && sort != publicKey && sort != certificateChain {
 		return nil, engine.Invalidf("private key material is not exportable")
 	}
-	return h.exportVersions(ctx, req, k, func(v *version) (string, error) { return v.export(k, sort) })
+	return h.exportVersions(ctx, req, k, func(v *version) (string, error) {
+		text, err := v.export(k, sort)
+		if _, ec := v.public.(*ecdsa.PublicKey); ec && sort != certificateChain {
+			text = strings.TrimSuffix(text, "\n") // as Vault does, for ECDSA keys only
+		}
+		return text, err
+	})
 }
 
 // exportVersions answers what show makes of the versions of k that req asks for.
@@ -79,12 +86,12 @@ func (h *exporting) exportVersions(ctx context.Context, req *engine.Request, k *
 	case "latest":
 		from = to
 	default:
-		n, err := strconv.Atoi(wanted)
+		n, err := strconv.Atoi(strings.TrimPrefix(wanted, "v"))
 		switch {
 		case err != nil:
-			return nil, engine.Invalidf("invalid key version: it must be a number or latest")
+			return nil, engine.Invalidf("invalid key version: use a number, such as 2 or v2, or latest")
 		case n < k.MinDecryption:
-			return nil, engine.Invalidf("version for export is below minimum decryption version")
+			return nil, engine.Invalidf("version %d is older than min_decryption_version: lower that setting to export it", n)
 		case n < from || n > to:
 			return nil, engine.Invalidf("version does not exist or cannot be found")
 		}
@@ -124,11 +131,11 @@ func (v *version) export(k *key, sort string) (string, error) {
 		return v.privateText()
 	}
 	if v.public == nil {
-		return "", engine.Invalidf("unknown key type %v for export type %s: it has no public key", k.Kind, sort)
+		return "", engine.Invalidf("a key of type %v is symmetric, so it has no %s to export", k.Kind, sort)
 	}
 	if sort == certificateChain {
 		if len(v.chain) == 0 {
-			return "", engine.Invalidf("selected key version does not have a certificate chain: set one with keys/%s/set-certificate", k.name)
+			return "", engine.Invalidf("this version has no certificates: add them with keys/%s/set-certificate", k.name)
 		}
 		return chainPEM(v.chain), nil
 	}

@@ -151,11 +151,11 @@ func (h *importing) importKey(ctx context.Context, req *engine.Request) (*engine
 	case err != nil:
 		return nil, err
 	case had:
-		return nil, engine.Invalidf("the import path cannot be used with an existing key; use import-version to rotate an existing imported key")
+		return nil, engine.Invalidf("this key already exists: choose another name, or add a version with import_version")
 	case !validName(k.name):
 		return nil, errName
 	case d.Bool("convergent_encryption"):
-		return nil, engine.Invalidf("import cannot be used on keys with convergent encryption enabled")
+		return nil, engine.Invalidf("an imported key cannot be convergent: leave out convergent_encryption")
 	case k.Derived && !k.Kind.is().derives:
 		return nil, engine.Invalidf("key derivation not supported for key type %v", k.Kind)
 	}
@@ -184,7 +184,7 @@ func (h *importing) foreign(ctx context.Context, req *engine.Request, k kind) (*
 	wrapped, public := req.Data.String("ciphertext"), req.Data.String("public_key")
 	switch {
 	case wrapped != "" && public != "":
-		return nil, engine.Invalidf("only one of the following fields, ciphertext and public_key, can be set")
+		return nil, engine.Invalidf("give ciphertext or public_key, not both")
 	case wrapped == "" && public == "":
 		return nil, engine.Invalidf("either ciphertext or public_key must be set")
 	case public != "":
@@ -246,10 +246,10 @@ func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*en
 		return nil, err
 	}
 	if k == nil {
-		return nil, engine.Invalidf("no key found with name %s; to import a new key, use the import/ endpoint", d.String("name"))
+		return nil, engine.Invalidf("key %s does not exist: create it with keys/%[1]s/import", d.String("name"))
 	}
 	if !k.Imported {
-		return nil, engine.Invalidf("the import_version endpoint can only be used with an imported key")
+		return nil, engine.Invalidf("the latest version was generated here, so this key takes no imported versions: rotate it instead")
 	}
 	n, err := h.foreign(ctx, req, k.Kind)
 	if err != nil {

@@ -84,8 +84,8 @@ func TestImportEveryType(t *testing.T) {
 		if valid, err := how.verify(pair.Public(), []byte("the quick brown fox"), raw(t, s, base64.StdEncoding)); !valid || err != nil {
 			t.Errorf("%s: the signature is not the pair's: %v", k, err)
 		}
-		refused(t, m, "PUT keys/"+name+"/rotate", "", "does not allow rotation within Vault")
-		refused(t, m, "PUT keys/"+name+"/config", with("auto_rotate_period", "1h"), "does not allow rotation within Vault")
+		refused(t, m, "PUT keys/"+name+"/rotate", "", "imported without allow_rotation")
+		refused(t, m, "PUT keys/"+name+"/config", with("auto_rotate_period", "1h"), "imported without allow_rotation")
 	}
 	for k, size := range map[kind]int{aes128: 16, aes256: 32, chacha20: 32, hmacOnly: 40} {
 		material := random(size)
@@ -97,7 +97,7 @@ func TestImportEveryType(t *testing.T) {
 		}
 		must(t, m, "PUT keys/"+string(k)+"/import_version", with("hash_function", "SHA512", "ciphertext", wrapped(t, m, sha512.New, random(size))))
 		must(t, m, "PUT keys/"+string(k)+"/rotate", "") // and then it is a key of this server
-		refused(t, m, "PUT keys/"+string(k)+"/import_version", with("ciphertext", wrapped(t, m, sha256.New, material)), "can only be used with an imported key")
+		refused(t, m, "PUT keys/"+string(k)+"/import_version", with("ciphertext", wrapped(t, m, sha256.New, material)), "takes no imported versions")
 	}
 }
 
@@ -108,11 +108,11 @@ func TestImportErrors(t *testing.T) {
 	p256 := wrapped(t, m, sha256.New, must1(x509.MarshalPKCS8PrivateKey(must1(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)))))
 	must(t, m, "PUT keys/own", "")
 	for _, c := range []struct{ request, body, want string }{
-		{"PUT keys/own/import", with("ciphertext", good), "the import path cannot be used with an existing key"},
-		{"PUT keys/own/import_version", with("ciphertext", good), "can only be used with an imported key"},
-		{"PUT keys/none/import_version", with("ciphertext", good), "no key found with name none"},
+		{"PUT keys/own/import", with("ciphertext", good), "this key already exists"},
+		{"PUT keys/own/import_version", with("ciphertext", good), "takes no imported versions"},
+		{"PUT keys/none/import_version", with("ciphertext", good), "create it with keys/none/import"},
 		{"PUT keys/k/import", with(), "either ciphertext or public_key must be set"},
-		{"PUT keys/k/import", with("ciphertext", good, "public_key", "x"), "only one of the following fields"},
+		{"PUT keys/k/import", with("ciphertext", good, "public_key", "x"), "not both"},
 		{"PUT keys/k/import", with("ciphertext", "?"), "failed to base64-decode ciphertext"},
 		{"PUT keys/k/import", with("ciphertext", here), "the ciphertext could not be unwrapped"},
 		{"PUT keys/k/import", with("ciphertext", good, "hash_function", "SHA384"), "the ciphertext could not be unwrapped"},
@@ -122,10 +122,10 @@ func TestImportErrors(t *testing.T) {
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p384"), "not that of a key of type ecdsa-p384"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ed25519"), "not that of a key of type ed25519"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "key derivation not supported"},
-		{"PUT keys/k/import", with("ciphertext", good, "auto_rotate_period", "1h"), "does not allow rotation within Vault"},
+		{"PUT keys/k/import", with("ciphertext", good, "auto_rotate_period", "1h"), "imported without allow_rotation"},
 		{"PUT keys/k/import", with("public_key", "x", "type", "rsa-2048"), "public_key must be PEM"},
 		{"PUT keys/k/import", with("public_key", pemText("PUBLIC KEY", []byte("x")), "type", "rsa-2048"), "public_key must hold a public key"},
-		{"PUT keys/k/import", with("ciphertext", good, "derived", true, "convergent_encryption", true), "import cannot be used on keys with convergent encryption enabled"},
+		{"PUT keys/k/import", with("ciphertext", good, "derived", true, "convergent_encryption", true), "cannot be convergent"},
 		{"PUT keys/k-/import", with("ciphertext", good), "the name of a key"},
 	} {
 		refused(t, m, c.request, c.body, c.want)
@@ -238,7 +238,7 @@ func TestRestoreOlderKeys(t *testing.T) {
 		must(t, m, "PUT restore", body)
 		ask := []any{"plaintext", fox, "context", here}
 		if c.convergent < 2 {
-			refused(t, m, "PUT encrypt/k", with(ask...), "base64-decoded nonce must be 12 bytes long when using convergent encryption with this key")
+			refused(t, m, "PUT encrypt/k", with(ask...), "needs a nonce of 12 bytes")
 			ask = append(ask, "nonce", b64("twelve bytes"))
 		} else {
 			refused(t, m, "PUT encrypt/k", with(append(ask, "nonce", b64("twelve bytes"))...), "nonce provided when not allowed")

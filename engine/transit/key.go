@@ -196,7 +196,7 @@ func (k *key) rotate(v storage.View, now time.Time) error {
 		return err
 	}
 	if k.Imported && !k.AllowRotation {
-		return engine.Invalidf("imported key %s does not allow rotation within Vault", k.name)
+		return engine.Invalidf("key %s was imported without allow_rotation: add a version with import_version", k.name)
 	}
 	n, err := generate(k.Kind, k.Size, now)
 	if err != nil {
@@ -235,9 +235,9 @@ func (m *keyStore) pick(ctx context.Context, v storage.View, k *key, n int64, wh
 	case n < 0:
 		return nil, 0, engine.Invalidf("requested version for %s is negative", what)
 	case n > int64(k.Latest):
-		return nil, 0, engine.Invalidf("requested version for %s is higher than the latest key version", what)
+		return nil, 0, engine.Invalidf("there is no version %d for %s: the latest is %d", n, what, k.Latest)
 	case n < int64(k.MinEncryption):
-		return nil, 0, engine.Invalidf("requested version for %s is less than the minimum encryption key version", what)
+		return nil, 0, engine.Invalidf("version %d is retired for %s: use min_encryption_version, %d, or later", n, what, k.MinEncryption)
 	case n < int64(k.oldest()):
 		return nil, 0, engine.Invalidf("no such key version")
 	}

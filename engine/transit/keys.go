@@ -102,11 +102,11 @@ func (k *key) create(req *engine.Request, now time.Time) error {
 	case k.Derived && !t.derives:
 		return engine.Invalidf("key derivation not supported for key type %v", k.Kind)
 	case k.Convergent && !k.Derived:
-		return engine.Invalidf("convergent encryption requires derivation to be enabled")
+		return engine.Invalidf("convergent_encryption also needs derived=true")
 	case k.Convergent && !t.encrypts:
-		return engine.Invalidf("convergent encryption not supported for keys of type %v", k.Kind)
+		return engine.Invalidf("a key of type %v cannot encrypt: leave out convergent_encryption", k.Kind)
 	case k.Kind == hmacOnly && (k.Size < minHMAC || k.Size > maxHMAC):
-		return engine.Invalidf("invalid key size for HMAC key, must be between %d and %d bytes", minHMAC, maxHMAC)
+		return engine.Invalidf("key_size is out of range: an HMAC key has %d to %d bytes", minHMAC, maxHMAC)
 	case k.Kind != hmacOnly && k.Size != 0:
 		return engine.Invalidf("key_size is only for keys of type hmac")
 	}
@@ -158,7 +158,7 @@ func (h *keyHandlers) create(ctx context.Context, req *engine.Request) (*engine.
 func rotatePeriod(d engine.Data) (time.Duration, error) {
 	p := d.Duration("auto_rotate_period")
 	if p != 0 && p < minRotate {
-		return 0, engine.Invalidf("auto rotate period must be 0 to disable or at least an hour")
+		return 0, engine.Invalidf("auto_rotate_period is too short: use 1h or more, or 0 for no rotation")
 	}
 	return p, nil
 }
@@ -253,7 +253,7 @@ func (h *keyHandlers) configure(ctx context.Context, req *engine.Request) (*engi
 // mayRotate refuses a period for a key that cannot be rotated here.
 func (k *key) mayRotate() error {
 	if k.AutoRotate != 0 && k.Imported && !k.AllowRotation {
-		return engine.Invalidf("imported key %s does not allow rotation within Vault: it cannot have an auto_rotate_period", k.name)
+		return engine.Invalidf("key %s was imported without allow_rotation: leave out auto_rotate_period", k.name)
 	}
 	return nil
 }
@@ -264,7 +264,7 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	if d.Has("min_decryption_version") {
 		if decrypt = d.Int("min_decryption_version"); decrypt == 0 {
 			decrypt = 1
-			warnings = append(warnings, "since Vault 0.3, transit key numbering starts at 1; forcing minimum to 1")
+			warnings = append(warnings, "min_decryption_version is set to 1, which is the first version")
 		}
 	}
 	if d.Has("min_encryption_version") {
@@ -277,13 +277,13 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	case encrypt < 0:
 		return nil, engine.Invalidf("min encryption version cannot be negative")
 	case decrypt > latest:
-		return nil, engine.Invalidf("cannot set min decryption version of %d, latest key version is %d", decrypt, latest)
+		return nil, engine.Invalidf("min_decryption_version %d does not exist yet: use %d or less", decrypt, latest)
 	case encrypt > latest:
-		return nil, engine.Invalidf("cannot set min encryption version of %d, latest key version is %d", encrypt, latest)
+		return nil, engine.Invalidf("min_encryption_version %d does not exist yet: use %d or less", encrypt, latest)
 	case encrypt > 0 && encrypt < decrypt:
-		return nil, engine.Invalidf("cannot set min encryption/decryption values; min encryption version of %d must be greater than or equal to min decryption version of %d", encrypt, decrypt)
+		return nil, engine.Invalidf("min_encryption_version %d would allow ciphertexts that cannot be decrypted: raise it to min_decryption_version, %d", encrypt, decrypt)
 	case decrypt < int64(k.first()):
-		return nil, engine.Invalidf("min decryption version should not be less than min available version: version %d and older have been trimmed", k.first()-1)
+		return nil, engine.Invalidf("older versions have been trimmed: min_decryption_version must be %d or more", k.first())
 	}
 	k.MinDecryption, k.MinEncryption = int(decrypt), int(encrypt)
 	return warnings, nil
@@ -296,11 +296,11 @@ func (h *keyHandlers) trim(ctx context.Context, req *engine.Request) (*engine.Re
 		case least <= 0:
 			return engine.Invalidf("min_available_version must be greater than zero")
 		case least < int64(k.MinAvailable):
-			return engine.Invalidf("minimum available version cannot be decremented")
+			return engine.Invalidf("trimmed versions cannot be restored: min_available_version must be %d or more", k.MinAvailable)
 		case k.MinEncryption == 0:
-			return engine.Invalidf("minimum available version cannot be set when minimum encryption version is not set")
+			return engine.Invalidf("every version may still encrypt: set min_encryption_version at keys/%s/config before you trim", k.name)
 		case least > int64(k.MinDecryption), least > int64(k.MinEncryption):
-			return engine.Invalidf("minimum available version cannot be greater than the minimum decryption or encryption version")
+			return engine.Invalidf("this would delete versions that are in use: first raise min_decryption_version and min_encryption_version to %d", least)
 		}
 		for n := k.first(); n < int(least); n++ {
 			req.Storage.Delete(k.place(n))

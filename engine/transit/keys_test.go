@@ -86,9 +86,9 @@ func TestKeyErrors(t *testing.T) {
 		{"PUT keys/x", with("type", "ml-dsa", "parameter_set", "65"), "Enterprise feature"},
 		{"PUT keys/x", with("type", "des"), "unknown key type des"},
 		{"PUT keys/-x", "", "the name of a key"},
-		{"PUT keys/x", with("auto_rotate_period", "59m"), "auto rotate period must be 0 to disable or at least an hour"},
-		{"PUT keys/x", with("type", "hmac", "key_size", 31), "must be between 32 and 512 bytes"},
-		{"PUT keys/x", with("type", "hmac", "key_size", 1<<40), "must be between 32 and 512 bytes"},
+		{"PUT keys/x", with("auto_rotate_period", "59m"), "auto_rotate_period is too short"},
+		{"PUT keys/x", with("type", "hmac", "key_size", 31), "has 32 to 512 bytes"},
+		{"PUT keys/x", with("type", "hmac", "key_size", 1<<40), "has 32 to 512 bytes"},
 		{"PUT keys/x", with("key_size", 32), "key_size is only for keys of type hmac"},
 		{"DELETE keys/x", "", "error deleting policy x: could not delete key; not found"},
 		{"DELETE keys/k", "", "error deleting policy k: deletion is not allowed for this key"},
@@ -96,15 +96,15 @@ func TestKeyErrors(t *testing.T) {
 		{"PUT keys/x/config", "", "no existing key named x could be found"},
 		{"PUT keys/k/config", with("min_decryption_version", -1), "min decryption version cannot be negative"},
 		{"PUT keys/k/config", with("min_encryption_version", -1), "min encryption version cannot be negative"},
-		{"PUT keys/k/config", with("min_decryption_version", 3), "cannot set min decryption version of 3, latest key version is 2"},
-		{"PUT keys/k/config", with("min_encryption_version", 3), "cannot set min encryption version of 3, latest key version is 2"},
-		{"PUT keys/k/config", with("min_encryption_version", 1, "min_decryption_version", 2), "min encryption version of 1 must be greater than or equal to min decryption version of 2"},
-		{"PUT keys/k/trim", with("min_available_version", 2), "minimum encryption version is not set"},
+		{"PUT keys/k/config", with("min_decryption_version", 3), "min_decryption_version 3 does not exist yet: use 2 or less"},
+		{"PUT keys/k/config", with("min_encryption_version", 3), "min_encryption_version 3 does not exist yet: use 2 or less"},
+		{"PUT keys/k/config", with("min_encryption_version", 1, "min_decryption_version", 2), "raise it to min_decryption_version, 2"},
+		{"PUT keys/k/trim", with("min_available_version", 2), "set min_encryption_version at keys/k/config"},
 		{"PUT keys/k/trim", with("min_available_version", 0), "min_available_version"},
 		{"GET export/encryption-key/k", "", "private key material is not exportable"},
-		{"GET export/public-key/k", "", "has no public key"},
+		{"GET export/public-key/k", "", "has no public-key"},
 		{"GET export/opinion/k", "", "invalid export type"},
-		{"PUT cache-config", with("size", 5), "size must be 0 or a value greater or equal to 10"},
+		{"PUT cache-config", with("size", 5), "use 10 or more"},
 	} {
 		refused(t, m, c.request, c.body, c.want)
 	}
@@ -198,15 +198,15 @@ func TestTrimAndDelete(t *testing.T) {
 			must(t, m, "PUT keys/k/rotate", "")
 		}
 		must(t, m, "PUT keys/k/config", with("min_decryption_version", 3, "min_encryption_version", 4))
-		refused(t, m, "PUT keys/k/trim", with("min_available_version", 4), "minimum available version cannot be greater")
+		refused(t, m, "PUT keys/k/trim", with("min_available_version", 4), "versions that are in use")
 		if got := must(t, m, "PUT keys/k/trim", with("min_available_version", 3)); field(got, "min_available_version") != "3" {
 			t.Errorf("trimmed: %v", got)
 		}
 		if got := storedKeys(t, m); !slices.Equal(got, []string{"k/k", "k/kk", "v/k/3", "v/k/4"}) || m.Due() != 1 {
 			t.Errorf("after a trim: %q, %d due", got, m.Due())
 		}
-		refused(t, m, "PUT keys/k/trim", with("min_available_version", 2), "minimum available version cannot be decremented")
-		refused(t, m, "PUT keys/k/config", with("min_decryption_version", 2), "min decryption version should not be less than min available version")
+		refused(t, m, "PUT keys/k/trim", with("min_available_version", 2), "trimmed versions cannot be restored")
+		refused(t, m, "PUT keys/k/config", with("min_decryption_version", 2), "older versions have been trimmed")
 		must(t, m, "PUT keys/k/rotate", "")
 		must(t, m, "PUT encrypt/k", with("plaintext", fox, "key_version", 4))
 		must(t, m, "PUT keys/k/config", with("deletion_allowed", true))
@@ -315,12 +315,12 @@ func TestExport(t *testing.T) {
 		}
 	}
 	must(t, m, "PUT keys/hmac/config", with("min_decryption_version", 2))
-	refused(t, m, "GET export/hmac-key/hmac/1", "", "version for export is below minimum decryption version")
+	refused(t, m, "GET export/hmac-key/hmac/1", "", "older than min_decryption_version")
 	refused(t, m, "GET export/hmac-key/hmac/3", "", "version does not exist or cannot be found")
 	refused(t, m, "GET export/hmac-key/hmac/x", "", "invalid key version")
 	refused(t, m, "GET export/encryption-key/hmac", "", "encryption not supported for the key")
 	refused(t, m, "GET export/signing-key/aes256-gcm96", "", "signing not supported for the key")
-	refused(t, m, "GET export/certificate-chain/rsa-2048", "", "does not have a certificate chain")
+	refused(t, m, "GET export/certificate-chain/rsa-2048", "", "has no certificates")
 	refused(t, m, "GET export/cmac-key/hmac", "", "Enterprise")
 }
 

@@ -80,6 +80,9 @@ func (h *signing) sign(ctx context.Context, req *engine.Request) (*engine.Respon
 			}
 			defer clear(derived)
 			private, r.PublicKey = derived, derived.Public().(edPublic)
+			if !t.batch {
+				r.Public = r.PublicKey
+			}
 		}
 		raw, err := how.with(it).sign(private, input)
 		if err != nil {

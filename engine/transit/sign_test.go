@@ -137,8 +137,8 @@ func TestSignErrors(t *testing.T) {
 		{"PUT sign/e", with("input", "?"), "unable to decode input as base64"},
 		{"PUT sign/e/md5", with("input", fox), "unsupported hash algorithm"},
 		{"PUT sign/e", with("input", fox, "marshaling_algorithm", "xml"), "invalid marshaling type"},
-		{"PUT sign/e", with("input", fox, "key_version", 1), "requested version for signing is less than the minimum encryption key version"},
-		{"PUT sign/e", with("input", fox, "key_version", 3), "requested version for signing is higher than the latest key version"},
+		{"PUT sign/e", with("input", fox, "key_version", 1), "version 1 is retired for signing"},
+		{"PUT sign/e", with("input", fox, "key_version", 3), "there is no version 3 for signing"},
 		{"PUT verify/e", with("input", fox, "signature", sig), "ciphertext or signature version is disallowed by policy (too old)"},
 		{"PUT verify/e", with("input", fox, "signature", "x"), "invalid signature: no prefix"},
 		{"PUT verify/e", with("input", fox, "signature", "vault:v2:?"), "invalid base64 signature value"},
@@ -167,7 +167,7 @@ func TestDerivedSignature(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
 	must(t, m, "PUT keys/d", with("type", "ed25519", "derived", true))
-	refused(t, m, "PUT sign/d", with("input", fox), "missing 'context' for key derivation")
+	refused(t, m, "PUT sign/d", with("input", fox), "missing 'context'")
 	batch := must(t, m, "PUT sign/d", with("batch_input", []any{map[string]any{"input": fox, "context": here}, map[string]any{"input": fox, "context": b64("there")}, map[string]any{}}))
 	results := batch["batch_results"].([]any)
 	one, two, three := results[0].(map[string]any), results[1].(map[string]any), results[2].(map[string]any)
@@ -219,7 +219,7 @@ func TestHMAC(t *testing.T) {
 		t.Errorf("verified %v", verified)
 	}
 	refused(t, m, "PUT hmac/hmac/sha1", with("input", fox), "unsupported hash algorithm")
-	refused(t, m, "PUT hmac/hmac", with("input", fox, "key_version", 9), "requested version for HMAC is higher")
+	refused(t, m, "PUT hmac/hmac", with("input", fox, "key_version", 9), "there is no version 9 for HMAC")
 	refused(t, m, "PUT verify/hmac", with("input", fox, "hmac", "x"), "invalid HMAC to verify: no prefix")
 	refused(t, m, "PUT encrypt/hmac", with("plaintext", fox), "message encryption not supported for key type hmac")
 }
