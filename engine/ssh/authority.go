@@ -22,6 +22,9 @@ import (
 // authorityPlace is where the authority stands, JSON.
 const authorityPlace = "authority"
 
+// Terraform's provider matches the start of this error.
+var errNoCA = engine.Invalidf("keys haven't been configured yet: write to config/ca first")
+
 // authorityRequest is what config/ca takes.
 type authorityRequest struct {
 	Generate  *bool  `json:"generate_signing_key" help:"Make the key here, rather than take private_key. True unless a key is given."`
@@ -77,7 +80,7 @@ func (b *backend) authority(ctx context.Context, v storage.View) (*authority, er
 		return nil, fmt.Errorf("ssh: read the authority: %w", err)
 	}
 	if a == nil {
-		return nil, engine.Invalidf("keys haven't been configured yet: write to config/ca first")
+		return nil, errNoCA
 	}
 	return a, nil
 }
@@ -101,6 +104,9 @@ func (b *backend) authorityRoutes() []engine.Route {
 		{Path: "public_key", Help: "The public key of the authority, as text, without a token.", Public: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				a, err := b.authority(ctx, req.Storage)
+				if errors.Is(err, errNoCA) {
+					return nil, engine.ErrNotFound
+				}
 				if err != nil {
 					return nil, err
 				}
@@ -126,7 +132,7 @@ func writeAuthority(ctx context.Context, req *engine.Request) (*engine.Response,
 	}
 	switch {
 	case version != 0:
-		return nil, engine.Invalidf("keys are already configured; delete them before reconfiguring: hosts that trust the old key will refuse what the new one signs")
+		return nil, engine.Invalidf("keys are already configured: to replace the CA, have the hosts trust the new key, then delete config/ca")
 	case in.ManagedID != "" || in.Managed != "":
 		return nil, engine.Invalidf("managed keys are not supported: leave out managed_key_name and managed_key_id")
 	case generate && given:
@@ -144,7 +150,7 @@ func writeAuthority(ctx context.Context, req *engine.Request) (*engine.Response,
 		return nil, err
 	}
 	defer clear(record.Private)
-	if err := storage.PutJSON(req.Storage, authorityPlace, record); err != nil || !generate {
+	if err := storage.PutJSON(req.Storage, authorityPlace, record); err != nil || in.Generate != nil && !generate {
 		return nil, err
 	}
 	return &engine.Response{Data: record.authorityInfo}, nil
@@ -176,7 +182,7 @@ func (r *authorityRecord) take(in *authorityRequest) error {
 	if err != nil || !is {
 		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key as ssh-keygen writes it")
 	}
-	return r.set(signer, strings.TrimSpace(lines(in.Public)))
+	return r.set(signer, lines(in.Public))
 }
 
 // lines has real line ends where a shell script has put \n for them.
@@ -194,7 +200,7 @@ func (r *authorityRecord) set(signer crypto.Signer, public string) error {
 		return engine.Invalidf("private_key is of a type that SSH has not: it must be RSA, ECDSA (P-256, P-384, P-521) or Ed25519")
 	}
 	r.Public = string(ssh.MarshalAuthorizedKey(own))
-	if public != "" {
+	if strings.TrimSpace(public) != "" {
 		other, err := parsePublic(public)
 		if err != nil {
 			return err
@@ -202,7 +208,7 @@ func (r *authorityRecord) set(signer crypto.Signer, public string) error {
 		if string(other.Marshal()) != string(own.Marshal()) {
 			return engine.Invalidf("public_key is not that of private_key: leave it out, or give the one of the same pair")
 		}
-		r.Public = public + "\n"
+		r.Public = public // unchanged, or Terraform would replace the CA
 	}
 	r.Private, err = x509.MarshalPKCS8PrivateKey(signer)
 	if err != nil {

@@ -34,6 +34,9 @@ func TestGivenAuthority(t *testing.T) {
 	for _, args := range []string{"-t ed25519", "-t ecdsa -b 384", "-t rsa -b 2048", "-t rsa -b 2048 -m PEM"} {
 		m := mount(t)
 		private, public := keygen(t, append(strings.Fields(args), "-N", "")...)
+		if strings.HasSuffix(args, "PEM") {
+			public = strings.TrimSpace(public) // it reads back as it was written
+		}
 		m.refused("config/ca", body{"private_key": private, "public_key": other}, "public_key is not that of private_key")
 		m.refused("config/ca", body{"private_key": private, "generate_signing_key": true}, "cannot be given")
 		m.write("config/ca", body{"private_key": strings.ReplaceAll(private, "\n", `\n`), "public_key": public})
@@ -71,7 +74,7 @@ func TestAuthorityRefuses(t *testing.T) {
 		t.Errorf("an authority that is not there: %v", err)
 	}
 	m.write("config/ca", body{"key_type": "ssh-ed25519"})
-	m.refused("config/ca", body{"key_type": "ssh-ed25519"}, "delete them before reconfiguring")
+	m.refused("config/ca", body{"key_type": "ssh-ed25519"}, "keys are already configured")
 }
 
 // A role is read as it was written, and one that could not work is refused.
@@ -90,7 +93,7 @@ func TestRoles(t *testing.T) {
 		{body{"key_type": "ca", "allow_user_certificates": true, "algorithm_signer": "md5"}, "unknown algorithm_signer"},
 		{body{"key_type": "otp"}, "needs a default_user"},
 		{body{"key_type": "otp", "default_user": "u", "cidr_list": "10.0.0.1"}, "10.0.0.1/32"},
-		{body{"key_type": "otp", "default_user": "u", "port": 0}, "port 0"},
+		{body{"key_type": "otp", "default_user": "u", "port": -1}, "port -1"},
 	} {
 		m.refused("roles/web", c.in, c.want)
 	}

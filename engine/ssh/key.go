@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -89,8 +90,13 @@ func privateText(s crypto.Signer) (string, error) {
 	return string(pem.EncodeToMemory(block)), nil
 }
 
-// parsePublic reads a line as in authorized_keys.
+// parsePublic reads a line as in authorized_keys, or only its base64 part.
 func parsePublic(text string) (ssh.PublicKey, error) {
+	if raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil {
+		if bare, err := ssh.ParsePublicKey(raw); err == nil {
+			text = string(ssh.MarshalAuthorizedKey(bare))
+		}
+	}
 	public, _, options, rest, err := ssh.ParseAuthorizedKey([]byte(text))
 	if err != nil {
 		return nil, engine.Invalidf("public_key could not be parsed: it must be a line such as \"ssh-ed25519 AAAA…\", as a .pub file has it, and RSA keys have at most 8192 bits")

@@ -175,9 +175,10 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 		if err != nil {
 			return nil, fmt.Errorf("ssh: read %s: %w", place, err)
 		}
-		if r != nil && r.Type == typeOTP && (r.covers(ip) || slices.Contains(zero.Roles, name)) {
+		if r != nil && r.Type == typeOTP && r.covers(ip) && !slices.Contains(zero.Roles, name) {
 			out.Roles = append(out.Roles, name)
 		}
 	}
+	out.Roles = append(out.Roles, zero.Roles...)
 	return &engine.Response{Data: out}, nil
 }

@@ -89,7 +89,7 @@ func TestZeroAddress(t *testing.T) {
 	m.refused("config/zeroaddress", body{"roles": "any,none"}, "unknown role: none")
 	m.write("config/zeroaddress", body{"roles": "any"})
 	m.write("creds/any", body{"ip": "192.168.0.1"})
-	for ip, want := range map[string][]any{"192.168.0.1": {"any"}, "10.0.0.1": {"any", "web"}} {
+	for ip, want := range map[string][]any{"192.168.0.1": {"any"}, "10.0.0.1": {"web", "any"}} {
 		if got := m.write("lookup", body{"ip": ip})["roles"]; !slices.Equal(got.([]any), want) {
 			t.Errorf("the roles of %s are %v", ip, got)
 		}

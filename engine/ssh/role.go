@@ -3,6 +3,7 @@ package ssh
 import (
 	"encoding/json"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,9 @@ const (
 	typeCA  = "ca"
 	typeOTP = "otp"
 )
+
+// defaultPort is the port of a role that gives none, or 0.
+const defaultPort = 22
 
 // role is whom a credential may be for, and what it may allow. One that the cache gives is shared.
 type role struct {
@@ -52,7 +56,7 @@ type certificates struct {
 	KeyIDs             bool              `json:"allow_user_key_ids" help:"A request may choose the key ID, which the host's log shows."`
 	KeyIDFormat        string            `json:"key_id_format" help:"Key ID, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
 	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Types of keys that are signed, each with its lengths: {\"rsa\": [3072, 4096], \"ed25519\": 0}. Empty: all."`
-	Algorithm          string            `json:"algorithm_signer" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Algorithm that an RSA authority signs by; default: rsa-sha2-256."`
+	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Algorithm that an RSA authority signs by; default: rsa-sha2-256."`
 	Before             int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are signed, for clocks that are late."`
 }
 
@@ -184,19 +188,30 @@ func texts(list string) (out []string) {
 	return out
 }
 
-// filled are the parts of a list for a caller. What has a template that stands for nothing is left out. Lists are parted first: a value
-// with a comma is one name.
+// filled returns the entries of a list for a caller. It leaves out an entry whose template has no value.
 func filled(list string, templates bool, by engine.Caller) (out []string) {
-	for _, s := range texts(list) {
-		if templates {
-			var ok bool
-			if s, ok = fill(s, by); !ok {
-				continue
-			}
+	if !templates {
+		return texts(list)
+	}
+	for _, entry := range texts(list) {
+		if value, ok := fill(entry, by); ok {
+			out = append(out, splitValue(entry, value)...)
 		}
-		out = append(out, s)
 	}
 	return out
+}
+
+// listTemplate matches an entry that is only a template of metadata that administrators write. No login sets such metadata.
+var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
+	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
+
+// splitValue returns the names in the value of a list's entry. Only a listTemplate can have several.
+// Otherwise a user who registers as "eve,root" with an identity provider would get a certificate for root.
+func splitValue(entry, value string) []string {
+	if listTemplate.MatchString(entry) {
+		return texts(value)
+	}
+	return []string{value}
 }
 
 // fill replaces the templates in a text; false if one stands for nothing.

@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -72,6 +73,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if err != nil {
 		return nil, err
 	}
+	r.Type, r.Port = strings.ToLower(r.Type), cmp.Or(r.Port, defaultPort)
 	if err := r.check(); err != nil {
 		return nil, err
 	}

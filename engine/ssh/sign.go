@@ -187,6 +187,7 @@ func (r *role) admit(c *ssh.Certificate, in *certificateRequest, by engine.Calle
 	if err != nil {
 		return err
 	}
+	c.ValidPrincipals = slices.Compact(slices.Sorted(slices.Values(c.ValidPrincipals)))
 	if len(c.ValidPrincipals) == 0 && !r.EmptyPrincipals {
 		return engine.Invalidf("valid_principals is missing: say which users or hosts the certificate is for")
 	}
@@ -201,13 +202,13 @@ func (r *role) admit(c *ssh.Certificate, in *certificateRequest, by engine.Calle
 func (r *role) principals(asked string, by engine.Caller) ([]string, error) {
 	names := texts(asked)
 	if len(names) == 0 {
-		for _, entry := range texts(r.DefaultUser) { // split first: a comma in a template's value adds no principal
+		for _, entry := range texts(r.DefaultUser) {
 			user, err := r.fillDefaultUser(entry, by)
 			if err != nil {
 				return nil, err
 			}
 			if user != "" {
-				names = append(names, user)
+				names = append(names, splitValue(entry, user)...)
 			}
 		}
 	}

@@ -79,7 +79,7 @@ func TestSignRefuses(t *testing.T) {
 	}
 }
 
-// Templates stand for the caller's identity, whose values never become two names.
+// Templates expand to values of the caller's identity.
 func TestTemplates(t *testing.T) {
 	t.Parallel()
 	m := withAuthority(t)
@@ -91,13 +91,40 @@ func TestTemplates(t *testing.T) {
 	if !slices.Equal(c.ValidPrincipals, []string{"ssh-ada"}) || c.Extensions["login@github.com"] != "ada" {
 		t.Errorf("the certificate is %+v", c)
 	}
-	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "root"}, "root is not a valid value")
+	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "eve"}, "eve is not a valid value")
 	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "{{nobody}}"}, "is not a valid value")
 	m.write("sign/own", body{"public_key": edKey, "valid_principals": "a.ada.example.com", "cert_type": "host"})
 	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "a.eve.example.com", "cert_type": "host"}, "a.eve.example.com is not")
 	ca["default_user"] = "{{nobody}}"
 	m.write("roles/own", ca)
 	m.refused("sign/own", body{"public_key": edKey}, "a template stands for nothing")
+}
+
+// A comma separates principals only in metadata that administrators write, not in values that a login supplies.
+func TestCommasInTemplateValues(t *testing.T) {
+	t.Parallel()
+	m := withAuthority(t)
+	m.Before = func(req *engine.Request) {
+		req.Caller.Fill = func(string) (string, bool) { return "eve,root", true }
+	}
+	for entry, split := range map[string]bool{
+		"{{identity.entity.metadata.users}}":                         true,
+		"{{identity.groups.names.ops.metadata.users}}":               true,
+		"{{identity.entity.aliases.auth_a.custom_metadata.users}}":   true,
+		"{{identity.entity.name}}":                                   false,
+		"{{identity.entity.aliases.auth_a.name}}":                    false,
+		"{{identity.entity.aliases.auth_a.metadata.users}}":          false,
+		"ssh-{{identity.entity.metadata.users}}":                     false,
+		"{{identity.entity.metadata.users}}{{identity.entity.name}}": false,
+	} {
+		m.write("roles/r", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": entry, "allowed_users_template": true, "default_user": entry, "default_user_template": true})
+		if _, err := m.Do(engine.Update, "sign/r", body{"public_key": edKey, "valid_principals": "root"}); (err == nil) != split {
+			t.Errorf("%s: signing for root: %v", entry, err)
+		}
+		if got := m.certificate(m.write("sign/r", body{"public_key": edKey})).ValidPrincipals; slices.Contains(got, "root") != split {
+			t.Errorf("%s: the default principals are %q", entry, got)
+		}
+	}
 }
 
 func TestSignHost(t *testing.T) {

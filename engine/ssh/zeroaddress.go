@@ -31,7 +31,7 @@ func (b *backend) zeroAddressRoutes() []engine.Route {
 			return &engine.Response{Data: have}, nil
 		},
 		Write: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-			names := slices.Compact(slices.Sorted(slices.Values(req.Data.Strings("roles"))))
+			names := req.Data.Strings("roles")
 			if len(names) == 0 {
 				return nil, engine.Invalidf("missing roles: name at least one, or delete the list")
 			}
@@ -59,10 +59,9 @@ func orNotFound(err error) error {
 // forgetZeroAddress takes a role off the list.
 func forgetZeroAddress(ctx context.Context, v storage.View, name string) error {
 	have, err := zeroAddress(ctx, v)
-	i := slices.Index(have.Roles, name)
-	if err != nil || i < 0 {
+	if err != nil || !slices.Contains(have.Roles, name) {
 		return err
 	}
-	have.Roles = slices.Delete(have.Roles, i, i+1)
+	have.Roles = slices.DeleteFunc(have.Roles, func(role string) bool { return role == name })
 	return storage.PutJSON(v, zeroAddressPlace, have)
 }
