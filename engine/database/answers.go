@@ -33,16 +33,23 @@ type Details struct {
 	Certificate    string `json:"tls_certificate,omitempty"`
 }
 
+// Reloaded are the connections whose pools were closed.
+type Reloaded struct {
+	Connections []string `json:"connections"`
+	Count       int      `json:"count"`
+}
+
 // Role is what a read of roles/<name> answers.
 type Role struct {
-	Connection string   `json:"db_name"`
-	Creation   []string `json:"creation_statements"`
-	Revocation []string `json:"revocation_statements"`
-	Rollback   []string `json:"rollback_statements"`
-	Renewal    []string `json:"renew_statements"`
-	DefaultTTL int64    `json:"default_ttl"`
-	MaxTTL     int64    `json:"max_ttl"`
-	Credential string   `json:"credential_type"`
+	Connection string           `json:"db_name"`
+	Creation   []string         `json:"creation_statements"`
+	Revocation []string         `json:"revocation_statements"`
+	Rollback   []string         `json:"rollback_statements"`
+	Renewal    []string         `json:"renew_statements"`
+	DefaultTTL int64            `json:"default_ttl"`
+	MaxTTL     int64            `json:"max_ttl"`
+	Credential string           `json:"credential_type"`
+	Config     credentialConfig `json:"credential_config,omitzero"`
 }
 
 // Credentials are a user that is lent, beside the lease.
@@ -61,10 +68,11 @@ type Rotation struct {
 
 // StaticRole is what a read of static-roles/<name> answers.
 type StaticRole struct {
-	Connection string   `json:"db_name"`
-	Username   string   `json:"username"`
-	Statements []string `json:"rotation_statements"`
-	Credential string   `json:"credential_type"`
+	Connection string           `json:"db_name"`
+	Username   string           `json:"username"`
+	Statements []string         `json:"rotation_statements"`
+	Credential string           `json:"credential_type"`
+	Config     credentialConfig `json:"credential_config,omitzero"`
 	Rotation
 }
 

@@ -82,6 +82,8 @@ func (b *backend) connectionRoutes() []engine.Route {
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(Connection{}), Exists: exists(connectionPrefix), External: true,
 			Read: b.readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
 		{Path: "reset/{name}", Help: "Close a connection's pool and connect anew.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
+		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections of a plugin. They reconnect on their next use.", External: true, Write: b.reload,
+			Fields: []engine.Field{{Name: "plugin_name", Required: true, Help: "Name of the plugin."}}, Answers: engine.Answers{engine.Update: Reloaded{}}},
 		{Path: "rotate-root/{name}", Help: "Change the password of the connection's own user to one that nobody knows.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
 	}
 }
@@ -99,7 +101,7 @@ func loadConnection(ctx context.Context, v storage.View, name string) (*connecti
 func needConnection(ctx context.Context, v storage.View, name string) (*connection, error) {
 	c, err := loadConnection(ctx, v, name)
 	if err == nil && c == nil {
-		err = engine.Invalidf("failed to find entry for connection with name: %q: write it at config/%s", name, name)
+		err = engine.Invalidf("the connection %q does not exist: create it at config/%s", name, name)
 	}
 	return c, err
 }
@@ -366,4 +368,23 @@ func (b *backend) reset(ctx context.Context, req *engine.Request) (*engine.Respo
 		return nil, upstream(fmt.Sprintf("the connection %q was closed, and cannot be opened", c.name), err)
 	}
 	return nil, nil
+}
+
+func (b *backend) reload(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	names, err := req.Storage.List(ctx, connectionPrefix, "", 0)
+	if err != nil {
+		return nil, err
+	}
+	closed := []string{}
+	for _, name := range names {
+		c, err := loadConnection(ctx, req.Storage, name)
+		if err != nil {
+			return nil, err
+		}
+		if c != nil && c.Plugin == req.Data.String("plugin_name") {
+			b.servers.close(name)
+			closed = append(closed, name)
+		}
+	}
+	return &engine.Response{Data: Reloaded{closed, len(closed)}}, nil
 }

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,10 +36,10 @@ type lent struct {
 	Until int64  `json:"until,omitempty"`
 }
 
-// password makes one by the policy of c.
-func (c *connection) password(ctx context.Context, req *engine.Request) (string, error) {
-	if c.PasswordPolicy != "" {
-		return req.Passwords.Generate(ctx, c.PasswordPolicy)
+// password generates a password by rolePolicy, or else by the policy of c.
+func (c *connection) password(ctx context.Context, req *engine.Request, rolePolicy string) (string, error) {
+	if name := cmp.Or(rolePolicy, c.PasswordPolicy); name != "" {
+		return req.Passwords.Generate(ctx, name)
 	}
 	p, err := password.Parse(policy)
 	if err != nil {
@@ -68,7 +69,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
-	secret, err := c.password(ctx, req)
+	secret, err := c.password(ctx, req, r.PasswordPolicy)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +158,7 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 		return lease, err
 	}
 	if r == nil {
-		return lease, engine.Invalidf("error during renew: could not find role with name %q", l.Role)
+		return lease, engine.Invalidf("the role %q was deleted, so its leases cannot be renewed: request new credentials", l.Role)
 	}
 	c, err := needConnection(ctx, req.Storage, l.Connection)
 	if err != nil {

@@ -34,7 +34,7 @@ func TestImportFinishesRotations(t *testing.T) {
 		"config/pg": fmt.Sprintf(`{"plugin_name":%q,"allowed_roles":["*"],"connection_details":{"connection_url":%q,"username":"admin","password":"old","max_connection_lifetime":300}}`,
 			plugin, pg.URL("postgres", "")),
 		"static-role/pending": oldStaticRole("pending", "old", last, never),
-		"static-role/done":    oldStaticRole("done", "old", last, never),
+		"static-role/done":    strings.Replace(oldStaticRole("done", "old", last, never), "{", `{"credential_config":{"password_policy":"p"},`, 1),
 		"static-role/copy":    oldStaticRole("done", "older", earlier, never),
 		"static-role/overdue": oldStaticRole("overdue", "old", last, `"rotation_schedule":"0 3 29 2 *","next_vault_rotation":"2020-02-29T03:00:00Z"`),
 		"wal/1":               oldStaticWAL("pending", "new", last),
@@ -56,6 +56,9 @@ func TestImportFinishesRotations(t *testing.T) {
 	}
 	if got := m.must(engine.Read, "config/pg", nil)["connection_details"].(object)["max_connection_lifetime"]; got != "5m0s" {
 		t.Errorf("max_connection_lifetime %v", got)
+	}
+	if got := m.static("done").PasswordPolicy; got != "p" {
+		t.Errorf("the password policy of a static role is %q", got)
 	}
 	m.must(engine.Update, "config/pg", object{"allowed_roles": "pending"})
 	m.fails(engine.Read, "static-creds/done", nil, engine.Invalid, "not an allowed role")

@@ -49,8 +49,6 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 			return nil
 		case c != nil:
 			into.Alert(at, "imported with its password, which is not rotated until you write its connection again")
-		case !old.Blank("credential_config"):
-			into.Alert(at, "imported without credential_config: new passwords follow the connection's password_policy")
 		}
 		all = append(all, old)
 		return nil
@@ -74,13 +72,18 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
 	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < minPeriod) {
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
-		into.Lost("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule in UTC")
+		into.Lost("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule again")
 	}
 	var statements struct {
 		Rotation []string `json:"rotation"`
 	}
 	_ = json.Unmarshal(old.Record["statements"], &statements) // null has none
 	s.Rotation = statements.Rotation
+	var config struct {
+		Policy string `json:"password_policy"`
+	}
+	_ = json.Unmarshal(old.Record["credential_config"], &config) // null has none
+	s.PasswordPolicy = config.Policy
 	err := s.keep(ctx, req)
 	if _, ok := errors.AsType[*engine.Error](err); ok {
 		into.Lost("static-roles/"+old.name, "not imported: another static role has changed the password of the same user since. Read the credentials of that one")

@@ -23,6 +23,7 @@ type role struct {
 	Renewal    []string `json:"renewal,omitempty"`
 	DefaultTTL int64    `json:"default_ttl,omitempty"`
 	MaxTTL     int64    `json:"max_ttl,omitempty"`
+	credentialConfig
 }
 
 func (b *backend) roleRoutes() []engine.Route {
@@ -44,16 +45,27 @@ func (b *backend) roleRoutes() []engine.Route {
 }
 
 func credentialFields() []engine.Field {
-	return []engine.Field{{Name: "credential_type", Help: "password."}, {Name: "credential_config", Type: engine.StringMap, Help: "Nothing can be set for passwords here: the connection's password_policy makes them."}}
+	return []engine.Field{{Name: "credential_type", Help: "password."}, {Name: "credential_config", Type: engine.StringMap, Help: "Its only key is password_policy, which overrides the connection's."}}
 }
 
-// checkCredential refuses credentials that are no passwords.
-func checkCredential(d engine.Data) error {
+// credentialConfig is the credential_config of a role or a static role.
+type credentialConfig struct {
+	PasswordPolicy string `json:"password_policy,omitempty"`
+}
+
+// takeCredential stores the request's credential_config. It refuses credentials other than passwords.
+func (c *credentialConfig) takeCredential(d engine.Data) error {
 	if t := cmp.Or(d.String("credential_type"), "password"); t != "password" {
 		return engine.Invalidf("credential_type %q is not supported: only password is", t)
 	}
-	if len(d.Map("credential_config")) > 0 {
-		return engine.Invalidf("credential_config is not supported: set the connection's password_policy")
+	config := d.Map("credential_config")
+	for key := range config {
+		if key != "password_policy" {
+			return engine.Invalidf("credential_config: remove %q; passwords only take password_policy", key)
+		}
+	}
+	if d.Has("credential_config") {
+		c.PasswordPolicy = config["password_policy"]
 	}
 	return nil
 }
@@ -74,7 +86,7 @@ func readRole(ctx context.Context, req *engine.Request) (*engine.Response, error
 	if r == nil {
 		return nil, engine.ErrNotFound
 	}
-	return &engine.Response{Data: Role{r.Connection, texts(r.Creation), texts(r.Revocation), texts(r.Rollback), texts(r.Renewal), r.DefaultTTL, r.MaxTTL, "password"}}, nil
+	return &engine.Response{Data: Role{r.Connection, texts(r.Creation), texts(r.Revocation), texts(r.Rollback), texts(r.Renewal), r.DefaultTTL, r.MaxTTL, "password", r.credentialConfig}}, nil
 }
 
 func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -86,7 +98,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if r == nil {
 		r = &role{name: d.String("name")}
 	}
-	if err := checkCredential(d); err != nil {
+	if err := r.takeCredential(d); err != nil {
 		return nil, err
 	}
 	if d.Has("db_name") {

@@ -36,7 +36,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 			return engine.Invalidf("unable to rotate root credentials: connection_url of %q must name {{username}} and {{password}}, not the password itself", name)
 		}
 		if c.Root.Pending == "" {
-			if c.Root.Pending, err = c.password(ctx, req); err != nil {
+			if c.Root.Pending, err = c.password(ctx, req, ""); err != nil {
 				return err
 			}
 		}

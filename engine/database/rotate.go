@@ -92,7 +92,7 @@ func (s *static) intend(ctx context.Context, req *engine.Request) error {
 		if err != nil {
 			return err
 		}
-		if s.Pending, err = c.password(ctx, req); err != nil {
+		if s.Pending, err = c.password(ctx, req, s.PasswordPolicy); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,9 @@
 package database
 
 import (
+	"strings"
 	"time"
+	_ "time/tzdata" // the container image has no time zone files
 
 	"github.com/robfig/cron/v3"
 
@@ -18,7 +20,7 @@ const (
 )
 
 // schedule is when a password is changed: every Period, or by Cron (minute, hour, day
-// of the month, month, day of the week; UTC), then no later than Window after the
+// of the month, month, day of the week; UTC unless it names a zone), then no later than Window after the
 // time (0: whenever it succeeds). Durations are in seconds.
 type schedule struct {
 	Period int64  `json:"period,omitempty"`
@@ -26,14 +28,19 @@ type schedule struct {
 	Window int64  `json:"window,omitempty"`
 }
 
-// parseCron reads a rotation_schedule.
+// parseCron reads a rotation_schedule: five fields, after an optional CRON_TZ=ZONE or TZ=ZONE.
 func parseCron(text string) (cron.Schedule, error) {
-	for i := range len(text) { // no time zones, which the parser would look up in files
-		if text[i] == '=' || text[i] == '@' {
-			return nil, engine.Invalidf("rotation_schedule: five fields in UTC are needed, such as 0 3 * * SAT")
-		}
+	zone, fields := "UTC", text
+	if rest, ok := strings.CutPrefix(strings.TrimPrefix(text, "CRON_"), "TZ="); ok {
+		zone, fields, _ = strings.Cut(rest, " ")
 	}
-	s, err := cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow).Parse(text)
+	if _, err := time.LoadLocation(zone); err != nil || zone == "Local" { // Local may differ between nodes
+		return nil, engine.Invalidf("rotation_schedule: unknown time zone %q: use a name such as Europe/Berlin", zone)
+	}
+	if strings.ContainsAny(fields, "=@") {
+		return nil, engine.Invalidf("rotation_schedule: five fields are needed, such as 0 3 * * SAT")
+	}
+	s, err := cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow).Parse("TZ=" + zone + " " + fields)
 	if err != nil {
 		return nil, engine.Invalidf("rotation_schedule: five fields are needed, such as 0 3 * * SAT: %v", err)
 	}
@@ -48,7 +55,7 @@ func (s *schedule) take(d engine.Data) error {
 	period, cron := d.Duration("rotation_period"), d.String("rotation_schedule") // 0 and "" stand for not given
 	switch {
 	case period != 0 && cron != "":
-		return engine.Invalidf("mutually exclusive fields rotation_period and rotation_schedule were both specified; only one of them can be provided")
+		return engine.Invalidf("give rotation_period or rotation_schedule, not both")
 	case period != 0:
 		s.Period, s.Cron, s.Window = int64(period.Seconds()), "", 0
 	case cron != "":
@@ -66,9 +73,9 @@ func (s *schedule) take(d engine.Data) error {
 			return engine.Invalidf("rotation_window must be at least an hour")
 		}
 	case s.Window != 0:
-		return engine.Invalidf("rotation_window is invalid with use of rotation_period: it goes with rotation_schedule")
+		return engine.Invalidf("rotation_window needs a rotation_schedule: give one, or leave the window out")
 	case s.Period == 0:
-		return engine.Invalidf("one of rotation_schedule or rotation_period must be provided to create a static account")
+		return engine.Invalidf("say when the password changes: give rotation_period, such as 24h, or rotation_schedule")
 	case s.Period < int64(minPeriod.Seconds()):
 		return engine.Invalidf("rotation_period must be 5 seconds or more")
 	}

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -59,7 +60,7 @@ func TestConnectionSettings(t *testing.T) {
 	m.must(engine.Update, "roles/b-1", object{"db_name": "other", "creation_statements": "create"})
 	m.must(engine.Read, "creds/b-1", nil)
 	m.must(engine.Delete, "config/other", nil)
-	m.fails(engine.Read, "creds/b-1", nil, engine.Invalid, "failed to find entry for connection")
+	m.fails(engine.Read, "creds/b-1", nil, engine.Invalid, "does not exist: create it")
 	// A password that is given while another is being set counts.
 	db.lose = true
 	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "")
@@ -78,8 +79,8 @@ func TestConnectionSettings(t *testing.T) {
 	if c := m.connection("literal"); c.URL != "postgresql://admin:first@db" {
 		t.Errorf("kept %s", c.URL)
 	}
-	m.fails(engine.Update, "rotate-root/none", nil, engine.Invalid, "failed to find entry")
-	m.fails(engine.Update, "reset/none", nil, engine.Invalid, "failed to find entry")
+	m.fails(engine.Update, "rotate-root/none", nil, engine.Invalid, "does not exist: create it")
+	m.fails(engine.Update, "reset/none", nil, engine.Invalid, "does not exist: create it")
 }
 
 func TestRoleSettings(t *testing.T) {
@@ -89,7 +90,7 @@ func TestRoleSettings(t *testing.T) {
 		"creation_statements are missing":   {"db_name": "pg"},
 		"default_ttl cannot be greater":     {"db_name": "pg", "creation_statements": "x", "default_ttl": "2h", "max_ttl": "1h"},
 		`credential_type "rsa_private_key"`: {"db_name": "pg", "creation_statements": "x", "credential_type": "rsa_private_key"},
-		"credential_config":                 {"db_name": "pg", "creation_statements": "x", "credential_config": object{"password_policy": "x"}},
+		"credential_config":                 {"db_name": "pg", "creation_statements": "x", "credential_config": object{"key_bits": "2048"}},
 		"must be a text, or a list of":      {"db_name": "pg", "creation_statements": object{}},
 	} {
 		m.fails(engine.Update, "roles/bad", body, engine.Invalid, want)
@@ -122,18 +123,20 @@ func TestStaticSettings(t *testing.T) {
 		return all
 	}
 	for want, more := range map[string]object{
-		"mutually exclusive":                      {"rotation_period": 60, "rotation_schedule": "* * * * *"},
-		"one of rotation_schedule or":             {},
+		"not both":                                {"rotation_period": 60, "rotation_schedule": "* * * * *"},
+		"say when the password changes":           {},
 		"5 seconds or more":                       {"rotation_period": 4},
-		"rotation_window is invalid":              {"rotation_period": 60, "rotation_window": 3600},
+		"needs a rotation_schedule":               {"rotation_period": 60, "rotation_window": 3600},
 		"rotation_window must be at least":        {"rotation_schedule": "* * * * *", "rotation_window": 60},
 		"five fields":                             {"rotation_schedule": "@daily"},
-		"five fields in UTC":                      {"rotation_schedule": "TZ=Europe/Berlin 0 0 * * *"},
+		"unknown time zone \"Mars\"":              {"rotation_schedule": "TZ=Mars 0 0 * * *"},
+		"unknown time zone \"Local\"":             {"rotation_schedule": "CRON_TZ=Local 0 0 * * *"},
+		"five fields are needed, such as":         {"rotation_schedule": "TZ=UTC"},
 		"never comes":                             {"rotation_schedule": "0 0 30 2 *"},
-		"username is a required":                  {"username": "", "rotation_period": 60},
+		"username is missing":                     {"username": "", "rotation_period": 60},
 		"username: a name may":                    {"username": "it's", "rotation_period": 60},
 		"db_name is a required":                   {"db_name": "", "rotation_period": 60},
-		"failed to find entry":                    {"db_name": "none", "rotation_period": 60},
+		"does not exist: create it":               {"db_name": "none", "rotation_period": 60},
 		"the connection's own user":               {"username": "admin", "rotation_period": 60},
 		`credential_type "client_certificate" is`: {"credential_type": "client_certificate", "rotation_period": 60},
 	} {
@@ -177,10 +180,11 @@ func TestStaticSettings(t *testing.T) {
 	}
 }
 
-// Times of a schedule are UTC's.
+// A schedule is in UTC unless it names a zone.
 func TestSchedule(t *testing.T) {
 	at := time.Date(2026, 11, 24, 22, 15, 0, 0, time.FixedZone("", 7200)) // 20:15 in UTC, a Tuesday
-	for cron, want := range map[string]string{"0 3 * * SAT": "2026-11-28T03:00:00Z", "30 20 * * *": "2026-11-24T20:30:00Z", "*/10 * * * *": "2026-11-24T20:20:00Z"} {
+	for cron, want := range map[string]string{"0 3 * * SAT": "2026-11-28T03:00:00Z", "30 20 * * *": "2026-11-24T20:30:00Z", "*/10 * * * *": "2026-11-24T20:20:00Z",
+		"CRON_TZ=Europe/Berlin 0 3 * * *": "2026-11-25T02:00:00Z", "TZ=Europe/Berlin 0 3 1 JUL *": "2027-07-01T01:00:00Z"} {
 		if got := time.Unix(schedule{Cron: cron}.next(at), 0).UTC().Format(time.RFC3339); got != want {
 			t.Errorf("%s: %s", cron, got)
 		}
@@ -255,5 +259,31 @@ func TestAllowedRoles(t *testing.T) {
 				t.Errorf("%q of %q: %v", name, pattern, got)
 			}
 		}
+	}
+}
+
+// policyNames generates passwords that show which policy was used.
+type policyNames struct{}
+
+func (policyNames) Generate(_ context.Context, policy string) (string, error) {
+	return "by-" + policy, nil
+}
+
+func TestRolePasswordPolicy(t *testing.T) {
+	db := newFakeDB()
+	m := node(t, storage.NewMem(), db)
+	m.Passwords = policyNames{}
+	m.configured()
+	m.must(engine.Update, "config/pg", object{"password_policy": "connection"})
+	config := object{"password_policy": "role"}
+	m.must(engine.Update, "static-roles/app", object{"db_name": "pg", "username": "app", "rotation_period": "1h", "credential_config": config})
+	m.must(engine.Update, "roles/r", object{"db_name": "pg", "creation_statements": "x", "credential_config": config})
+	m.must(engine.Update, "roles/r", object{"default_ttl": 60})
+	if dynamic := m.must(engine.Read, "creds/r", nil)["password"]; dynamic != "by-role" || db.password("app") != "by-role" {
+		t.Errorf("the passwords are %q and %q", dynamic, db.password("app"))
+	}
+	m.must(engine.Update, "static-roles/app", object{"credential_config": object{}})
+	if m.must(engine.Update, "rotate-role/app", nil); db.password("app") != "by-connection" {
+		t.Errorf("without credential_config the password is %q", db.password("app"))
 	}
 }

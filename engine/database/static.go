@@ -24,6 +24,7 @@ type static struct {
 	Username   string   `json:"username"`
 	Rotation   []string `json:"rotation,omitempty"`
 	Schedule   schedule `json:"schedule"`
+	credentialConfig
 	// Password is what was set last; Pending what is being set, which is here before
 	// it is in the database ("": none). Doubt is how many attempts at that have an end
 	// that is not known: it may be there already.
@@ -42,7 +43,7 @@ func (b *backend) staticRoutes() []engine.Route {
 		{Name: "db_name", Help: "Connection in which the user is."},
 		{Name: "username", Help: "User whose password is kept and changed."},
 		{Name: "rotation_period", Type: engine.Duration, Help: "Time between changes of the password: 5 seconds or more."},
-		{Name: "rotation_schedule", Help: "Times of the changes instead: minute, hour, day of the month, month and day of the week, in UTC."},
+		{Name: "rotation_schedule", Help: "Times of the changes instead: minute, hour, day of the month, month and day of the week. In UTC, unless it starts with CRON_TZ=ZONE."},
 		{Name: "rotation_window", Type: engine.Duration, Help: "Time after one of rotation_schedule in which the change may be: an hour or more; 0: no limit."},
 		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password, with {{name}} and {{password}}."},
 	}, credentialFields()...)
@@ -91,7 +92,7 @@ func readStatic(ctx context.Context, req *engine.Request) (*engine.Response, err
 	if s == nil {
 		return nil, engine.ErrNotFound
 	}
-	return &engine.Response{Data: StaticRole{s.Connection, s.Username, texts(s.Rotation), "password", s.times()}}, nil
+	return &engine.Response{Data: StaticRole{s.Connection, s.Username, texts(s.Rotation), "password", s.credentialConfig, s.times()}}, nil
 }
 
 func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -167,7 +168,7 @@ func (s *static) since() time.Time {
 
 // take takes over what d gives, and says what is wrong with it.
 func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) error {
-	if err := checkCredential(d); err != nil {
+	if err := s.takeCredential(d); err != nil {
 		return err
 	}
 	for name, had := range map[string]*string{"db_name": &s.Connection, "username": &s.Username} {
@@ -183,7 +184,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 	case s.Connection == "":
 		return engine.Invalidf("db_name is a required field")
 	case s.Username == "":
-		return engine.Invalidf("username is a required field to create a static account")
+		return engine.Invalidf("username is missing: name an existing user of the database")
 	case unquotable(s.Username):
 		return engine.Invalidf("username: %s", quotable)
 	}
