@@ -1,7 +1,7 @@
 # Strongroom's everyday commands. `make` alone lists them.
 
 .DEFAULT_GOAL := help
-.PHONY: help build ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform takeover clean
+.PHONY: help build ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform takeover compare clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -99,6 +99,14 @@ terraform: ## apply, change, import and destroy one of everything with a real Te
 # Without VAULT=FILE, micromamba installs Vault. RUN=TestInPlace runs one test; TestPods needs root.
 takeover: ## move a real Vault cluster to Strongroom as the guides say, while clients work; VAULT=FILE names the binary
 	TAKEOVER=1 TAKEOVER_VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 45m -v -run '$(RUN)' ./test/takeover
+
+# Without VAULT=FILE, micromamba installs Vault. test/compare/README.md explains RUN, RECORD and ACCEPTED.
+compare: ## send the same requests and commands to Strongroom and to Vault, and print what differs; VAULT=FILE names the binary
+	@vault="$(abspath $(VAULT))"; [ -n "$$vault" ] || vault=$$(go run ./test/compare/install) || exit; \
+	export COMPARE_VAULT="$$vault" COMPARE_RECORD="$(RECORD)" COMPARE_ACCEPTED="$(ACCEPTED)"; failed=0; \
+	[ "$(RUN)" = agent ] || (cd test/compare && go test -timeout 60m -run '^TestCompare$$/$(if $(RUN),^($(RUN))$$)') || failed=1; \
+	[ -n "$(filter-out agent,$(RUN))" ] || (cd test/compare/agent && go test -timeout 30m) || failed=1; \
+	exit $$failed
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

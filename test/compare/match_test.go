@@ -1,0 +1,204 @@
+package compare
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A difference is one place in which our result misses its expectation.
+type difference struct {
+	path      string
+	got, want any
+}
+
+// absent stands for a key that an object lacks.
+type absent struct{}
+
+func (absent) MarshalJSON() ([]byte, error) { return []byte(`"(absent)"`), nil }
+
+func (d difference) String() string {
+	return fmt.Sprintf("%s: ours %.200s, Vault %.200s", d.path, encodeJSON(d.got), encodeJSON(d.want))
+}
+
+// differences compares a result with its expectation. Keys that only we have do not count, nor does wording.
+func (e expectation) differences(got result) []difference {
+	if !slices.Contains(e.Status, got.status) {
+		return []difference{{fmt.Sprint("status=", got.status), got.messages, e.Status}}
+	}
+	var found []difference
+	if e.ContentType != "" && got.contentType != e.ContentType {
+		found = append(found, difference{"Content-Type", got.contentType, e.ContentType})
+	}
+	if len(e.Status) == 1 && got.hasErrors != e.HasErrors {
+		found = append(found, difference{"errors", got.hasErrors, e.HasErrors})
+	}
+	ours := phrasesIn(got.messages)
+	for _, phrase := range e.Phrases {
+		if !slices.Contains(ours, phrase) {
+			found = append(found, difference{"phrase", got.messages, phrase})
+		}
+	}
+	inBody := matcher{slack: got.elapsed}.match("", e.Body, got.body)
+	for _, d := range inBody {
+		// Many sys/ endpoints repeat their data at the top level.
+		repeated := slices.ContainsFunc(inBody, func(other difference) bool { return other.path == "data."+d.path })
+		filledIn := (d.path == "request_id" || d.path == "mount_type") && d.want == ""
+		if !repeated && !filledIn {
+			d.path = cmp.Or(d.path, "body")
+			found = append(found, d)
+		}
+	}
+	return found
+}
+
+type matcher struct {
+	slack time.Duration // how long the scenario has run, which bounds the age of anything that it created
+}
+
+var (
+	countdown     = regexp.MustCompile(`(^|\.)(ttl|lease_duration|token_duration|lifetime|expires_in)$`)
+	momentPattern = regexp.MustCompile(`^<(time|unix)([+-]\d+)>$`)
+)
+
+func join(path string, key any) string { return strings.TrimPrefix(fmt.Sprint(path, ".", key), ".") }
+
+func (m matcher) match(path string, want, got any) []difference {
+	if list, ok := got.(unordered); ok {
+		got = []any(list)
+	}
+	if isEmpty(want) && isEmpty(got) && (want == nil || got == nil) {
+		return nil // clients treat null like an empty list or map
+	}
+	list, isList := got.([]any)
+	switch w := want.(type) {
+	case map[string]any:
+		if items, ok := w[anyOrder].([]any); ok && isList && len(items) == len(list) {
+			return m.matchItems(path, items, list, m.pair(items, list))
+		} else if object, isObject := got.(map[string]any); isObject && !ok {
+			return m.matchObject(path, w, object)
+		}
+	case []any:
+		if isList && len(w) == len(list) {
+			return m.matchItems(path, w, list, nil)
+		}
+	default:
+		if m.matchValue(path, want, got) {
+			return nil
+		}
+	}
+	return []difference{{path, got, want}}
+}
+
+func isEmpty(value any) bool {
+	list, isList := value.([]any)
+	object, isObject := value.(map[string]any)
+	return value == nil || isList && len(list) == 0 || isObject && len(object) == 0
+}
+
+func (m matcher) matchObject(path string, want, got map[string]any) []difference {
+	var found []difference
+	for _, key := range slices.Sorted(maps.Keys(want)) {
+		value, ok := got[key]
+		for other := range got {
+			if !ok && anonymous(other) == key {
+				value, ok = got[other], true
+			}
+		}
+		if !ok {
+			value = absent{}
+		}
+		found = append(found, m.match(join(path, key), want[key], value)...)
+	}
+	for _, key := range slices.Sorted(maps.Keys(got)) {
+		if _, ok := want[key]; !ok && strings.HasSuffix(path, "!") {
+			found = append(found, difference{join(path, key), got[key], absent{}})
+		}
+	}
+	return found
+}
+
+// matchItems compares want[i] with got[pairs[i]], or with got[i] if pairs is nil.
+func (m matcher) matchItems(path string, want, got []any, pairs []int) []difference {
+	var found []difference
+	for i := range want {
+		j := i
+		if pairs != nil {
+			j = pairs[i]
+		}
+		found = append(found, m.match(join(path, i), want[i], got[j])...)
+	}
+	return found
+}
+
+// pair returns an index into got for each item of want. It takes the most similar pairs first.
+func (m matcher) pair(want, got []any) []int {
+	type candidate struct{ i, j, cost int }
+	var candidates []candidate
+	for i := range want {
+		for j := range got {
+			// Of equally good pairs, one that keeps the order and names its variables goes first.
+			cost := 4*len(m.match("", want[i], got[j])) + min(1, max(i-j, j-i))
+			if !variableName.Match(encodeJSON(want[i])) {
+				cost += 2
+			}
+			candidates = append(candidates, candidate{i, j, cost})
+		}
+	}
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return a.cost - b.cost })
+	pairs, taken := slices.Repeat([]int{-1}, len(want)), make([]bool, len(got))
+	for _, c := range candidates {
+		if pairs[c.i] < 0 && !taken[c.j] {
+			pairs[c.i], taken[c.j] = c.j, true
+		}
+	}
+	return pairs
+}
+
+func (m matcher) matchValue(path string, want, got any) bool {
+	if want == anyValue {
+		return true
+	}
+	switch g := got.(type) {
+	case text:
+		return want == g.raw || want == g.masked || want == anonymous(g.masked) ||
+			want == anyString && g.raw != "" || want == fmt.Sprintf(sizedStrings, len(g.raw))
+	case moment:
+		parts := momentPattern.FindStringSubmatch(fmt.Sprint(want))
+		if parts == nil {
+			return want == g.original || want == anyNumber && g.kind == "unix"
+		}
+		offset, _ := strconv.ParseFloat(parts[2], 64) // the pattern allows only digits
+		return parts[1] == g.kind && math.Abs(offset-float64(g.offset)) <= 100+m.slack.Seconds()
+	case json.Number:
+		number, ok := want.(json.Number)
+		return want == anyNumber || ok && m.matchNumber(path, number, g)
+	case nil, bool:
+		return want == got
+	}
+	return false
+}
+
+func (m matcher) matchNumber(path string, want, got json.Number) bool {
+	if want == got {
+		return true
+	}
+	w, wantErr := want.Int64()
+	g, gotErr := got.Int64()
+	if wantErr != nil || gotErr != nil || !countdown.MatchString(path) || w <= 0 || g <= 0 {
+		return false
+	}
+	// A slow machine can only have less time left. Vault's own runs may have been slow too.
+	tolerance := int64(3)
+	if w > 100 {
+		tolerance = 15
+	}
+	return g <= w+tolerance && g >= w-tolerance-int64(m.slack.Seconds())
+}
