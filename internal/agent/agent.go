@@ -27,14 +27,14 @@ const farewell = 5 * time.Second
 
 // Agent is one configuration at work.
 type Agent struct {
-	config  *config.Config
-	logger  hclog.Logger
-	session *session.Session // nil: no login
-	store   *render.Store    // nil: no templates
-	targets []*render.Target
-	process *supervisor      // nil: none
-	gateway *gateway.Gateway // nil: no listeners
-	kept    *kept.File       // nil: nothing outlives it on disk
+	config   *config.Config
+	logger   hclog.Logger
+	session  *session.Session // nil: no login
+	store    *render.Store    // nil: no templates
+	renderer *render.Renderer // nil: no templates
+	process  *supervisor      // nil: none
+	gateway  *gateway.Gateway // nil: no listeners
+	kept     *kept.File       // tokens and leases for the next configuration, and maybe the next process
 
 	failed  chan error // what ends the agent
 	running sync.WaitGroup
@@ -59,9 +59,14 @@ func newAgent(ctx context.Context, name string, c *config.Config, before *Agent,
 		}
 		a.session.Remember(a.kept)
 		host.Login = a.session
+		if c.ExitOnce {
+			if err := a.session.CheckSinks(); err != nil {
+				return nil, err
+			}
+		}
 	}
 	if len(c.Files)+len(c.Env) > 0 {
-		if err := a.prepare(ctx, logger.Named("template")); err != nil {
+		if err := a.prepare(ctx, before, logger.Named("template")); err != nil {
 			return nil, err
 		}
 	}
@@ -73,33 +78,22 @@ func newAgent(ctx context.Context, name string, c *config.Config, before *Agent,
 }
 
 // prepare makes the templates, and the process that some are for.
-func (a *Agent) prepare(ctx context.Context, logger hclog.Logger) (err error) {
+func (a *Agent) prepare(ctx context.Context, before *Agent, logger hclog.Logger) (err error) {
 	c := a.config
 	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {
 		return err
 	}
 	a.store.Remember(a.kept)
-	for _, t := range c.Files {
-		target, err := render.File(t, a.store, logger)
-		if err != nil {
+	if before.store != nil && before.config.Login() == c.Login() {
+		a.store.Inherit(before.store)
+	}
+	if c.Exec != nil {
+		if a.process, err = newSupervisor(c, a.logger.Named("exec")); err != nil {
 			return err
 		}
-		a.targets = append(a.targets, target)
 	}
-	if c.Exec == nil {
-		return nil
-	}
-	if a.process, err = newSupervisor(c, a.logger.Named("exec")); err != nil {
-		return err
-	}
-	for _, t := range c.Env {
-		target, err := render.Variable(t, a.store, logger, func(value string) { a.process.set(t.Variable, value) })
-		if err != nil {
-			return err
-		}
-		a.targets = append(a.targets, target)
-	}
-	return nil
+	a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set)
+	return err
 }
 
 // fail ends the agent; the first reason counts, and nil is one that is no fault.
@@ -121,7 +115,7 @@ func (a *Agent) run(ctx context.Context) error {
 			}
 		})
 	}
-	if a.kept != nil {
+	if a.config.Persist != nil {
 		a.running.Go(func() { a.kept.Run(work) })
 		defer a.kept.Save() // when nothing changes any more
 	}
@@ -129,11 +123,11 @@ func (a *Agent) run(ctx context.Context) error {
 		a.running.Go(func() { a.gateway.Run(work) })
 	}
 	var rendered sync.WaitGroup
-	for _, target := range a.targets {
+	if a.renderer != nil {
 		rendered.Add(1)
-		a.running.Go(func() { target.Run(work, rendered.Done) })
+		a.running.Go(func() { a.renderer.Run(work, rendered.Done) })
 	}
-	if len(a.targets) > 0 && !a.config.ExitOnce {
+	if a.renderer != nil && !a.config.ExitOnce {
 		a.running.Go(func() { a.store.Follow(work) })
 	}
 	if a.process != nil && !a.config.ExitOnce {

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/signal"
 	"syscall"
@@ -23,7 +24,7 @@ type program struct{ name, purpose string }
 var help = `Usage: vault %s -config=PATH [options]
 
 %s
-  While the server is away, everything stays as it is. SIGHUP reads the configuration again.
+  Files and processes stay as they are while the server is unreachable. SIGHUP reloads the configuration.
   docs/agent.md explains the configuration.
 
 Options:
@@ -40,7 +41,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // Proxy runs the proxy until ctx ends, and returns the exit code.
 func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return run(ctx, program{"proxy", `  Passes requests on to the server, lends them its own token, and remembers what was lent by a lease.
+	return run(ctx, program{"proxy", `  Forwards requests to the server, adds its own token to them, and caches tokens and leased secrets.
 
     $ vault proxy -config=proxy.hcl
 `}, args, stdout, stderr)
@@ -52,11 +53,14 @@ type options struct {
 	paths []string
 	flags map[string]string
 	log   logs.Options
+
+	headers  http.Header // for every request to the server
+	warnings []string
 }
 
 // parse reads the arguments. The flags about the server are those of all commands.
 func parse(p program, args []string, out io.Writer) (*options, error) {
-	o := &options{program: p, flags: map[string]string{}}
+	o := &options{program: p, flags: map[string]string{}, headers: http.Header{}}
 	flags := flag.NewFlagSet(p.name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.Func("config", "`path` of a configuration file, or of a folder of *.hcl and *.json files; may be repeated", func(s string) error {
@@ -69,8 +73,8 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	keep("address", "address", "`URL` of the server (VAULT_ADDR)")
 	keep("namespace", "namespace", "`namespace` to work in (VAULT_NAMESPACE)")
 	keep("ns", "namespace", "short for -namespace")
-	keep("ca-cert", "ca_cert", "PEM `file` with the authority that signed the server's certificate (VAULT_CACERT)")
-	keep("ca-path", "ca_path", "`folder` of such files (VAULT_CAPATH)")
+	keep("ca-cert", "ca_cert", "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT)")
+	keep("ca-path", "ca_path", "`directory` of such files (VAULT_CAPATH)")
 	keep("client-cert", "client_cert", "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT)")
 	keep("client-key", "client_key", "PEM `file` with its private key (VAULT_CLIENT_KEY)")
 	keep("tls-server-name", "tls_server_name", "`name` that the server's certificate must carry (VAULT_TLS_SERVER_NAME)")
@@ -78,7 +82,10 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 		flags.BoolFunc(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
 	on("tls-skip-verify", "tls_skip_verify", "accept any certificate (VAULT_SKIP_VERIFY)")
+	on("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
+	keep("wrap-ttl", "wrap_ttl", "wrap the token of the login for this `duration`, as wrap_ttl in the method block does")
 	on("exit-after-auth", "exit_after_auth", "end when every sink has a token and every template is rendered")
+	o.requestFlags(flags)
 	o.log.Flags(flags)
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
@@ -105,6 +112,7 @@ func (o *options) load() (*config.Config, []string, error) {
 		}
 	}
 	if err == nil {
+		c.Server.Headers, warnings = o.headers, append(warnings, o.warnings...)
 		c.Log = o.log.Or(c.Log).Or(logs.Options{Level: "info", Format: "standard"})
 	}
 	return c, warnings, err
@@ -114,6 +122,10 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP) // first of all: until then SIGHUP ends the process
 	defer signal.Stop(hangup)
+	// A closed log pipe must not kill the agent. Unlike signal.Ignore, Notify is not inherited by commands.
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipe)
 	o, err := parse(p, args, stdout)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
@@ -127,7 +139,7 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 		fmt.Fprintf(stderr, "The %s cannot start: %v\n", p.name, err)
 		return 1
 	}
-	logger, closeLog, err := logs.New(c.Log, p.name+".log", stderr)
+	logger, closeLog, err := logs.New(c.Log, p.name+".log", bestEffort{stderr})
 	if err == nil {
 		defer closeLog() //nolint:errcheck // there is no log to say it in
 		for _, warning := range warnings {
@@ -143,6 +155,14 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 		fmt.Fprintf(stderr, "The %s has ended: %v\n", p.name, err)
 	}
 	return code(err)
+}
+
+// bestEffort hides write errors, so that the log file still gets its lines when standard error is closed.
+type bestEffort struct{ io.Writer }
+
+func (w bestEffort) Write(line []byte) (int, error) {
+	_, _ = w.Writer.Write(line)
+	return len(line), nil
 }
 
 // work runs one configuration after the other: SIGHUP brings the next. Where a process gets secrets, that signal is for the process.
@@ -176,7 +196,7 @@ func (o *options) work(ctx context.Context, c *config.Config, hangup <-chan os.S
 			a.leave()
 			return err
 		}
-		c = <-changed // what was leased stays until it ends: its files are used until the new ones are there
+		c = <-changed // nothing is revoked: the next agent takes over the token and the leases
 	}
 }
 

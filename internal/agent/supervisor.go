@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"sync"
@@ -74,7 +75,8 @@ func (s *supervisor) run(ctx context.Context) error {
 	var done <-chan struct{}
 	var due <-chan time.Time // when to apply changes; nil: there are none
 	starts := throttle.Limiter{Policy: throttle.Restarts()}
-	started := 0 // the version that the process has
+	stopping := false // the process was told to exit, so nothing that it has started may outlive it
+	started := 0      // the version that the process has
 	for {
 		select {
 		case <-ctx.Done():
@@ -85,10 +87,14 @@ func (s *supervisor) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-done:
 			s.logger.Info("the process has ended", "code", process.Code())
+			if stopping {
+				process.Stop(syscall.SIGTERM)
+			}
 			return exit(process.Code())
 		case sig := <-signals:
+			stopping = stopping || sig == os.Interrupt || sig == syscall.SIGTERM
 			if process == nil {
-				if sig == os.Interrupt || sig == syscall.SIGTERM {
+				if stopping {
 					return exit(128 + int(sig.(syscall.Signal)))
 				}
 				continue
@@ -103,7 +109,7 @@ func (s *supervisor) run(ctx context.Context) error {
 		case <-due:
 			due = nil
 			values, version := s.ready()
-			if version == started || process != nil && s.KeepRunning {
+			if version == started || process != nil && s.KeepRunning || stopping {
 				continue
 			}
 			if delay := starts.Delay(); delay > 0 {
@@ -114,8 +120,9 @@ func (s *supervisor) run(ctx context.Context) error {
 			if process != nil {
 				s.logger.Info("a secret has changed: starting the process again")
 				process.Stop(s.stop)
+				values, version = s.ready() // stopping takes time
 			}
-			next, err := child.Start(s.Command, values)
+			next, err := s.start(values)
 			if err != nil {
 				return err
 			}
@@ -123,4 +130,22 @@ func (s *supervisor) run(ctx context.Context) error {
 			process, done, started = next, next.Done(), version
 		}
 	}
+}
+
+// start starts the process, with its output appended to the configured files.
+func (s *supervisor) start(values map[string]string) (*child.Process, error) {
+	args, shell := child.Args(s.Command)
+	o := child.Options{Tree: true, Shell: shell || s.Shell}
+	for stream, path := range map[**os.File]string{&o.Stdout: s.Stdout, &o.Stderr: s.Stderr} {
+		if path == "" {
+			continue
+		}
+		f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+		if err != nil {
+			return nil, fmt.Errorf("exec: the file for the output of the process cannot be opened: %w", err)
+		}
+		defer f.Close()
+		*stream = f
+	}
+	return child.StartWith(args, values, o)
 }

@@ -177,7 +177,7 @@ exec {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return usagef("Error writing the configuration: %w", err)
 	}
-	g.println(fmt.Sprintf("Successfully generated %q configuration file!", path))
-	g.complain(ansiYellow, "Warning: the generated file uses 'token_file' authentication method, which is not suitable for production environments.")
+	g.println(fmt.Sprintf("Wrote %s. Start the agent with: vault agent -config=%[1]s", path))
+	g.complain(ansiYellow, "This configuration logs in with your own token. Before you deploy it, replace token_file with a method such as approle or kubernetes.")
 	return nil
 }

@@ -24,8 +24,8 @@ func TestAgentGenerateConfig(t *testing.T) {
 	s.runSteps(t, []step{
 		{run: "vault login root >/dev/null && vault kv put secret/team/db user=ada my-key='a \"b\"' >/dev/null && vault kv put secret/one key=1 >/dev/null"},
 		{run: `vault agent generate-config -type=env-template -exec="sh show" -path=secret/one -path='secret/team/*' agent.hcl`,
-			stdout: "Successfully generated \"agent.hcl\" configuration file!\n",
-			stderr: "Warning: the generated file uses 'token_file' authentication method, which is not suitable for production environments.\n"},
+			stdout: "Wrote agent.hcl. Start the agent with: vault agent -config=agent.hcl\n",
+			stderr: "This configuration logs in with your own token. Before you deploy it, replace token_file with a method such as approle or kubernetes.\n"},
 		{run: `vault agent generate-config -type=env-template -path=secret/one agent.hcl`, code: 1, stderr: "agent.hcl is there already: name another file, or remove it\n"},
 		{run: `echo 'echo "$ONE_KEY $DB_USER $DB_MY_KEY"; exit 3' >show && vault agent -config=agent.hcl -log-level=error`, code: 3, stdout: "1 ada a \"b\"\n"},
 	})

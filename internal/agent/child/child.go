@@ -2,6 +2,7 @@
 package child
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -15,25 +16,42 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// grace is how long a process may take to end before it is killed.
-const grace = 30 * time.Second
+const (
+	grace        = 30 * time.Second // how long a process may take to exit before it is killed
+	pollInterval = 20 * time.Millisecond
+)
 
-// Process is a child that runs, or has ended.
+// Process is a child that runs, or has exited.
 type Process struct {
-	cmd  *exec.Cmd
-	done chan struct{}
-	code int
+	cmd     *exec.Cmd
+	grouped bool // it leads a process group
+	shell   bool // it is a shell, which passes no signal on
+	done    chan struct{}
+	code    int
+}
+
+// Options say how a process is started.
+type Options struct {
+	Tree           bool     // Stop also stops what the process has started
+	Shell          bool     // the command is a shell line, so every process of the tree gets the signals
+	Stdout, Stderr *os.File // nil: those of this process
 }
 
 // Start runs command with variables added to this process's environment, and its standard streams.
 func Start(command []string, variables map[string]string) (*Process, error) {
+	return StartWith(command, variables, Options{})
+}
+
+// StartWith is Start with options.
+func StartWith(command []string, variables map[string]string, o Options) (*Process, error) {
 	cmd := exec.Command(command[0], command[1:]...) //nolint:gosec // it is what the user asks to run
 	cmd.Env = Environment(variables)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Stderr, os.Stderr)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: o.Tree && !inForeground()}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("the command cannot be started: %w", err)
 	}
-	p := &Process{cmd: cmd, done: make(chan struct{})}
+	p := &Process{cmd: cmd, grouped: cmd.SysProcAttr.Setpgid, shell: o.Shell, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
 		p.code = code(cmd.Wait(), cmd.ProcessState)
@@ -72,18 +90,48 @@ func (p *Process) Done() <-chan struct{} { return p.done }
 // Code is the exit code of a process that has ended.
 func (p *Process) Code() int { return p.code }
 
-// Signal passes a signal on. One that has ended does not mind.
-func (p *Process) Signal(s os.Signal) { _ = p.cmd.Process.Signal(s) }
+// Signal passes a signal on, unless the process has exited.
+func (p *Process) Signal(s os.Signal) {
+	if number, ok := s.(syscall.Signal); ok && p.shell && !p.exited() {
+		newTree(p.cmd.Process.Pid, p.grouped).signal(number)
+		return
+	}
+	_ = p.cmd.Process.Signal(s)
+}
 
-// Stop sends s, waits for the end, and kills what does not heed it.
-func (p *Process) Stop(s os.Signal) {
-	p.Signal(s)
+func (p *Process) exited() bool {
 	select {
 	case <-p.done:
-	case <-time.After(grace):
-		_ = p.cmd.Process.Kill()
-		<-p.done
+		return true
+	default:
+		return false
 	}
+}
+
+// Stop sends s, and waits until the process and all that it has started have exited. A program gets the signal first, so that
+// it can stop its own workers. What is left after the grace period is killed.
+func (p *Process) Stop(s syscall.Signal) {
+	if p.exited() && !p.grouped {
+		return // its ID may belong to another process by now
+	}
+	all := newTree(p.cmd.Process.Pid, p.grouped)
+	signalled := p.shell && !p.exited()
+	p.Signal(s)
+	for deadline := time.Now().Add(grace); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		if !p.exited() {
+			continue
+		}
+		if !all.running() {
+			return
+		}
+		if !signalled {
+			all.signal(s)
+			signalled = true
+		}
+	}
+	all.signal(syscall.SIGKILL)
+	_ = p.cmd.Process.Kill() // it may have left its group
+	<-p.done
 }
 
 // Signals are those that this process gets from now on and a child should hear of. release gives them back.
@@ -99,9 +147,11 @@ func Signals() (signals <-chan os.Signal, release func()) {
 
 // Heard is whether the terminal has sent a signal to the child as well: it tells all processes in its foreground.
 func Heard(s os.Signal) bool {
-	if s != syscall.SIGINT && s != syscall.SIGQUIT && s != syscall.SIGWINCH {
-		return false
-	}
+	return (s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGWINCH) && inForeground()
+}
+
+// inForeground reports whether this process is in the foreground of a terminal.
+func inForeground() bool {
 	terminal, err := os.Open("/dev/tty")
 	if err != nil {
 		return false
@@ -120,5 +170,5 @@ func ParseSignal(name string) (syscall.Signal, error) {
 	if s := unix.SignalNum(upper); s != 0 {
 		return s, nil
 	}
-	return 0, fmt.Errorf("%q is no signal such as SIGTERM", name)
+	return 0, fmt.Errorf("%q is not a signal such as SIGTERM", name)
 }

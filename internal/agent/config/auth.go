@@ -74,11 +74,12 @@ type TokenFile struct{ Path string }
 
 // Sink is a file that gets the token.
 type Sink struct {
-	Path    string
-	File    files.Options
-	WrapTTL time.Duration // 0: the token itself
-	KeyFile string        // with the public key of the reader; empty: not encrypted
-	AAD     string
+	Path      string
+	File      files.Options
+	WrapTTL   time.Duration // 0: the token itself
+	KeyFile   string        // with the public key of the reader; empty: not encrypted
+	DeriveKey bool          // from the shared secret, with HKDF
+	AAD       string
 }
 
 // serviceAccount is where Kubernetes puts the token of a pod.
@@ -230,7 +231,7 @@ func (d *decoder) sink(f settings.Field, a *Auth) error {
 		"wrap_ttl":    settings.Duration(&s.WrapTTL),
 		"dh_type":     settings.OneOf(&dh, "curve25519"),
 		"dh_path":     settings.Text(&s.KeyFile),
-		"derive_key":  unlessTrue("Vault does not document how the key is derived: leave it out, and the shared secret is the key"),
+		"derive_key":  settings.Boolean(&s.DeriveKey),
 		"aad":         settings.Text(&s.AAD),
 		"aad_env_var": settings.Text(&variable),
 		"config": d.Nested(settings.Setters{

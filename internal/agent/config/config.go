@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -30,11 +31,12 @@ type Config struct {
 	PIDFile  string // empty: none
 	ExitOnce bool   // exit_after_auth
 
-	Listeners []Listener
-	Token     string   // use_auto_auth_token: OwnToken, LentToken or ForcedToken; empty is the first
-	Cache     bool     // remember what is lent by a lease
-	Persist   *Persist // nil: nothing is kept on disk
-	Telemetry metrics.Options
+	Listeners        []Listener
+	Token            string   // use_auto_auth_token: OwnToken, LentToken or ForcedToken; empty is the first
+	PrependNamespace bool     // the namespace of a request is relative to that of the vault block
+	Cache            bool     // remember what is lent by a lease
+	Persist          *Persist // nil: nothing is kept on disk
+	Telemetry        metrics.Options
 }
 
 // Server is how the server is reached: the vault block.
@@ -44,10 +46,25 @@ type Server struct {
 	ClientCert, ClientKey string
 	ServerName            string
 	SkipVerify            bool
-	Retries               int      // of a failing request; below 0: none
-	Fresh                 []string // features whose connections are not used again
+	Retries               int         // of a failing request; below 0: none
+	NoRedirects           bool        // -disable-redirects
+	Headers               http.Header // for every request
+	Fresh                 []string    // features whose connections are not used again
 
 	Connections http.RoundTripper `json:"-"` // from remote.Connections, for many clients of one server; nil: each has its own
+}
+
+// Environment returns the variables that point the command line at this server. The commands of templates get them.
+func (s Server) Environment() map[string]string {
+	env := map[string]string{
+		"VAULT_ADDR": s.Address, "VAULT_CACERT": s.CACert, "VAULT_CAPATH": s.CAPath, "VAULT_CLIENT_CERT": s.ClientCert,
+		"VAULT_CLIENT_KEY": s.ClientKey, "VAULT_TLS_SERVER_NAME": s.ServerName,
+	}
+	if s.SkipVerify {
+		env["VAULT_SKIP_VERIFY"] = "true"
+	}
+	maps.DeleteFunc(env, func(_, value string) bool { return value == "" })
+	return env
 }
 
 // Render says how templates are rendered: template_config.
@@ -61,9 +78,11 @@ type Render struct {
 
 // Exec is the process that gets secrets as environment variables.
 type Exec struct {
-	Command       []string
-	KeepRunning   bool   // restart_on_secret_changes = "never"
-	RestartSignal string // such as SIGTERM
+	Command        []string
+	Shell          bool   // Command runs a line that was configured as one string
+	Stdout, Stderr string // files that get its output; empty: the agent's own streams
+	KeepRunning    bool   // restart_on_secret_changes = "never"
+	RestartSignal  string // such as SIGTERM
 }
 
 // Persist is where the agent keeps tokens and leases for the time after a restart: the persist block of cache.
@@ -156,6 +175,11 @@ func (d *decoder) override(where string, value func(string) string, names map[st
 	d.connections(known)
 	known["num_retries"] = retries(&d.config.Server.Retries)
 	known["exit_after_auth"] = settings.Boolean(&d.config.ExitOnce)
+	known["disable_redirects"] = settings.Boolean(&d.config.Server.NoRedirects)
+	known["wrap_ttl"] = settings.Refused("there is no login to wrap: add an auto_auth block")
+	if d.config.Auth != nil {
+		known["wrap_ttl"] = settings.Duration(&d.config.Auth.Method.WrapTTL)
+	}
 	var errs []error
 	for name, key := range names {
 		if text := value(name); text != "" {

@@ -139,7 +139,7 @@ exec {
 	if c.Server.Address != "https://flag:1" || c.Server.Retries != 5 || c.Render.Interval != 10*time.Minute || !c.Render.ExitOnFailure || c.Render.Connections != 20 {
 		t.Errorf("%+v, %+v", c.Server, c.Render)
 	}
-	if want := (Exec{[]string{"./my-app", "arg1"}, true, "SIGINT"}); !reflect.DeepEqual(*c.Exec, want) {
+	if want := (Exec{Command: []string{"./my-app", "arg1"}, KeepRunning: true, RestartSignal: "SIGINT"}); !reflect.DeepEqual(*c.Exec, want) {
 		t.Errorf("exec: %+v", *c.Exec)
 	}
 	if e := c.Env[0]; e.Variable != "FOO_PASSWORD" || !e.MissingKey {
@@ -217,15 +217,15 @@ func TestErrors(t *testing.T) {
 		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: the server has no method "aws"`,
 		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing in its config block",
 		"auto_auth {\n" + method + method + "}": "a second method block: keep one",
-		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                  `agent.hcl:12:1: persist: "disk" is no type of a cache on disk: it is "kubernetes"`,
-		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                            "path is missing: the folder for the cache",
-		"listener \"unix\" { address = \"a\" }\ncache {\npersist \"kubernetes\" {\npath = \"p\"\n}\n}":   "persist needs an auto_auth block",
-		auth + "telemetry { statsd_address = \"x:1\" }":                                                  "agent.hcl:7:13: statsd_address: metrics are sent nowhere",
-		auth + "template {\ndestination = \"d\"\n}":                                                      "either source or contents is needed",
-		auth + "template {\ncontents = \"x\"\n}":                                                         "destination is missing",
-		auth + file + file:                                                                               "two templates write to d",
-		auth + "env_template \"A\" { contents=\"x\"}":                                                    "env_template needs an exec block",
-		"auto_auth {\n" + method + "sink \"file\" {\nderive_key = true\nconfig = { path = \"p\" }\n}\n}": "derive_key: Vault does not document how the key is derived",
+		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: "disk" is no type of a cache on disk: it is "kubernetes"`,
+		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                          "path is missing: the folder for the cache",
+		"listener \"unix\" { address = \"a\" }\ncache {\npersist \"kubernetes\" {\npath = \"p\"\n}\n}": "persist needs an auto_auth block",
+		auth + "telemetry { statsd_address = \"x:1\" }":                                                "agent.hcl:7:13: statsd_address: metrics are sent nowhere",
+		auth + "template {\ndestination = \"d\"\n}":                                                    "either source or contents is needed",
+		auth + "template {\ncontents = \"x\"\n}":                                                       "destination is missing",
+		auth + file + file:                                                                             "two templates write to d",
+		auth + "env_template \"A\" { contents=\"x\"}":                                                  "env_template needs an exec block",
+		"auto_auth {\n" + method + "sink \"file\" {\naad = \"x\"\nconfig = { path = \"p\" }\n}\n}":     "aad is for encrypted tokens",
 	} {
 		if _, _, err := load(t, text, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

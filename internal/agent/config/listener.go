@@ -14,13 +14,16 @@ import (
 
 // Listener is an address at which the agent passes requests on to the server.
 type Listener struct {
-	Network, Address  string // tcp with host:port, or unix with a path
-	CertFile, KeyFile string // both empty: no TLS
-	MinVersion        uint16
-	Socket            files.Options // of a unix listener
-	NeedHeader        bool          // require_request_header
-	Quit              bool          // whoever reaches it may end the agent
-	OnlyMetrics       bool          // role = "metrics_only"
+	Network, Address       string // tcp with host:port, or unix with a path
+	CertFile, KeyFile      string // both empty: no TLS
+	MinVersion, MaxVersion uint16
+	CipherSuites           []uint16
+	ClientCAFile           string // empty: the CAs of the system
+	RequireClientCert      bool
+	Socket                 files.Options // of a unix listener
+	NeedHeader             bool          // require_request_header
+	Quit                   bool          // whoever reaches it may end the agent
+	OnlyMetrics            bool          // role = "metrics_only"
 }
 
 // Whose token a request has that is passed on.
@@ -44,9 +47,8 @@ func (d *decoder) listener(f settings.Field) error {
 		"socket_mode": d.Mode(&l.Socket.Mode), "socket_user": settings.Parsed(&l.Socket.Owner, files.User), "socket_group": settings.Parsed(&l.Socket.Group, files.Group),
 		"role": settings.OneOf(&role, "default", "metrics_only"), "agent_api": api, "proxy_api": api,
 	}
-	for _, name := range []string{"tls_client_ca_file", "tls_require_and_verify_client_cert"} {
-		known[name] = settings.Refused("this listener does not ask clients for certificates: listen on 127.0.0.1 or a unix socket")
-	}
+	known["tls_max_version"], known["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), settings.CipherSuites(&l.CipherSuites)
+	known["tls_client_ca_file"], known["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
 	if err := d.Decode(body, known); err != nil {
 		return err
 	}
@@ -56,6 +58,12 @@ func (d *decoder) listener(f settings.Field) error {
 		return f.Errorf("%q is no type of listener: it is \"tcp\" or \"unix\"", kind)
 	case kind == "unix" && l.Address == "":
 		return f.Errorf("address is missing: the path of the socket")
+	case l.RequireClientCert && plain:
+		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_disable = false, tls_cert_file and tls_key_file")
+	case l.ClientCAFile != "" && !l.RequireClientCert:
+		return f.Errorf("tls_client_ca_file alone would keep no client out: add tls_require_and_verify_client_cert = true, or remove it")
+	case l.MaxVersion != 0 && l.MaxVersion < l.MinVersion:
+		return f.Errorf("tls_max_version is below tls_min_version")
 	case kind == "tcp" && l.Address == "":
 		l.Address = "127.0.0.1:8200"
 	}
@@ -87,7 +95,8 @@ func (d *decoder) proxy() settings.Setters {
 			}
 			return strconv.FormatBool(on), nil
 		}),
-		"enforce_consistency": consistent, "when_inconsistent": consistent,
+		"prepend_configured_namespace": settings.Boolean(&d.config.PrependNamespace),
+		"enforce_consistency":          consistent, "when_inconsistent": consistent,
 	}
 }
 
@@ -95,7 +104,9 @@ func (d *decoder) cache(f settings.Field) error {
 	d.config.Cache = true
 	known := d.proxy()
 	known["persist"] = d.persist
-	known["cache_static_secrets"] = d.Ignored("key-value secrets are passed on: the server answers from memory")
+	known["disable_caching_dynamic_secrets"] = settings.Not(&d.config.Cache)
+	d.Ignore(known, "key-value secrets are always read from the server", "cache_static_secrets",
+		"static_secret_token_capability_refresh_interval", "static_secret_token_capability_refresh_behavior")
 	return d.Nested(known)(f)
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/strongroom/strongroom/settings"
 	"github.com/strongroom/strongroom/settings/telemetry"
@@ -42,7 +43,7 @@ func (d *decoder) vault() settings.Setters {
 func (d *decoder) server() settings.Setters {
 	s := &d.config.Server
 	return settings.Setters{
-		"address":         settings.BaseURL(&s.Address),
+		"address":         settings.Parsed(&s.Address, parseAddress),
 		"ca_cert":         settings.Text(&s.CACert),
 		"ca_path":         settings.Text(&s.CAPath),
 		"client_cert":     settings.Text(&s.ClientCert),
@@ -51,6 +52,14 @@ func (d *decoder) server() settings.Setters {
 		"tls_server_name": settings.Text(&s.ServerName),
 		"namespace":       settings.Text(&s.Namespace),
 	}
+}
+
+// parseAddress accepts a URL, or unix://PATH for a socket such as that of another agent.
+func parseAddress(address string) (string, error) {
+	if path, ok := strings.CutPrefix(address, "unix://"); ok && path != "" {
+		return address, nil
+	}
+	return settings.ParseBaseURL(address)
 }
 
 // retries are documented so: nought is the default, and less is none.
@@ -107,7 +116,12 @@ func (d *decoder) exec(f settings.Field) error {
 	restart := "always"
 	d.config.Exec = e
 	err := d.Nested(settings.Setters{
-		"command":                   command(&e.Command),
+		"command": func(f settings.Field) error {
+			_, e.Shell = f.Value.(string)
+			return command(&e.Command)(f)
+		},
+		"child_process_stdout":      settings.Text(&e.Stdout),
+		"child_process_stderr":      settings.Text(&e.Stderr),
 		"restart_on_secret_changes": settings.OneOf(&restart, "always", "never"),
 		"restart_stop_signal":       settings.Text(&e.RestartSignal),
 	})(f)
@@ -118,7 +132,7 @@ func (d *decoder) exec(f settings.Field) error {
 	return err
 }
 
-// command is a list of the program and its arguments, or one text, which a shell reads.
+// command is a list of the program and its arguments, or a string for the shell. child.Args interprets a list of one string.
 func command(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		switch value := f.Value.(type) {
@@ -129,6 +143,9 @@ func command(to *[]string) settings.Setter {
 			}
 		case []string:
 			*to = value
+			if slices.Equal(value, []string{""}) {
+				*to = nil
+			}
 		default:
 			return f.Errorf("a list is needed here: the program and its arguments")
 		}

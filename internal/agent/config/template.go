@@ -126,14 +126,3 @@ func positive(to *time.Duration) settings.Setter {
 		return err
 	}
 }
-
-// unlessTrue refuses a switch that is on.
-func unlessTrue(reason string) settings.Setter {
-	return func(f settings.Field) error {
-		var on bool
-		if err := settings.Boolean(&on)(f); err != nil || !on {
-			return err
-		}
-		return f.Errorf("%s", reason)
-	}
-}

@@ -53,7 +53,7 @@ func id(name string, look func() (string, error)) (int, error) {
 	}
 	text, err := look()
 	if err != nil {
-		return -1, fmt.Errorf("this machine does not know %q: %w", name, err)
+		return -1, fmt.Errorf("unknown user or group %q: %w", name, err)
 	}
 	return strconv.Atoi(text)
 }
@@ -111,6 +111,18 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 		return false, fmt.Errorf("%s cannot be replaced: %w", path, err)
 	}
 	return true, nil
+}
+
+// Writable returns an error if Replace could not create a file at path.
+func Writable(path string) error {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return fmt.Errorf("%s is a directory: name a file in it", path)
+	}
+	temp, err := write(path, nil, 0o600, -1, -1)
+	if err != nil {
+		return fmt.Errorf("%s cannot be written: check that its directory exists and is writable: %w", path, err)
+	}
+	return os.Remove(temp)
 }
 
 // write makes the new file beside path. Nobody else may read it before it has its owner and mode.

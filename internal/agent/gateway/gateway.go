@@ -3,19 +3,21 @@
 package gateway
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
 	"context"
-	"crypto/tls"
+	"crypto/subtle"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -25,7 +27,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/usertext"
 )
 
 const (
@@ -37,6 +38,7 @@ const (
 // Login is where the token comes from that is lent; nil: there is none.
 type Login interface {
 	Token() (token string, next <-chan struct{})
+	Doubt() // the token may have been revoked
 }
 
 // Host is the program that has the listeners.
@@ -66,7 +68,7 @@ func New(c *config.Config, host Host, logger hclog.Logger) (*Gateway, error) {
 		return nil, err
 	}
 	transport := client.CloneConfig().HttpClient.Transport
-	server, err := url.Parse(c.Server.Address)
+	server, err := url.Parse(client.Address())
 	if err != nil {
 		return nil, err
 	}
@@ -74,9 +76,7 @@ func New(c *config.Config, host Host, logger hclog.Logger) (*Gateway, error) {
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(server)
 			r.SetXForwarded()
-			if r.In.Header.Get("X-Vault-Namespace") == "" && c.Server.Namespace != "" {
-				r.Out.Header.Set("X-Vault-Namespace", c.Server.Namespace)
-			}
+			maps.Copy(r.Out.Header, c.Server.Headers)
 		},
 		Transport:    &patient{transport, c.Server.Retries},
 		ErrorHandler: g.unreachable,
@@ -86,6 +86,7 @@ func New(c *config.Config, host Host, logger hclog.Logger) (*Gateway, error) {
 				what = ".proxy.client_error"
 			}
 			g.Metrics.Counter(g.Name + what).Add(1)
+			g.checkToken(r)
 			return nil
 		},
 		ErrorLog: logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
@@ -156,6 +157,7 @@ func (g *Gateway) handler(l config.Listener) http.Handler {
 		})
 	}
 	mux.HandleFunc("POST /"+g.Name+"/v1/cache-clear", g.clear)
+	mux.HandleFunc("PUT /"+g.Name+"/v1/cache-clear", g.clear)
 	mux.HandleFunc("/"+g.Name+"/", func(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, "there is nothing at "+r.URL.Path)
 	})
@@ -184,11 +186,42 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 		r.Header.Del("Authorization")
 		r.Header.Set("X-Vault-Token", token)
 	}
+	if namespace := g.namespace(r.Header.Get("X-Vault-Namespace")); namespace != "" {
+		r.Header.Set("X-Vault-Namespace", namespace)
+	}
 	if g.cache != nil {
 		g.cache.ServeHTTP(w, r)
 		return
 	}
 	g.pass.ServeHTTP(w, r)
+}
+
+// namespace returns the namespace for a request that names requested, which may be empty.
+func (g *Gateway) namespace(requested string) string {
+	configured := strings.Trim(g.config.Server.Namespace, "/")
+	if g.config.PrependNamespace && configured != "" && strings.Trim(requested, "/") != configured {
+		return strings.TrimSuffix(configured+"/"+strings.Trim(requested, "/"), "/")
+	}
+	return cmp.Or(requested, configured)
+}
+
+// checkToken has the login check its token if the server has called it invalid. A denial by policy is no reason: the check
+// would cost a request, and one use of the token.
+func (g *Gateway) checkToken(r *http.Response) {
+	if r.StatusCode != http.StatusForbidden || g.Login == nil {
+		return
+	}
+	if token, _ := g.Login.Token(); subtle.ConstantTimeCompare([]byte(token), []byte(bearer(r.Request))) == 0 {
+		return
+	}
+	body := bufio.NewReader(r.Body)
+	if start, _ := body.Peek(body.Size()); bytes.Contains(start, []byte("invalid token")) {
+		g.Login.Doubt()
+	}
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{body, r.Body}
 }
 
 // token waits a while for the first login.
@@ -243,6 +276,7 @@ func (g *Gateway) clear(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if g.cache != nil {
+		what.Namespace = g.namespace(what.Namespace)
 		g.cache.clear(what)
 	}
 }
@@ -252,51 +286,4 @@ func refuse(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(map[string][]string{"errors": {text}})
-}
-
-// listen binds an address. The socket of an agent that was killed is in nobody's way.
-func listen(l config.Listener) (net.Listener, error) {
-	if l.Network == "unix" {
-		if conn, err := net.DialTimeout("unix", l.Address, time.Second); err == nil {
-			_ = conn.Close()
-			return nil, fmt.Errorf("listener: something serves at %s already", l.Address)
-		}
-		if info, err := os.Lstat(l.Address); err == nil && info.Mode()&os.ModeSocket != 0 {
-			_ = os.Remove(l.Address)
-		}
-	}
-	listener, err := new(net.ListenConfig).Listen(context.Background(), l.Network, l.Address)
-	if err != nil {
-		return nil, fmt.Errorf("listener: %w", err)
-	}
-	if l.Network == "unix" {
-		err = errors.Join(os.Chown(l.Address, l.Socket.Owner, l.Socket.Group), os.Chmod(l.Address, l.Socket.Mode))
-	}
-	if err != nil || l.CertFile == "" {
-		return listener, err
-	}
-	pair := &certificate{cert: l.CertFile, key: l.KeyFile}
-	if _, err := pair.get(nil); err != nil {
-		_ = listener.Close()
-		return nil, err
-	}
-	return tls.NewListener(listener, &tls.Config{MinVersion: l.MinVersion, GetCertificate: pair.get, NextProtos: []string{"http/1.1"}}), nil
-}
-
-// certificate reads its files for each connection, so that renewed ones count at once. While they are bad, the last good pair serves on.
-type certificate struct {
-	cert, key string
-	last      atomic.Pointer[tls.Certificate]
-}
-
-func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	pair, err := usertext.KeyPair(c.cert, c.key)
-	if err == nil {
-		c.last.Store(&pair)
-		return &pair, nil
-	}
-	if last := c.last.Load(); last != nil {
-		return last, nil
-	}
-	return nil, fmt.Errorf("listener: tls_cert_file %s with tls_key_file %s: %w", c.cert, c.key, err)
 }

@@ -41,7 +41,7 @@ type File struct {
 	before map[string]json.RawMessage // what the last agent left, as long as nobody has taken it
 	now    map[string]json.RawMessage
 	secret []byte // that the file is encrypted with
-	over   bool   // its content was handed over: it is not written any more
+	over   bool   // nothing is written: there is no path, or the content was handed over
 	opened time.Time
 }
 
@@ -51,21 +51,25 @@ type content struct {
 	Records map[string]json.RawMessage `json:"records"`
 }
 
-// Open reads what the last agent has left. login tells logins apart: another one may use nothing of it. former is the file of the configuration before, if
-// there was one.
+// Open reads what the last agent has left. login tells logins apart: another one may use nothing of it. former is the File
+// before a reload, or nil. Without o, the File stays in memory, and only carries records over a reload.
 func Open(o *config.Persist, login string, former *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
-		return nil, nil
+		o = &config.Persist{}
 	}
 	if former != nil && former.Persist == *o && former.login == login {
 		former.mu.Lock()
 		defer former.mu.Unlock()
-		former.before, former.now, former.opened = former.now, map[string]json.RawMessage{}, time.Now()
+		former.before, former.now, former.opened = former.records(), map[string]json.RawMessage{}, time.Now()
 		return former, nil
 	}
 	f := &File{
 		Persist: *o, login: login, logger: logger, changed: make(chan struct{}, 1), opened: time.Now(),
 		before: map[string]json.RawMessage{}, now: map[string]json.RawMessage{},
+	}
+	if f.Path == "" {
+		f.over = true
+		return f, nil
 	}
 	var err error
 	if f.secret, err = f.key(); err != nil {
@@ -229,18 +233,24 @@ func (f *File) Save() {
 	}
 }
 
+// records returns the current records, and inherited ones that may still be claimed. The mutex is held.
+func (f *File) records() map[string]json.RawMessage {
+	records := map[string]json.RawMessage{}
+	if time.Since(f.opened) < settling {
+		maps.Copy(records, f.before)
+	}
+	maps.Copy(records, f.now)
+	return records
+}
+
 func (f *File) save() error {
 	secret, err := f.key()
 	if err != nil {
 		return err
 	}
 	f.secret = secret
-	records := map[string]json.RawMessage{}
 	f.mu.Lock()
-	if time.Since(f.opened) < settling {
-		maps.Copy(records, f.before)
-	}
-	maps.Copy(records, f.now)
+	records := f.records()
 	f.mu.Unlock()
 	text, err := json.Marshal(content{f.login, records})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -30,7 +31,8 @@ func New(s config.Server, feature string) (*api.Client, error) {
 		return nil, c.Error
 	}
 	c.Address, c.AgentAddress = s.Address, ""
-	c.MaxRetries = 0
+	c.MaxRetries, c.CloneHeaders = 0, true
+	c.DisableRedirects = c.DisableRedirects || s.NoRedirects
 	if os.Getenv(api.EnvVaultClientTimeout) == "" {
 		c.Timeout = patience
 	}
@@ -40,11 +42,23 @@ func New(s config.Server, feature string) (*api.Client, error) {
 		return nil, err
 	} else if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
 		transport.DisableKeepAlives = slices.Contains(s.Fresh, feature)
+		if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
+			// Not left to the client library: it would modify the shared transport in every Clone.
+			c.Address, transport.Proxy = "http://localhost", nil
+			transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+				return new(net.Dialer).DialContext(ctx, "unix", socket)
+			}
+		}
 	}
 	trust.Reconnect(c)
 	client, err := api.NewClient(c)
 	if err != nil {
 		return nil, err
+	}
+	for name, values := range s.Headers {
+		for _, value := range values {
+			client.AddHeader(name, value)
+		}
 	}
 	return As(client, s.Namespace, "")
 }

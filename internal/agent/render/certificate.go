@@ -23,8 +23,11 @@ var errUnusable = errors.New("the response is not a usable certificate")
 // destination if it is still good. A new login does not replace a certificate.
 func (s *Store) certify(client *api.Client, from *source) error {
 	pems, due := s.present(from)
+	if before, ok := s.inherit(from, ""); ok {
+		pems, due = before.value.(dependency.PemEncoded), before.due
+	}
 	if time.Until(due) <= 0 {
-		secret, err := client.Logical().WriteWithContext(s.life, from.path, from.sent(false))
+		secret, err := client.Logical().WriteWithContext(from.life, from.path, from.sent(false))
 		if err != nil {
 			return err
 		}
@@ -39,8 +42,8 @@ func (s *Store) certify(client *api.Client, from *source) error {
 		// Count from now. NotBefore is backdated, maybe by more than the certificate's remaining life.
 		due = time.Now().Add(s.share(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
-	s.publish(from, pems, "")
-	remote.Sleep(s.life, time.Until(due))
+	s.publishIssued(from, issued{value: pems, due: due})
+	remote.Sleep(from.life, time.Until(due))
 	return nil
 }
 

@@ -73,10 +73,8 @@ func (s *Store) stream(ctx context.Context, token string, next <-chan struct{}, 
 	if err != nil {
 		return err
 	}
-	header := http.Header{"X-Vault-Token": {token}, "X-Vault-Request": {"true"}}
-	if namespace := s.client.Namespace(); namespace != "" {
-		header.Set("X-Vault-Namespace", namespace)
-	}
+	header := s.client.Headers() // a copy, with the namespace
+	header.Set("X-Vault-Token", token)
 	opening, opened := context.WithTimeout(ctx, longestOutage)
 	stream, err := eventstream.Open(opening, client, s.client.Address(), header)
 	opened()

@@ -3,8 +3,10 @@ package render
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -16,7 +18,7 @@ import (
 var errFault = errors.New("see the cause")
 
 func (p *page) fail(err error) error {
-	p.fault = err
+	p.last.fault = err
 	return errFault
 }
 
@@ -58,9 +60,10 @@ func (p *page) functions() template.FuncMap {
 }
 
 func (p *page) get(q query) any {
-	value, ok := p.store.get(q, p.reader)
-	p.missing = p.missing || !ok
-	return value
+	value := p.store.get(q, p.reader)
+	p.last.used[q.key()] = true
+	p.last.missing = p.last.missing || value == nil
+	return templateValue(value)
 }
 
 // file is the content of a file of this machine, which is followed.
@@ -90,12 +93,6 @@ func within(folder, path string) error {
 	return nil
 }
 
-// output is a file that a template writes besides its destination.
-type output struct {
-	content []byte
-	files.Options
-}
-
 // writeToFile notes what is to be written: that happens when the template has all that it reads, so that no file is ever written with half of it.
 // Its arguments are the path, user, group, mode, maybe "append,newline", and the content.
 func (p *page) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
@@ -106,7 +103,7 @@ func (p *page) writeToFile(path, user, group, mode string, rest ...string) (stri
 	if err != nil {
 		return "", p.fail(fmt.Errorf("writeToFile: %q is not a mode such as 0640", mode))
 	}
-	o := output{content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, Folders: true}}
+	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, Folders: true}}
 	if o.Owner, err = files.User(user); err == nil {
 		o.Group, err = files.Group(group)
 	}
@@ -116,16 +113,20 @@ func (p *page) writeToFile(path, user, group, mode string, rest ...string) (stri
 	if len(rest) == 2 && strings.Contains(rest[0], "newline") {
 		o.content = append(o.content, '\n')
 	}
-	before, again := p.writes[path]
+	i := slices.IndexFunc(p.last.extra, func(other output) bool { return other.path == path })
+	if i < 0 {
+		i = len(p.last.extra)
+		p.last.extra = append(p.last.extra, output{})
+	}
 	if len(rest) == 2 && strings.Contains(rest[0], "append") {
-		if !again {
-			before.content, _ = os.ReadFile(path)
+		before := p.last.extra[i].content
+		if p.last.extra[i].path == "" {
+			if before, err = os.ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return "", p.fail(fmt.Errorf("writeToFile cannot append: %w", err))
+			}
 		}
-		o.content = append(before.content, o.content...)
+		o.content = append(before, o.content...)
 	}
-	if !again {
-		p.order = append(p.order, path)
-	}
-	p.writes[path] = o
+	p.last.extra[i] = o
 	return "", nil
 }

@@ -49,6 +49,7 @@ func parseQuery(args []string) (query, error) {
 		return q, errors.New("the path of a secret is empty")
 	}
 	for _, arg := range args[1:] {
+		q.kind = write // an empty argument asks for a write without parameters
 		if arg == "" {
 			continue
 		}
@@ -60,7 +61,6 @@ func parseQuery(args []string) (query, error) {
 			q.body = map[string]any{}
 		}
 		q.body[strings.TrimSpace(name)] = strings.TrimSpace(value)
-		q.kind = write
 	}
 	return q, nil
 }
@@ -140,7 +140,7 @@ func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value a
 	bare, parameters, _ := strings.Cut(q.path, "?")
 	values, err := url.ParseQuery(parameters)
 	if err != nil {
-		return nil, "", fmt.Errorf("the path %s has parameters that are no URL's", bare)
+		return nil, "", fmt.Errorf("the path %s has a malformed query string", bare)
 	}
 	mount, err := s.mounts.of(ctx, client, bare)
 	if err != nil {
@@ -179,10 +179,18 @@ func (q query) sent(versioned bool) map[string]any {
 	return body
 }
 
-// deleted is whether a versioned secret answers with its metadata alone.
+// deleted reports whether a response is that of KV version 2 for a deleted version: its metadata, and null for its content.
 func deleted(secret *api.Secret) bool {
-	_, versioned := secret.Data["metadata"].(map[string]any)
-	return versioned && secret.Data["data"] == nil
+	metadata, _ := secret.Data["metadata"].(map[string]any)
+	if _, versioned := metadata["deletion_time"]; !versioned {
+		return false
+	}
+	for name, value := range secret.Data {
+		if name != "metadata" && value != nil {
+			return false
+		}
+	}
+	return true
 }
 
 func names(secret *api.Secret) []string {

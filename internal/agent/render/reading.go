@@ -31,7 +31,7 @@ type Reading struct {
 
 // Read begins to read secrets.
 func (s *Store) Read(requests []Request) *Reading {
-	r := &Reading{store: s, reader: &reader{wake: make(chan struct{}, 1), tries: true}}
+	r := &Reading{store: s, reader: &reader{wake: make(chan struct{}, 1)}}
 	for _, request := range requests {
 		q := query{path: request.Path, body: request.Body}
 		if request.Write {

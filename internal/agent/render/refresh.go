@@ -14,6 +14,7 @@ import (
 
 const (
 	longestOutage = lease.LongestOutage
+	never         = 100 * 365 * 24 * time.Hour
 	overdue       = 5 * time.Second // between reads of a static role whose rotation is late
 	fileInterval  = 2 * time.Second // between two looks at a file of this machine
 )
@@ -23,13 +24,18 @@ func (s *Store) refresh(client *api.Client, from *source, next <-chan struct{}) 
 	if from.kind == certificate {
 		return s.certify(client, from)
 	}
+	if before, ok := s.inherit(from, client.Token()); ok {
+		s.publishIssued(from, before)
+		s.rest(from, next, time.After(time.Until(before.due)))
+		return nil
+	}
 	lent, err := s.resume(client, from)
 	if err != nil {
 		return err
 	}
 	value, place := any(lent), ""
 	if lent == nil {
-		if value, place, err = s.fetch(s.life, client, from.query); err != nil {
+		if value, place, err = s.fetch(from.life, client, from.query); err != nil {
 			return err
 		}
 	}
@@ -41,6 +47,12 @@ func (s *Store) refresh(client *api.Client, from *source, next <-chan struct{}) 
 	if leased { // before anybody sees it: the agent may end at once, and the next one must find what this one has written
 		s.kept.Put(record(from), lease.Lent{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
+	if from.kind == write && !leased {
+		created := issued{value: value, token: client.Token(), due: time.Now().Add(s.again(from, secret))}
+		s.publishIssued(from, created)
+		s.rest(from, next, time.After(time.Until(created.due)))
+		return nil
+	}
 	s.publish(from, value, place)
 	switch {
 	case from.kind == file:
@@ -48,7 +60,7 @@ func (s *Store) refresh(client *api.Client, from *source, next <-chan struct{}) 
 	case leased:
 		s.renew(client, from, secret, next)
 	default:
-		s.rest(from, next, s.again(from, secret))
+		s.rest(from, next, time.After(s.again(from, secret)))
 	}
 	return nil
 }
@@ -65,7 +77,7 @@ func (s *Store) resume(client *api.Client, from *source) (*api.Secret, error) {
 	}
 	err := lease.ErrOver
 	if lent.Token == client.Token() && lent.Secret != nil {
-		err = lent.Resume(s.life, client)
+		err = lent.Resume(from.life, client)
 	}
 	switch {
 	case err == nil:
@@ -77,11 +89,11 @@ func (s *Store) resume(client *api.Client, from *source) (*api.Secret, error) {
 	return nil, err
 }
 
-// again is when a value without a lease is read anew; nil is never.
-func (s *Store) again(from *source, secret *api.Secret) <-chan time.Time {
+// again returns how long a value without a lease is used before it is read again.
+func (s *Store) again(from *source, secret *api.Secret) time.Duration {
 	interval := remote.Around(s.config.Interval)
 	if secret == nil {
-		return time.After(interval)
+		return interval
 	}
 	share := func(seconds int64) time.Duration { return s.share(throttle.Seconds(seconds)) }
 	number := func(name string) int64 {
@@ -93,21 +105,21 @@ func (s *Store) again(from *source, secret *api.Secret) <-chan time.Time {
 	case from.kind == read && isStaticRole(secret):
 		// The interval applies too: a server without events does not report a manual rotation.
 		if number("ttl") <= 0 {
-			return time.After(min(interval, overdue))
+			return min(interval, overdue)
 		}
-		return time.After(min(interval, throttle.Seconds(number("ttl"))+time.Second))
+		return min(interval, throttle.Seconds(number("ttl"))+time.Second)
 	case secret.Data["rotation_period"] != nil && number("ttl") > 0:
-		return time.After(throttle.Seconds(number("ttl")) + time.Second)
+		return throttle.Seconds(number("ttl")) + time.Second
 	case secret.Auth != nil:
-		return ends(share(int64(secret.Auth.LeaseDuration)))
+		return orNever(share(int64(secret.Auth.LeaseDuration)))
 	case from.kind == write && secret.Data["certificate"] != nil && number("expiration") > 0:
-		return time.After(share(number("expiration") - time.Now().Unix()))
+		return share(number("expiration") - time.Now().Unix())
 	case from.kind == write && secret.Data["secret_id"] != nil:
-		return ends(share(number("secret_id_ttl")))
+		return orNever(share(number("secret_id_ttl")))
 	case secret.LeaseDuration > 0:
-		return time.After(min(interval, share(int64(secret.LeaseDuration))))
+		return min(interval, share(int64(secret.LeaseDuration)))
 	}
-	return time.After(interval)
+	return interval
 }
 
 // isStaticRole reports whether secret holds credentials that the server rotates. Their ttl counts down to the next rotation.
@@ -115,30 +127,30 @@ func isStaticRole(secret *api.Secret) bool {
 	return secret.LeaseID == "" && secret.Data["last_vault_rotation"] != nil && secret.Data["ttl"] != nil
 }
 
-// ends is the time after which something made is made again; what never ends stays.
-func ends(after time.Duration) <-chan time.Time {
-	if after <= 0 {
-		return nil
+// orNever treats a lifetime of 0 as unlimited.
+func orNever(lifetime time.Duration) time.Duration {
+	if lifetime <= 0 {
+		return never
 	}
-	return time.After(after)
+	return lifetime
 }
 
 // renew keeps a lease alive until another secret is needed: the lease cannot go on, or the token that it hangs on is replaced.
 func (s *Store) renew(client *api.Client, from *source, secret *api.Secret, next <-chan struct{}) {
 	life := lease.New(secret.LeaseDuration, secret.Renewable, s.config.Threshold)
-	for s.life.Err() == nil {
+	for from.life.Err() == nil {
 		due, renewable := life.Next()
 		select { // not from.wake: an event from before the lease existed must not replace it
 		case <-due:
 		case <-next:
 			return
-		case <-s.life.Done():
+		case <-from.life.Done():
 			return
 		}
 		if !renewable {
 			return
 		}
-		renewed, err := client.Sys().RenewWithContext(s.life, secret.LeaseID, 0)
+		renewed, err := client.Sys().RenewWithContext(from.life, secret.LeaseID, 0)
 		switch {
 		case err == nil && renewed != nil:
 			life.Renewed(renewed.LeaseDuration, renewed.Renewable)

@@ -45,31 +45,38 @@ type Store struct {
 	fatal   func(error)
 	kept    *kept.File // nil: none
 	running sync.WaitGroup
+	updated chan struct{} // receives after each attempt to read a source
 
 	mu      sync.Mutex
 	sources map[string]*source
+	issued  map[string]issued // inherited from the store before a reload
 }
 
 // source is one query with its latest answer. The store's mutex guards all below wake.
 type source struct {
 	query
+	life   context.Context //nolint:containedctx // done when no template uses the source any more
+	stop   context.CancelFunc
 	reads  throttle.Limiter // every attempt; only follow's goroutine uses the limiters
 	issues throttle.Limiter // attempts that created something on the server
 	wake   chan struct{}    // look again now
 
-	value   any   // nil: none yet
-	fault   error // why the last try brought none; nil: it did
-	tries   int
-	print   [sha256.Size]byte
-	place   string
-	lease   string
-	readers map[*reader]bool
+	value    any  // nil: none yet
+	visible  any  // the value in the current snapshot
+	changed  bool // since that snapshot
+	fetching bool
+	issued   issued // if value was created by a write and has no lease
+	fault    error  // why the last try brought none; nil: it did
+	tries    int
+	print    [sha256.Size]byte
+	place    string
+	lease    string
+	readers  map[*reader]bool
 }
 
-// reader is a template that waits for changes, or a Reading, which hears of every try.
+// reader is a template, or a Reading.
 type reader struct {
-	wake  chan struct{}
-	tries bool
+	wake chan struct{} // of a Reading: receives after each attempt
 }
 
 func nudge(wake chan struct{}) {
@@ -91,7 +98,7 @@ func NewStore(ctx context.Context, c *config.Config, login Login, logger hclog.L
 	m := c.Auth.Method
 	s := &Store{
 		login: login, client: client, config: c.Render, retries: c.Server.Retries, wait: [2]time.Duration{m.MinWait, m.MaxWait},
-		logger: logger, life: ctx, fatal: fatal, sources: map[string]*source{},
+		logger: logger, life: ctx, fatal: fatal, sources: map[string]*source{}, updated: make(chan struct{}, 1),
 	}
 	s.mounts.forget()
 	return s, nil
@@ -100,20 +107,21 @@ func NewStore(ctx context.Context, c *config.Config, login Login, logger hclog.L
 // Remember has what is leased outlive the agent in a file. It must come before the first template.
 func (s *Store) Remember(f *kept.File) { s.kept = f }
 
-// get is the latest answer to q, if there is one. From now on r is woken when there is another.
-func (s *Store) get(q query, r *reader) (any, bool) {
+// get subscribes r to q, and returns its value in the current snapshot, or nil.
+func (s *Store) get(q query, r *reader) any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := q.key()
 	from := s.sources[key]
 	if from == nil {
-		from = &source{query: q, wake: make(chan struct{}, 1), readers: map[*reader]bool{}}
+		from = &source{query: q, wake: make(chan struct{}, 1), readers: map[*reader]bool{}, fetching: true}
+		from.life, from.stop = context.WithCancel(s.life)
 		from.reads.Policy, from.issues.Policy = throttle.Reads(), throttle.Issues()
 		s.sources[key] = from
 		s.running.Go(func() { s.follow(from) })
 	}
 	from.readers[r] = true
-	return from.value, from.value != nil
+	return from.visible
 }
 
 // publish keeps an answer. Templates hear of it only if it is another one: they may hold a time, and run a command at each change.
@@ -121,33 +129,41 @@ func (s *Store) publish(from *source, value any, place string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sum := fingerprint(value)
-	changed := from.value == nil || sum != from.print
-	if changed {
-		from.value, from.print = value, sum
+	if from.value == nil || sum != from.print {
+		from.value, from.print, from.changed = value, sum, true
 	}
 	from.place, from.lease = place, ""
 	if secret, ok := value.(*api.Secret); ok {
 		from.lease = secret.LeaseID
 	}
-	from.tried(nil, changed)
+	s.tried(from, nil)
 }
 
-// tried notes the outcome of a try, and wakes the readers that want to hear of it.
-func (from *source) tried(fault error, changed bool) {
-	from.fault = fault
+// tried records the outcome of an attempt, and wakes the readers. The mutex is held.
+func (s *Store) tried(from *source, fault error) {
+	from.fault, from.fetching = fault, false
 	from.tries++
 	for r := range from.readers {
-		if changed || r.tries {
-			nudge(r.wake)
-		}
+		nudge(r.wake)
 	}
+	nudge(s.updated)
 }
 
-// missed is a try that brought no answer.
-func (s *Store) missed(from *source, err error) {
+// missed records a failed attempt. It reports whether a secret has just disappeared that a list may have led to. The lists
+// are then read again, so that a template which ranges over them stops asking for it.
+func (s *Store) missed(from *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	from.tried(err, false)
+	if from.value != nil && from.fault == nil && errors.As(err, new(absent)) {
+		for _, other := range s.sources {
+			if other.kind == list {
+				nudge(other.wake)
+				relisting = true
+			}
+		}
+	}
+	s.tried(from, err)
+	return relisting
 }
 
 // fingerprint is equal for responses with the same content. The countdown of a static role is not content.
@@ -168,7 +184,7 @@ func fingerprint(value any) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-// follow reads a source, again and again, until the store ends.
+// follow reads a source, again and again, until it is stopped.
 func (s *Store) follow(from *source) {
 	pause := remote.Pause{Least: s.wait[0], Most: s.wait[1]}
 	failures := 0
@@ -177,7 +193,7 @@ func (s *Store) follow(from *source) {
 		if token == "" && from.kind != file {
 			select {
 			case <-next:
-			case <-s.life.Done():
+			case <-from.life.Done():
 			}
 			continue
 		}
@@ -190,15 +206,15 @@ func (s *Store) follow(from *source) {
 			failures = 0
 			continue
 		}
-		if s.life.Err() != nil {
+		if from.life.Err() != nil {
 			return
 		}
-		s.missed(from, err)
+		relisting := s.missed(from, err)
 		wait := pause.Next()
 		if Refused(err) {
 			failures++
 			s.login.Doubt()
-			if s.config.ExitOnFailure && failures > max(0, s.retries) {
+			if s.config.ExitOnFailure && failures > max(0, s.retries) && !relisting {
 				s.fatal(fmt.Errorf("%s cannot be read, and exit_on_retry_failure is set: %w", from.path, err))
 				return
 			}
@@ -217,10 +233,13 @@ func (s *Store) admit(from *source) bool {
 		s.logger.Warn("a secret is issued too often: check its TTL, and the clocks of this machine and the server",
 			"path", from.path, "next try in", delay.Round(time.Millisecond))
 	}
-	if !from.issues.Wait(s.life) || !from.reads.Wait(s.life) {
+	if !from.issues.Wait(from.life) || !from.reads.Wait(from.life) {
 		return false
 	}
 	from.reads.Record()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	from.fetching = true
 	return true
 }
 
@@ -237,7 +256,7 @@ func (s *Store) rest(from *source, next <-chan struct{}, timer <-chan time.Time)
 	case <-from.wake:
 	case <-next:
 		return true
-	case <-s.life.Done():
+	case <-from.life.Done():
 	}
 	return false
 }

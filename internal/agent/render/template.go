@@ -1,67 +1,106 @@
 package render
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
+	"time"
 
 	consul "github.com/hashicorp/consul-template/template"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/operator/throttle"
+	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// page is a template with what one execution of it finds out.
+// page is a template with its state between rounds. Only the Renderer's goroutine uses it.
 type page struct {
 	config.Template
-	store  *Store
-	parsed *consul.Template
-	reader *reader
+	store   *Store
+	parsed  *consul.Template
+	reader  *reader
+	command *command // nil: none
+	last    execution
 
-	commands   throttle.Limiter
-	commandDue bool // a file has changed since the command last ran
+	stale            bool      // it must be executed again
+	renderAt, latest time.Time // when, according to its wait setting, and how late that may become
+	logged           string    // the last error of an execution
 
-	missing bool              // something is not there yet
-	fault   error             // of one of our functions
-	writes  map[string]output // what writeToFile is to write once all is there
-	order   []string
+	pending, written *rendering // nil: none
+	failedWrites     int
+	retryAt          time.Time
+	backoff          remote.Pause
 }
 
-// newPage parses a template. Its text may come as editors save it.
+// execution is what our template functions record during one execution.
+type execution struct {
+	used    map[string]bool // keys of queries
+	missing bool            // a value has not arrived yet
+	fault   error
+	extra   []output
+}
+
+// newPage parses a template.
 func newPage(t config.Template, store *Store) (*page, error) {
-	p := &page{Template: t, store: store, reader: &reader{wake: make(chan struct{}, 1)}}
-	p.commands.Policy = throttle.Restarts()
-	text := t.Contents
-	if t.Source != "" {
-		content, err := os.ReadFile(t.Source)
-		if err != nil {
-			return nil, fmt.Errorf("%s: the template cannot be read: %w", t.At, err)
-		}
-		if text, err = usertext.Decode(content); err != nil {
-			return nil, fmt.Errorf("%s: %w", t.Source, err)
-		}
-	}
-	if text == "" {
-		return nil, fmt.Errorf("%s: the template %s is empty", t.At, t.Source)
-	}
+	p := &page{Template: t, store: store, reader: &reader{}, stale: true, backoff: remote.Pause{Least: time.Second, Most: longestOutage}}
 	var err error
 	p.parsed, err = consul.NewTemplate(&consul.NewTemplateInput{
-		Contents: text, Destination: t.Destination, ErrMissingKey: t.MissingKey, LeftDelim: t.Left, RightDelim: t.Right,
-		FunctionDenylist: t.Denied, SandboxPath: t.Sandbox, ExtFuncMap: p.functions(),
+		Contents: t.Contents, Source: t.Source, ReaderFunc: p.readSource, Destination: t.Destination, ErrMissingKey: t.MissingKey,
+		LeftDelim: t.Left, RightDelim: t.Right, FunctionDenylist: t.Denied, SandboxPath: t.Sandbox, ExtFuncMap: p.functions(),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.At, err)
 	}
-	if _, _, err := p.execute(); errors.As(err, new(malformed)) {
+	if _, err := p.execute(); errors.As(err, new(malformed)) {
 		return nil, err // no secret will mend it
 	}
 	return p, nil
+}
+
+// readSource reads a template file. Its bytes are kept, whatever their encoding, because they become the destination's.
+// UTF-16 is the exception: the parser would find no action in it. A variable gets no byte-order mark.
+func (p *page) readSource(path string) ([]byte, error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := usertext.Decode(content)
+	marked := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
+	switch {
+	case err != nil && marked:
+		return nil, fmt.Errorf("%s: %w", path, err)
+	case err == nil && (marked || bytes.IndexByte(content, 0) >= 0 || p.Variable != ""):
+		return []byte(text), nil
+	}
+	return content, nil
+}
+
+func (p *page) name() string { return cmp.Or(p.Variable, p.Destination) }
+
+// markStale schedules an execution: at once, or when nothing has changed for as long as the wait setting says.
+func (p *page) markStale(now time.Time) {
+	if !p.stale {
+		p.stale, p.latest = true, now.Add(p.Late)
+	}
+	if p.renderAt = now.Add(p.Quiet); p.renderAt.After(p.latest) {
+		p.renderAt = p.latest
+	}
+}
+
+// sharesSecret reports whether both templates read one value.
+func (p *page) sharesSecret(other *page) bool {
+	for key := range p.last.used {
+		if other.last.used[key] {
+			return true
+		}
+	}
+	return false
 }
 
 // Check finds the templates of c that no secret could ever fill.
@@ -75,12 +114,8 @@ func Check(c *config.Config) error {
 	if err != nil {
 		return err
 	}
-	for _, t := range slices.Concat(c.Files, c.Env) {
-		if _, err := newPage(t, store); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err = NewRenderer(c, store, hclog.NewNullLogger(), nil)
+	return err
 }
 
 // nobody is a login that never comes.
@@ -92,19 +127,20 @@ func (nobody) Doubt()                           {}
 // malformed is a fault of a template's own text.
 type malformed struct{ error }
 
-// execute renders. whole is false while something that the template reads is not there yet.
-func (p *page) execute() (content []byte, whole bool, err error) {
-	p.missing, p.fault, p.writes, p.order = false, nil, map[string]output{}, nil
+// execute renders the template. It returns neither a result nor an error while a value has not arrived.
+func (p *page) execute() (*rendering, error) {
+	p.last = execution{used: map[string]bool{}}
 	result, err := p.parsed.Execute(&consul.ExecuteInput{Brain: consul.NewBrain()})
+	p.store.release(p.reader, p.last.used, err == nil && !p.last.missing)
 	switch {
-	case p.fault != nil:
-		return nil, false, fmt.Errorf("%s: %w", p.At, p.fault)
-	case p.missing:
-		return nil, false, nil // an error may come from what is missing
+	case p.last.fault != nil:
+		return nil, fmt.Errorf("%s: %w", p.At, p.last.fault)
+	case p.last.missing:
+		return nil, nil // an error may come from what is missing
 	case err != nil:
-		return nil, false, fmt.Errorf("%s: %w", p.At, discreet(err))
+		return nil, fmt.Errorf("%s: %w", p.At, discreet(err))
 	}
-	return result.Output, true, nil
+	return &rendering{result.Output, p.last.extra}, nil
 }
 
 // causes are the ends of errors that name no value.

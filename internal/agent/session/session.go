@@ -24,6 +24,7 @@ import (
 // Session is a login that lasts as long as Run.
 type Session struct {
 	auth    config.Auth
+	address string // of the server
 	way     way
 	client  *api.Client // of logins, without a token
 	logger  hclog.Logger
@@ -34,6 +35,12 @@ type Session struct {
 	kept    *kept.File  // nil: none
 	logins  throttle.Limiter
 
+	// Only Run uses these, and New once Run has returned.
+	current  *api.Secret // the last login; nil: none, or its token must be replaced
+	life     *lease.Life // of its token
+	reloaded bool        // the session before a reload has decided whether its token is kept
+	shared   bool        // a sink of this or an earlier configuration has the token
+
 	mu      sync.Mutex
 	token   string
 	changed chan struct{} // closed with the next token
@@ -42,14 +49,14 @@ type Session struct {
 	once   sync.Once
 }
 
-// New prepares the login that c names. It goes on with what before remembers, if that had the same login: its files may be gone. before may be nil. What it
-// counts goes to r, below name.
+// New prepares the login that c names. before is the session before a reload, or nil. If it has the same credentials, its
+// token and what it remembers are kept: a secret ID may be valid only once, and its file is gone. Metrics go to r, below name.
 func New(c *config.Config, before *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{auth: *c.Auth, client: client, logger: logger, doubted: make(chan struct{}, 1), changed: make(chan struct{}), filled: make(chan struct{})}
+	s := &Session{auth: *c.Auth, address: c.Server.Address, client: client, logger: logger, doubted: make(chan struct{}, 1), changed: make(chan struct{}), filled: make(chan struct{})}
 	s.logins.Policy = throttle.Logins()
 	s.success, s.failure = r.Counter(name+".auth.success"), r.Counter(name+".auth.failure")
 	r.Watch(func(emit metrics.Emit) {
@@ -59,12 +66,31 @@ func New(c *config.Config, before *Session, r *metrics.Registry, name string, lo
 		}
 		emit(name+".authenticated", authenticated)
 	})
-	if before != nil && reflect.DeepEqual(before.auth.Method, c.Auth.Method) {
-		s.way = before.way
-	} else {
-		s.way = newWay(c, logger)
+	s.way, s.shared = newWay(c, logger), len(c.Auth.Sinks) > 0
+	if before != nil {
+		s.inherit(before)
 	}
 	return s, nil
+}
+
+// inherit takes over the login of the session before a reload, if it has the same credentials.
+func (s *Session) inherit(before *Session) {
+	old, m := before.auth.Method, s.auth.Method
+	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
+		return
+	}
+	inheritCredentials(s.way, before.way)
+	s.reloaded = before.reloaded || before.life != nil
+	if before.current == nil || m.Type != "kubernetes" && s.way.changed() { // Kubernetes replaces its token all the time
+		return
+	}
+	if before.current.Auth == nil && !reflect.DeepEqual(before.auth.Sinks, s.auth.Sinks) {
+		return // a wrapped token can be used once, so a new sink needs a new login
+	}
+	s.current, s.life, s.shared = before.current, before.life, s.shared || before.shared
+	if before.address != s.address {
+		s.Doubt() // it may be another cluster
+	}
 }
 
 // Token is the present one, "" before the first login and for a token that is wrapped for the sinks. next is closed when there is another.
@@ -93,24 +119,27 @@ func (s *Session) Doubt() {
 
 // Run logs in, again and again, until ctx ends. It returns an error only if the configuration says that one ends the agent.
 func (s *Session) Run(ctx context.Context) error {
-	secret := s.resume(ctx)
+	delivered := s.current != nil && s.current.Auth == nil // a wrapped token from before a reload, which may have been used
+	if s.current == nil && !s.reloaded {
+		s.adopt(s.resume(ctx))
+	}
 	for ctx.Err() == nil {
-		var err error
-		if secret == nil {
-			secret, err = s.login(ctx)
+		if s.current == nil {
+			secret, err := s.login(ctx)
+			if secret == nil {
+				return err // nil if ctx is done
+			}
+			s.adopt(secret)
 		}
-		if err != nil {
-			return err
-		}
-		if secret == nil {
-			return nil // ctx has ended
-		}
-		if secret.Auth != nil { // before anybody sees the token, as the agent may end at once
+		secret := s.current
+		if secret.Auth != nil { // before anybody sees the token, as the agent may exit at once
 			s.kept.Put(tokenRecord, lease.Lent{Secret: secret, At: time.Now()})
 		}
 		life, end := context.WithCancel(ctx)
 		var sinks sync.WaitGroup
-		sinks.Go(func() { s.fill(life, secret) })
+		if !delivered {
+			sinks.Go(func() { s.fill(life, secret) })
+		}
 		if secret.Auth == nil {
 			s.awaitCredentials(ctx, nil)
 		} else {
@@ -119,9 +148,19 @@ func (s *Session) Run(ctx context.Context) error {
 		}
 		end()
 		sinks.Wait()
-		secret = nil
+		if ctx.Err() == nil {
+			s.current, delivered = nil, false
+		}
 	}
 	return nil
+}
+
+// adopt makes secret, which may be nil, the current login.
+func (s *Session) adopt(secret *api.Secret) {
+	s.current = secret
+	if secret != nil && secret.Auth != nil {
+		s.life = lease.New(secret.Auth.LeaseDuration, secret.Auth.Renewable, 0.9)
+	}
 }
 
 func (s *Session) publish(token string) {
@@ -177,7 +216,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	m := s.auth.Method
 	pause := remote.Pause{Least: m.MinWait, Most: m.MaxWait}
 	for {
-		secret, err := s.way.login(ctx, s.client)
+		secret, err := s.attempt(ctx)
 		if err == nil {
 			s.logins.Record()
 			s.success.Add(1)
@@ -205,6 +244,20 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	}
 }
 
+// loginGrace is how long a login in flight may go on after a reload or an exit was requested.
+const loginGrace = 2 * time.Second
+
+// attempt logs in once. It is not cancelled at once with ctx: the server may already have used up the secret ID.
+func (s *Session) attempt(ctx context.Context) (*api.Secret, error) {
+	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		remote.Sleep(request, loginGrace)
+		cancel()
+	})()
+	return s.way.login(request, s.client)
+}
+
 // keep renews the token until another is needed.
 func (s *Session) keep(ctx context.Context, auth *api.SecretAuth) {
 	client, err := remote.As(s.client, s.auth.Method.Namespace, auth.ClientToken)
@@ -212,7 +265,7 @@ func (s *Session) keep(ctx context.Context, auth *api.SecretAuth) {
 		s.logger.Error("the token cannot be renewed", "error", err)
 		return
 	}
-	life := lease.New(auth.LeaseDuration, auth.Renewable, 0.9)
+	life := s.life
 	for {
 		due, renewable := life.Next()
 		why := s.awaitCredentials(ctx, due)
@@ -287,7 +340,7 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) re
 // Revoke ends the token, and with it everything that was leased with it, unless others have it. It says whether it did.
 func (s *Session) Revoke(ctx context.Context) (bool, error) {
 	token, _ := s.Token()
-	if _, lent := s.way.(*tokenFile); lent || token == "" || len(s.auth.Sinks) > 0 {
+	if _, lent := s.way.(*tokenFile); lent || token == "" || s.shared {
 		return false, nil
 	}
 	client, err := remote.As(s.client, s.auth.Method.Namespace, token)

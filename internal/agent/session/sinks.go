@@ -5,11 +5,14 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/ecdh"
+	"crypto/hkdf"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -44,6 +47,16 @@ func (s *Session) fill(ctx context.Context, secret *api.Secret) {
 			return
 		}
 	}
+}
+
+// CheckSinks returns an error if a sink cannot be written. An agent that runs once asks before it uses up its secret ID.
+func (s *Session) CheckSinks() error {
+	for _, sink := range s.auth.Sinks {
+		if err := files.Writable(sink.Path); err != nil {
+			return fmt.Errorf("sink: %w", err)
+		}
+	}
+	return nil
 }
 
 // write puts the token into a file: as it is, wrapped, encrypted, or both, in this order.
@@ -123,6 +136,14 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 		return nil, err
 	}
 	defer clear(shared)
+	if sink.DeriveKey { // the lower public key is the salt, and the higher one the context
+		keys := []string{string(public.Bytes()), string(own.PublicKey().Bytes())}
+		slices.Sort(keys)
+		if shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared)); err != nil {
+			return nil, err
+		}
+		defer clear(shared)
+	}
 	block, err := aes.NewCipher(shared)
 	if err != nil {
 		return nil, err

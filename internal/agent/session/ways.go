@@ -57,8 +57,24 @@ func note(w way) {
 	switch w := w.(type) {
 	case *fileLogin:
 		_, _ = w.file.read() // none is right too
+	case *appRole:
+		_, _ = w.role.read()
 	case *cert:
 		w.seen = w.print()
+	}
+}
+
+// inheritCredentials copies what before has read to w. Both have the same configuration.
+func inheritCredentials(w, before way) {
+	switch w := w.(type) {
+	case *fileLogin:
+		w.file = before.(*fileLogin).file
+	case *tokenFile:
+		w.file = before.(*tokenFile).file
+	case *appRole:
+		*w = *before.(*appRole)
+	case *cert:
+		w.seen = before.(*cert).seen // not its client: the server or the files may have changed
 	}
 }
 
@@ -240,7 +256,8 @@ func (w *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 	return id, nil
 }
 
-func (w *appRole) changed() bool         { return false }
+// changed looks at the role ID only. A new secret ID is for the next login, and may be valid only once.
+func (w *appRole) changed() bool         { return w.role.changed() }
 func (w *appRole) period() time.Duration { return 0 }
 
 // cert shows a TLS certificate.

@@ -1,0 +1,79 @@
+package child
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"syscall"
+)
+
+// tree is a process with all that it has started. Usually that is a process group. In the foreground of a terminal the
+// process stays in our group, so that it can read from the terminal; its descendants are then taken from /proc.
+type tree struct {
+	group int   // 0: the process has no group of its own
+	pids  []int // without a group
+}
+
+// newTree must be called before the process exits: its children then get another parent.
+func newTree(pid int, grouped bool) tree {
+	if grouped {
+		return tree{group: pid}
+	}
+	pids := []int{pid}
+	all := processes()
+	for i := 0; i < len(pids); i++ {
+		for _, p := range all {
+			if p.parent == pids[i] && !slices.Contains(pids, p.pid) {
+				pids = append(pids, p.pid)
+			}
+		}
+	}
+	return tree{pids: pids}
+}
+
+// signal ignores errors: a process may have exited.
+func (t tree) signal(s syscall.Signal) {
+	if t.group != 0 {
+		_ = syscall.Kill(-t.group, s)
+	}
+	for _, pid := range t.pids {
+		_ = syscall.Kill(pid, s)
+	}
+}
+
+// running reports whether a process of the tree is left. Zombies don't count: in a container nobody may reap them.
+func (t tree) running() bool {
+	if t.group != 0 && syscall.Kill(-t.group, 0) != nil {
+		return false
+	}
+	all := processes()
+	if len(all) == 0 { // there is no /proc
+		return t.group != 0
+	}
+	return slices.ContainsFunc(all, func(p procStat) bool {
+		return t.group != 0 && p.group == t.group || slices.Contains(t.pids, p.pid)
+	})
+}
+
+type procStat struct{ pid, parent, group int }
+
+// processes lists the processes in /proc, without zombies.
+func processes() []procStat {
+	entries, _ := os.ReadDir("/proc")
+	var all []procStat
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat")
+		p, state := procStat{pid: pid}, ""
+		afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
+		if _, err := fmt.Sscan(string(afterName), &state, &p.parent, &p.group); err == nil && state != "Z" {
+			all = append(all, p)
+		}
+	}
+	return all
+}

@@ -1,0 +1,54 @@
+package agent
+
+import (
+	"errors"
+	"flag"
+	"strconv"
+	"strings"
+)
+
+// requestFlags adds the flags that every command has for its requests. Wrapper scripts pass them to the agent too.
+func (o *options) requestFlags(flags *flag.FlagSet) {
+	flags.Func("header", "`key=value` of a header for every request to the server; may be repeated", func(s string) error {
+		name, value, ok := strings.Cut(s, "=")
+		if !ok || name == "" {
+			return errors.New("write it as key=value")
+		}
+		if strings.HasPrefix(strings.ToLower(name), "x-vault-") {
+			return errors.New("headers that start with X-Vault- are reserved")
+		}
+		o.headers.Add(name, value)
+		return nil
+	})
+	flags.Func("mfa", "`method:passcode` of a second factor, sent as X-Vault-MFA; may be repeated", func(s string) error {
+		o.headers.Add("X-Vault-MFA", s)
+		return nil
+	})
+	onlyIfTrue := func(name, usage string, apply func() error) {
+		flags.BoolFunc(name, usage, func(s string) error {
+			if on, err := strconv.ParseBool(s); err != nil || !on {
+				return err
+			}
+			return apply()
+		})
+	}
+	onlyIfTrue("policy-override", "ask to override a soft-mandatory Sentinel policy, if the server has those", func() error {
+		o.headers.Set("X-Vault-Policy-Override", "true")
+		return nil
+	})
+	flags.Bool("non-interactive", false, "has no effect: the "+o.name+" never prompts")
+	for name, reason := range map[string]string{
+		"agent-address": "the " + o.name + " connects to the server that -address names",
+		"unlock-key":    "the " + o.name + " does not unlock namespaces",
+	} {
+		flags.Func(name, "has no effect: "+reason, func(string) error {
+			o.warnings = append(o.warnings, "-"+name+" has no effect: "+reason)
+			return nil
+		})
+	}
+	for _, name := range []string{"output-curl-string", "output-policy"} {
+		onlyIfTrue(name, "is refused: it describes a single request", func() error {
+			return errors.New("it describes a single request, and the " + o.name + " sends many: use it with vault read")
+		})
+	}
+}

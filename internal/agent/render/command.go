@@ -1,0 +1,111 @@
+package render
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/child"
+	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/operator/throttle"
+)
+
+// readWait is how long commands wait for reads in flight, which may belong to the same change.
+const readWait = 5 * time.Second
+
+// command runs after a file of one of its templates has changed. Templates with the same command share one.
+type command struct {
+	args      []string
+	env       map[string]string
+	timeout   time.Duration
+	pages     []*page
+	limiter   throttle.Limiter
+	due       bool
+	postponed bool // and that was logged
+}
+
+func (r *Renderer) addCommand(p *page, server config.Server) {
+	if len(p.Command) == 0 {
+		return
+	}
+	args, _ := child.Args(p.Command)
+	i := slices.IndexFunc(r.commands, func(c *command) bool { return slices.Equal(c.args, args) })
+	if i < 0 {
+		i = len(r.commands)
+		r.commands = append(r.commands, &command{args: args, env: server.Environment(), limiter: throttle.Limiter{Policy: throttle.Restarts()}})
+	}
+	p.command = r.commands[i]
+	p.command.pages = append(p.command.pages, p)
+	p.command.timeout = max(p.command.timeout, p.CommandLimit)
+}
+
+// runCommands runs the commands that are due, in the order of the configuration. One that has run too often is postponed.
+// Files are still written in the meantime, and one run covers all their changes.
+func (r *Renderer) runCommands(ctx context.Context) {
+	if !slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
+		return
+	}
+	if r.heldSince.IsZero() {
+		r.heldSince = time.Now()
+	}
+	if r.store.unsettled() && !r.reached(r.heldSince.Add(readWait)) {
+		return
+	}
+	r.heldSince = time.Time{}
+	for _, c := range r.commands {
+		if !c.due || ctx.Err() != nil || r.awaitedBy(c) != nil {
+			continue
+		}
+		if delay := c.limiter.Delay(); delay > 0 {
+			r.reached(time.Now().Add(delay))
+			if !c.postponed {
+				r.logger.Warn("the file changes too often: postponing its command", "destination", c.pages[0].Destination, "next run in", delay.Round(time.Millisecond))
+			}
+			c.postponed = true
+			continue
+		}
+		r.run(c)
+	}
+}
+
+// awaitedBy returns a template that must be written before c may run, or nil. That is one which has the same command or
+// reads the same secret, and which is delayed by its wait setting or by a failed write.
+func (r *Renderer) awaitedBy(c *command) *page {
+	for _, p := range r.pages {
+		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.pages, func(own *page) bool { return own == p || own.sharesSecret(p) }) {
+			return p
+		}
+	}
+	return nil
+}
+
+// flushCommands runs the commands that are still due. The next agent finds their files unchanged, and would never run them.
+func (r *Renderer) flushCommands() {
+	for _, p := range r.pages {
+		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
+			r.render(p) // cut its wait short
+			if p.pending != nil {
+				r.write(p)
+			}
+		}
+	}
+	for _, c := range r.commands {
+		if !c.due {
+			continue
+		}
+		if p := r.awaitedBy(c); p != nil {
+			r.logger.Error("a command was not run, because a file of the same change could not be written", "destination", c.pages[0].Destination, "missing", p.name())
+			continue
+		}
+		r.run(c)
+	}
+}
+
+// run waits for the command. A reload or an exit does not interrupt it: nothing would run it again.
+func (r *Renderer) run(c *command) {
+	c.due, c.postponed = false, false
+	defer c.limiter.Record()
+	if err := child.Run(c.args, c.env, c.timeout); err != nil {
+		r.logger.Error("the command after a change failed", "destination", c.pages[0].Destination, "error", err)
+	}
+}

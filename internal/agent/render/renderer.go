@@ -1,0 +1,140 @@
+package render
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/agent/config"
+)
+
+// writeAttempts is how often a file may fail to be written before exit_on_retry_failure applies.
+const writeAttempts = 3
+
+// Renderer renders all templates of a configuration in rounds, on one goroutine. A round gives every template the same
+// values, writes all files, and then runs each distinct command once. So a command never sees half of a change, such as a
+// new certificate beside the old key.
+type Renderer struct {
+	store    *Store
+	logger   hclog.Logger
+	pages    []*page
+	commands []*command
+	setEnv   func(name, value string)
+
+	restoreAt time.Time // when to check that the destinations still have their content
+	heldSince time.Time // since when commands have waited for reads in flight; zero: they don't
+	wakeAt    time.Time // of the next round, unless a secret changes earlier
+}
+
+// NewRenderer parses the templates of c. setEnv receives the value of each env_template.
+func NewRenderer(c *config.Config, store *Store, logger hclog.Logger, setEnv func(name, value string)) (*Renderer, error) {
+	r := &Renderer{store: store, logger: logger, setEnv: setEnv, restoreAt: time.Now().Add(c.Render.Interval)}
+	for _, t := range slices.Concat(c.Files, c.Env) {
+		p, err := newPage(t, store)
+		if err != nil {
+			return nil, err
+		}
+		r.pages = append(r.pages, p)
+		r.addCommand(p, c.Server)
+	}
+	return r, nil
+}
+
+// Run renders until ctx is done. It calls complete once, when every template has been written.
+func (r *Renderer) Run(ctx context.Context, complete func()) {
+	for ctx.Err() == nil {
+		r.round(ctx)
+		if complete != nil && !slices.ContainsFunc(r.pages, func(p *page) bool { return p.written == nil }) {
+			complete()
+			complete = nil
+		}
+		select {
+		case <-r.store.updated:
+		case <-time.After(time.Until(r.wakeAt)):
+		case <-ctx.Done():
+		}
+	}
+	r.flushCommands()
+}
+
+func (r *Renderer) round(ctx context.Context) {
+	now := time.Now()
+	restore := !now.Before(r.restoreAt)
+	if restore {
+		r.restoreAt = now.Add(r.store.config.Interval)
+	}
+	r.wakeAt = r.restoreAt
+	changed := r.store.snapshot()
+	for _, p := range r.pages {
+		if changed[p.reader] {
+			p.markStale(now)
+		}
+		if p.stale && r.reached(p.renderAt) {
+			r.render(p)
+		}
+		if restore && p.pending == nil && p.written != nil && p.Variable == "" {
+			p.pending = p.written.missingFrom(p.Destination)
+		}
+		if p.pending != nil && r.reached(p.retryAt) {
+			r.write(p)
+		}
+	}
+	r.store.stopUnused()
+	r.runCommands(ctx)
+}
+
+// reached reports whether a time has come. If not, it schedules a round for it.
+func (r *Renderer) reached(at time.Time) bool {
+	if !time.Now().Before(at) {
+		return true
+	}
+	if at.Before(r.wakeAt) {
+		r.wakeAt = at
+	}
+	return false
+}
+
+// render executes a template, and leaves the result in p.pending.
+func (r *Renderer) render(p *page) {
+	p.stale = false
+	result, err := p.execute()
+	if result != nil {
+		p.pending, p.retryAt, p.logged = result, time.Time{}, ""
+	}
+	if err == nil || err.Error() == p.logged {
+		return
+	}
+	p.logged = err.Error()
+	r.logger.Error("a template cannot be rendered: what was there stays", "template", p.name(), "error", err)
+	if r.store.config.ExitOnFailure {
+		r.store.fatal(fmt.Errorf("a template cannot be rendered, and exit_on_retry_failure is set: %w", err))
+	}
+}
+
+// write puts p.pending in place, or schedules another attempt.
+func (r *Renderer) write(p *page) {
+	changed, err := p.pending.write(&p.Template)
+	if changed && p.command != nil {
+		p.command.due = true
+	}
+	if err != nil {
+		p.failedWrites++
+		p.retryAt = time.Now().Add(p.backoff.Next())
+		r.reached(p.retryAt)
+		r.logger.Error("a rendered template cannot be written: retrying, and commands that need it wait", "template", p.name(), "error", err)
+		if r.store.config.ExitOnFailure && p.failedWrites >= writeAttempts {
+			r.store.fatal(fmt.Errorf("a template cannot be written, and exit_on_retry_failure is set: %w", err))
+		}
+		return
+	}
+	if p.Variable != "" {
+		r.setEnv(p.Variable, string(p.pending.content))
+	} else if changed {
+		r.logger.Info("rendered", "destination", p.Destination)
+	}
+	p.written, p.pending, p.failedWrites = p.pending, nil, 0
+	p.backoff.Reset()
+}

@@ -1,0 +1,49 @@
+package render
+
+import (
+	"crypto/subtle"
+	"errors"
+	"io/fs"
+	"os"
+
+	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/agent/files"
+)
+
+// rendering is the result of one execution of a template.
+type rendering struct {
+	content []byte
+	extra   []output // from writeToFile, in order
+}
+
+// output is a file that a template writes besides its destination.
+type output struct {
+	path    string
+	content []byte
+	files.Options
+}
+
+// write writes all files, and reports whether one has changed, even if a later one failed.
+func (r *rendering) write(t *config.Template) (changed bool, err error) {
+	outputs := r.extra
+	if t.Destination != "" {
+		outputs = append(outputs[:len(outputs):len(outputs)], output{t.Destination, r.content, t.File})
+	}
+	for _, o := range outputs {
+		replaced, err := files.Replace(o.path, o.content, o.Options)
+		if err != nil {
+			return changed, err
+		}
+		changed = changed || replaced
+	}
+	return changed, nil
+}
+
+// missingFrom returns what restores a destination that was deleted or edited, or nil if it is intact or unreadable.
+func (r *rendering) missingFrom(destination string) *rendering {
+	found, err := os.ReadFile(destination)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && subtle.ConstantTimeCompare(found, r.content) == 0 {
+		return &rendering{content: r.content}
+	}
+	return nil
+}
