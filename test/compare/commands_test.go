@@ -84,7 +84,7 @@ func (v *variables) normalizeOutput(output string) any {
 		for rows[key] != nil {
 			key += "'"
 		}
-		if rows[key] = values; len(values) == 1 {
+		if rows[key] = row(values); len(values) == 1 {
 			rows[key] = values[0]
 		}
 	}

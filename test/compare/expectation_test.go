@@ -86,6 +86,8 @@ func (m merger) merge(key string, values []any) any {
 		return m.mergeLists(all[[]any](values), true)
 	case unordered:
 		return m.mergeLists(mapSlice(all[unordered](values), func(u unordered) []any { return u }), false)
+	case row:
+		return m.mergeRows(all[row](values))
 	case text:
 		return m.mergeTexts(all[text](values))
 	case moment:
@@ -109,6 +111,17 @@ func (m merger) mergeObjects(objects []map[string]any) map[string]any {
 	return merged
 }
 
+func (m merger) mergeRows(rows []row) any {
+	if !sameBy(rows, func(r row) int { return len(r) }) {
+		return anyValue
+	}
+	cells := make([]any, len(rows[0]))
+	for i := range cells {
+		cells[i] = m.merge("", mapSlice(rows, func(r row) any { return r[i] }))
+	}
+	return cells
+}
+
 var sortsAtRandom = regexp.MustCompile(`<(uuid|serial|accessor|hash|id|token)\b`)
 
 // mergeLists pairs the items of each run with those of the first. Order counts if it never varied, and always in a chain.
@@ -116,7 +129,6 @@ func (m merger) mergeLists(lists [][]any, ordered bool) any {
 	if !sameBy(lists, func(l []any) int { return len(l) }) {
 		return anyValue
 	}
-	patterns := mapSlice(lists[0], func(item any) any { return m.merge("", []any{item}) })
 	columns := mapSlice(lists[0], func(item any) []any { return []any{item} })
 	for _, list := range lists[1:] {
 		for i, j := range (matcher{slack: time.Minute}).pair(mapSlice(lists[0], maskedForm), list) {
@@ -124,9 +136,7 @@ func (m merger) mergeLists(lists [][]any, ordered bool) any {
 			ordered = ordered && i == j
 		}
 	}
-	for i, column := range columns {
-		patterns[i] = m.merge("", column)
-	}
+	patterns := mapSlice(columns, func(column []any) any { return m.merge("", column) })
 	encoded := encodeJSON(patterns)
 	if len(patterns) < 2 || ordered && (strings.Contains(string(encoded), `"pem":`) || !sortsAtRandom.Match(encoded)) {
 		return patterns

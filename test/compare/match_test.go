@@ -71,7 +71,10 @@ var (
 func join(path string, key any) string { return strings.TrimPrefix(fmt.Sprint(path, ".", key), ".") }
 
 func (m matcher) match(path string, want, got any) []difference {
-	if list, ok := got.(unordered); ok {
+	switch list := got.(type) {
+	case unordered:
+		got = []any(list)
+	case row:
 		got = []any(list)
 	}
 	if isEmpty(want) && isEmpty(got) && (want == nil || got == nil) {

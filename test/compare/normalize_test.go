@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A normalized body consists of maps, slices, json.Numbers, booleans, nil, and the three types below.
+// A normalized body consists of maps, slices, json.Numbers, booleans, nil, and the types below.
 
 // A text is a string. Its masked form names the kind of each random part, and the variable that kept it: <token $t>.
 type text struct {
@@ -28,6 +28,9 @@ type moment struct {
 
 // unordered holds the values of keys that are equal once they are masked.
 type unordered []any
+
+// A row holds the cells of a table, whose order always counts.
+type row []any
 
 func (t text) MarshalJSON() ([]byte, error)   { return encodeJSON(t.masked), nil }
 func (m moment) MarshalJSON() ([]byte, error) { return encodeJSON(m.pattern(m.offset)), nil }
@@ -89,6 +92,8 @@ func (v *variables) normalize(value any) any {
 	switch x := value.(type) {
 	case []any:
 		return mapSlice(x, v.normalize)
+	case row:
+		return row(mapSlice(x, v.normalize))
 	case map[string]any:
 		return v.normalizeObject(x)
 	case int64:
