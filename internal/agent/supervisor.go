@@ -75,8 +75,8 @@ func (s *supervisor) run(ctx context.Context) error {
 	var done <-chan struct{}
 	var due <-chan time.Time // when to apply changes; nil: there are none
 	starts := throttle.Limiter{Policy: throttle.Restarts()}
-	stopping := false // the process was told to exit, so nothing that it has started may outlive it
-	started := 0      // the version that the process has
+	var interrupted time.Time // when the process was last told to exit
+	started := 0              // the version that the process has
 	for {
 		select {
 		case <-ctx.Done():
@@ -87,20 +87,18 @@ func (s *supervisor) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-done:
 			s.logger.Info("the process has ended", "code", process.Code())
-			if stopping {
+			if !interrupted.IsZero() { // what it has started must not outlive it
 				process.Stop(syscall.SIGTERM)
 			}
 			return exit(process.Code())
 		case sig := <-signals:
-			stopping = stopping || sig == os.Interrupt || sig == syscall.SIGTERM
-			if process == nil {
-				if stopping {
+			if sig == os.Interrupt || sig == syscall.SIGTERM {
+				if interrupted = time.Now(); process == nil {
 					return exit(128 + int(sig.(syscall.Signal)))
 				}
-				continue
 			}
-			if !child.Heard(sig) {
-				process.Signal(sig)
+			if process != nil {
+				process.Forward(sig)
 			}
 		case <-s.changed:
 			if due == nil {
@@ -109,7 +107,11 @@ func (s *supervisor) run(ctx context.Context) error {
 		case <-due:
 			due = nil
 			values, version := s.ready()
-			if version == started || process != nil && s.KeepRunning || stopping {
+			if version == started || process != nil && s.KeepRunning {
+				continue
+			}
+			if time.Since(interrupted) < child.Grace { // a restart would undo the request to exit
+				due = time.After(child.Grace)
 				continue
 			}
 			if delay := starts.Delay(); delay > 0 {

@@ -16,10 +16,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	grace        = 30 * time.Second // how long a process may take to exit before it is killed
-	pollInterval = 20 * time.Millisecond
-)
+// Grace is how long a process may take to exit before it is killed.
+const Grace = 30 * time.Second
+
+const pollInterval = 20 * time.Millisecond
 
 // Process is a child that runs, or has exited.
 type Process struct {
@@ -32,7 +32,7 @@ type Process struct {
 
 // Options say how a process is started.
 type Options struct {
-	Tree           bool     // Stop also stops what the process has started
+	Tree           bool     // give it a process group, so that Stop also finds the orphans of what it has started
 	Shell          bool     // the command is a shell line, so every process of the tree gets the signals
 	Stdout, Stderr *os.File // nil: those of this process
 }
@@ -99,6 +99,13 @@ func (p *Process) Signal(s os.Signal) {
 	_ = p.cmd.Process.Signal(s)
 }
 
+// Forward passes on a signal that this process got, unless the terminal has sent it to the child too.
+func (p *Process) Forward(s os.Signal) {
+	if p.grouped || !Heard(s) {
+		p.Signal(s)
+	}
+}
+
 func (p *Process) exited() bool {
 	select {
 	case <-p.done:
@@ -115,9 +122,9 @@ func (p *Process) Stop(s syscall.Signal) {
 		return // its ID may belong to another process by now
 	}
 	all := newTree(p.cmd.Process.Pid, p.grouped)
-	signalled := p.shell && !p.exited()
+	signalled := p.shell // a second signal would cut a graceful shutdown short
 	p.Signal(s)
-	for deadline := time.Now().Add(grace); time.Now().Before(deadline); time.Sleep(pollInterval) {
+	for deadline := time.Now().Add(Grace); time.Now().Before(deadline); time.Sleep(pollInterval) {
 		if !p.exited() {
 			continue
 		}

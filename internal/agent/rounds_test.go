@@ -1,0 +1,138 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/agent/agenttest"
+	"github.com/strongroom/strongroom/internal/agent/config"
+)
+
+// scriptedServer serves db/NAME from a function, and counts the reads of each name.
+type scriptedServer struct {
+	data func(name string, elapsed time.Duration) string // JSON; empty: there is no such secret
+
+	began time.Time
+	mu    sync.Mutex
+	reads map[string]int
+}
+
+func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
+	return (&agenttest.Server{Fault: agenttest.Fault{Secret: func() (int, any) {
+		name := path.Base(r.URL.Path)
+		s.mu.Lock()
+		s.reads[name]++
+		s.mu.Unlock()
+		if data := s.data(name, time.Since(s.began)); data != "" {
+			return http.StatusOK, `{"data":` + data + `}`
+		}
+		return http.StatusNotFound, `{"errors":[]}`
+	}}}).RoundTrip(r)
+}
+
+// run runs an agent with more configuration for ten minutes, calls during beside it, and returns the file DIR/ran.
+func (s *scriptedServer) run(t *testing.T, more string, during func(*Agent)) string {
+	t.Helper()
+	s.began, s.reads = time.Now(), map[string]int{}
+	dir := t.TempDir()
+	file := filepath.Join(dir, "agent.hcl")
+	text := `auto_auth { method "approle" { config = { role_id_file_path = "DIR/agent.hcl" } } }` + "\n" + more
+	if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, "DIR", dir)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, _, err := config.Load([]string{file}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Server.Connections = s
+	ctx, cancel := context.WithTimeout(t.Context(), agenttest.Duration)
+	defer cancel()
+	a, err := newAgent(ctx, "agent", c, &Agent{}, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	go during(a)
+	if err := a.run(ctx); err != nil {
+		t.Errorf("the agent exited: %v", err)
+	}
+	cancel()
+	a.store.Close()
+	ran, _ := os.ReadFile(filepath.Join(dir, "ran"))
+	return string(ran)
+}
+
+func templateBlock(name, contents, command string) string {
+	return fmt.Sprintf("template {\ndestination = \"DIR/%s\"\ncontents = %q\ncommand = %q\n}\n", name, contents, command)
+}
+
+// A certificate and its key are two secrets, and the key arrives two seconds later.
+func TestCommandWaitsForReadsInFlight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
+			if name == "key" {
+				time.Sleep(2 * time.Second)
+			}
+			return fmt.Sprintf(`{"v":%d}`, min(elapsed/time.Minute, 1))
+		}}
+		const command = "cat DIR/cert DIR/key >> DIR/ran; echo >> DIR/ran"
+		ran := server.run(t, `template_config { static_secret_render_interval = "1h" }`+"\n"+
+			templateBlock("cert", `{{ (secret "db/cert").Data.v }}`, command)+templateBlock("key", `{{ (secret "db/key").Data.v }}`, command),
+			func(a *Agent) {
+				time.Sleep(time.Minute)
+				a.store.Wake("")
+			})
+		if want := "00\n11\n"; ran != want {
+			t.Errorf("the command saw %q, want %q", ran, want)
+		}
+	})
+}
+
+// A secret is deleted, and its read fails before the list that led to it is read again.
+func TestDeletedSecretLeavesAList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
+			deleted := elapsed >= time.Minute
+			switch {
+			case name == "db" && deleted:
+				return `{"keys":["a"]}`
+			case name == "db":
+				return `{"keys":["a","b"]}`
+			case name == "b" && deleted:
+				return ""
+			}
+			return `{"v":"` + name + `"}`
+		}}
+		ran := server.run(t, "vault { retry { num_retries = -1 } }\ntemplate_config {\nexit_on_retry_failure = true\nstatic_secret_render_interval = \"1h\"\n}\n"+
+			templateBlock("all", `{{ range secrets "db" }}{{ with secret (print "db/" .) }}{{ .Data.v }}{{ end }}{{ end }};`, "cat DIR/all >> DIR/ran"),
+			func(a *Agent) {
+				time.Sleep(time.Minute)
+				a.store.Wake("db/b")
+			})
+		if ran != "ab;a;" || server.reads["b"] != 2 {
+			t.Errorf("the command saw %q after %d reads of the deleted secret, want \"ab;a;\" after 2", ran, server.reads["b"])
+		}
+	})
+}
+
+// A function that changes its argument does not change what other templates see.
+func TestTemplatesDoNotShareData(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := &scriptedServer{data: func(string, time.Duration) string { return `{"v":"original"}` }}
+		ran := server.run(t, templateBlock("a", `{{ with secret "db/a" }}{{ sprig_set .Data "v" "changed" }}{{ end }}`, "")+
+			templateBlock("b", `{{ (secret "db/a").Data.v }}`, "cat DIR/b >> DIR/ran"), func(*Agent) {})
+		if ran != "original" {
+			t.Errorf("the second template saw %q", ran)
+		}
+	})
+}
