@@ -84,7 +84,12 @@ func (p *page) readSource(path string) ([]byte, error) {
 func (p *page) name() string { return cmp.Or(p.Variable, p.Destination) }
 
 // markStale schedules an execution: at once, or when nothing has changed for as long as the wait setting says.
+// The first rendering does not wait.
 func (p *page) markStale(now time.Time) {
+	if p.written == nil {
+		p.stale = true
+		return
+	}
 	if !p.stale {
 		p.stale, p.latest = true, now.Add(p.Late)
 	}

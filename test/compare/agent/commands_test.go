@@ -19,10 +19,14 @@ func commandCases() []testCase {
 			template("c", password, showAll),
 		want: outcome{files: files{"a": "0644 one", "b": "0644 one", "c": "0644 one"}, commands: "one one one\nsecond\n"},
 	}, {
-		name:   "a command waits for a file of the same secret that has a wait setting",
-		config: pollQuickly + template("a", password, `command = "echo $(cat a b) >> ran"`) + template("b", password+"!", `wait { min = "2s", max = "3s" }`),
-		steps:  []step{start, await("b", "one!"), note("ran"), setPassword("two"), await("b", "two!"), awaitChange("ran"), stop},
-		want:   outcome{files: files{"a": "0644 two", "b": "0644 two!"}, commands: "oneone!\ntwotwo!\n"},
+		name:    "a command waits for a file of the same secret that has a wait setting",
+		config:  pollQuickly + template("a", password, `command = "echo $(cat a b) >> ran"`) + template("b", password+"!", `wait { min = "2s", max = "3s" }`),
+		steps:   []step{start, await("b", "one!"), note("ran"), setPassword("two"), await("b", "two!"), awaitChange("ran"), stop},
+		want:    outcome{files: files{"a": "0644 two", "b": "0644 two!"}, commands: "oneone!\ntwotwo!\n"},
+		differs: "Vault runs the command while the other file is still old.",
+		vault:   outcome{files: files{"a": "0644 two", "b": "0644 two!"}, commands: "oneone!\ntwoone!\n"},
+	}, {
+		name: "wait does not delay the first rendering", config: template("a", password, `wait { min = "1h" }`), want: outcome{files: files{"a": "0644 one"}},
 	}, {
 		name:   "a command does not run while a file of the same secret cannot be written",
 		config: exitOnErrors + template("a", password, `command = "echo a >> ran"`) + template("none/b", password, "create_dest_dirs = false"),
@@ -91,8 +95,9 @@ func processCases() []testCase {
 		want:  outcome{commands: "one\ntwo\n", exit: 143}, differs: sigterm, vault: outcome{commands: "one\ntwo\n"},
 	}, {
 		name: "a restart stops what a wrapper script has started", config: variable + `exec { command = ["./wrapper"] }`, inputs: app,
-		steps: append(restart, ifOurs(awaitExitOf("tmp.one")), stop, ifOurs(awaitExitOf("tmp.two")), killLeftovers),
-		want:  outcome{commands: "one\ntwo\n", exit: 143}, differs: sigterm, vault: outcome{commands: "one\ntwo\n"},
+		steps: append(restart, stop, killLeftovers), want: outcome{commands: "one\ntwo\n", exit: 143},
+		differs: "Vault stops only the script, so the application goes on with the old secret. " + sigterm,
+		vault:   outcome{commands: "one\ntwo\ntmp.one was left\ntmp.two was left\n"},
 	}, {
 		name: "restart_stop_signal", config: variable + `exec { command = ["./trap"], restart_stop_signal = "SIGUSR1" }`,
 		inputs: files{"trap": "0755 #!/bin/sh\ntrap 'echo USR1 >> ran; exit' USR1\necho $PW >> ran\n[ $PW = two ] && exit 3\nwhile :; do sleep 0.1; done\n"},

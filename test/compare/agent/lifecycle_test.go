@@ -54,6 +54,10 @@ func reloadCases() []testCase {
 		differs: "Vault reuses the certificate, and overwrites the key with nothing.",
 		vault:   outcome{files: files{"cert": onlyCert, "key": "0600 "}, commands: "cert kept\n"},
 	}, {
+		name: "the token is revoked at the exit", config: template("accessor", `{{ (secret "auth/token/lookup-self").Data.accessor }}`),
+		steps: []step{start, note("accessor"), stop, recordToken}, want: outcome{files: files{"accessor": "0644 ~."}, commands: "revoked\n"},
+		differs: "Credentials should not outlive the agent that renews them.", vault: outcome{files: files{"accessor": "0644 ~."}, commands: "valid\n"},
+	}, {
 		name: "a revoked token is replaced", sinks: tokenSink, config: pollQuickly + template("a", password),
 		steps: []step{start, note("token"), await("a", "one"), revokeToken, setPassword("two"), await("a", "two"), awaitChange("token"), stop},
 		want:  outcome{files: files{"token": anyToken, "a": "0644 two"}},
@@ -132,6 +136,12 @@ func startAndCloseLog(r *run) {
 
 func logFileGoesOn(r *run) {
 	r.eventually("three lines in the log file", func() bool { return strings.Count(r.read("tmp.log"), "rendered") == 3 })
+}
+
+// recordToken records whether the token whose accessor is in a file is still valid.
+func recordToken(r *run) {
+	_, err := r.root.Auth().Token().LookupAccessorWithContext(r.t.Context(), r.read("accessor"))
+	r.record(map[bool]string{true: "valid", false: "revoked"}[err == nil])
 }
 
 func checkPID(r *run) {

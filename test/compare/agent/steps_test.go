@@ -131,11 +131,12 @@ func singleUseSecretID(r *run) {
 // revokeToken revokes the token that the sink has.
 func revokeToken(r *run) { r.post("auth/token/revoke", `{"token":"`+r.read("token")+`"}`) }
 
-// killLeftovers kills the processes of the script "app" that Vault's agent leaves running.
+// killLeftovers records and kills the processes of the script "app" that are still running.
 func killLeftovers(r *run) {
 	for _, name := range []string{"tmp.one", "tmp.two"} {
 		id := strings.TrimSpace(r.read(name))
 		if dir, _ := os.Readlink("/proc/" + id + "/cwd"); dir == r.dir {
+			r.record(name + " was left")
 			pid, err := strconv.Atoi(id)
 			r.check(err)
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
