@@ -27,7 +27,7 @@ func (s *Store) Inherit(before *Store) {
 }
 
 // inherit returns the value from before a reload, once, if it is not due yet.
-func (s *Store) inherit(from *source, token string) (issued, bool) {
+func (s *sourceSet) inherit(from *source, token string) (issued, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before, ok := s.issued[from.key()]
@@ -35,7 +35,7 @@ func (s *Store) inherit(from *source, token string) (issued, bool) {
 	return before, ok && subtle.ConstantTimeCompare([]byte(before.token), []byte(token)) == 1 && time.Now().Before(before.due)
 }
 
-func (s *Store) publishIssued(from *source, created issued) {
+func (s *sourceSet) publishIssued(from *source, created issued) {
 	s.mu.Lock()
 	from.issued = created
 	s.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 )
 
 // snapshot fixes the values that templates see until the next call, and returns the readers of those that have changed.
-func (s *Store) snapshot() map[*reader]bool {
+func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	changed := map[*reader]bool{}
@@ -23,7 +23,7 @@ func (s *Store) snapshot() map[*reader]bool {
 }
 
 // unsettled reports whether a read is in flight, or has brought a value that is newer than the snapshot.
-func (s *Store) unsettled() bool {
+func (s *sourceSet) unsettled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, from := range s.sources {
@@ -36,7 +36,7 @@ func (s *Store) unsettled() bool {
 
 // release unsubscribes r from the sources that it has not used. After an incomplete execution it only leaves those that
 // fail: the template may still need the others, and giving one up would issue its secret again.
-func (s *Store) release(r *reader, used map[string]bool, complete bool) {
+func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, from := range s.sources {

@@ -45,6 +45,12 @@ type Store struct {
 	fatal   func(error)
 	kept    *kept.File // nil: none
 	running sync.WaitGroup
+
+	sourceSet
+}
+
+// sourceSet holds the current value of every query, and who reads it.
+type sourceSet struct {
 	updated chan struct{} // receives after each attempt to read a source
 
 	mu      sync.Mutex
@@ -98,7 +104,7 @@ func NewStore(ctx context.Context, c *config.Config, login Login, logger hclog.L
 	m := c.Auth.Method
 	s := &Store{
 		login: login, client: client, config: c.Render, retries: c.Server.Retries, wait: [2]time.Duration{m.MinWait, m.MaxWait},
-		logger: logger, life: ctx, fatal: fatal, sources: map[string]*source{}, updated: make(chan struct{}, 1),
+		logger: logger, life: ctx, fatal: fatal, sourceSet: sourceSet{sources: map[string]*source{}, updated: make(chan struct{}, 1)},
 	}
 	s.mounts.forget()
 	return s, nil
@@ -125,7 +131,7 @@ func (s *Store) get(q query, r *reader) any {
 }
 
 // publish keeps an answer. Templates hear of it only if it is another one: they may hold a time, and run a command at each change.
-func (s *Store) publish(from *source, value any, place string) {
+func (s *sourceSet) publish(from *source, value any, place string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sum := fingerprint(value)
@@ -140,7 +146,7 @@ func (s *Store) publish(from *source, value any, place string) {
 }
 
 // tried records the outcome of an attempt, and wakes the readers. The mutex is held.
-func (s *Store) tried(from *source, fault error) {
+func (s *sourceSet) tried(from *source, fault error) {
 	from.fault, from.fetching = fault, false
 	from.tries++
 	for r := range from.readers {
@@ -151,7 +157,7 @@ func (s *Store) tried(from *source, fault error) {
 
 // missed records a failed attempt. It reports whether a secret has just disappeared that a list may have led to. The lists
 // are then read again, so that a template which ranges over them stops asking for it.
-func (s *Store) missed(from *source, err error) (relisting bool) {
+func (s *sourceSet) missed(from *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if from.value != nil && from.fault == nil && errors.As(err, new(absent)) {
