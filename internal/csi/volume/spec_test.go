@@ -38,7 +38,7 @@ func TestClass(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := fmt.Sprintf("%+v %s %s %s %v", s.Server, s.Mount, s.Role, s.Audience, warnings)
-	want := "{Address:https://there Namespace:team CACert: CAPath:/cas ClientCert:/crt ClientKey:/key ServerName:vault SkipVerify:true Retries:0 Fresh:[] Connections:<nil>} " +
+	want := "{Address:https://there Namespace:team CACert: CAPath:/cas ClientCert:/crt ClientKey:/key ServerName:vault SkipVerify:true Retries:0 NoRedirects:false Headers:map[] Fresh:[] Connections:<nil>} " +
 		"auth/other app a [there is no parameter usePodIdentity]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
