@@ -1,6 +1,18 @@
 package engine
 
-import "context"
+import (
+	"context"
+	"time"
+)
+
+// RoundUp splits t into the first whole Unix second that is not before it, as the due index needs, and the nanoseconds
+// by which t is earlier. time.Unix(unix, -early) is t again.
+func RoundUp(t time.Time) (unix, early int64) {
+	if t.Nanosecond() == 0 {
+		return t.Unix(), 0
+	}
+	return t.Unix() + 1, int64(time.Second) - int64(t.Nanosecond())
+}
 
 // Due is a mount's part of the due index: what ends by itself at a time. It is
 // written in the request's transaction and costs no memory and no timer.

@@ -172,6 +172,8 @@ type Response struct {
 	Raw *Raw
 	// TopLevel repeats the fields of Data beside it, as many sys/ paths do.
 	TopLevel bool
+	// Accessor identifies the credential in Data. A wrapped response shows it as wrapped_accessor.
+	Accessor string
 }
 
 // Raw is a body sent as it is.

@@ -136,7 +136,7 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, 
 	s := &secretID{Accessor: old.Accessor, Created: old.Created.UnixNano(), Updated: old.Updated.UnixNano(), TTL: int64(old.TTL / time.Second), Uses: uses,
 		CIDRs: old.CIDRs, TokenCIDRs: old.TokenCIDRs, Metadata: old.Metadata}
 	if !old.Expires.IsZero() {
-		s.Expires = old.Expires.Unix()
+		s.Expires, s.ExpiresEarly = engine.RoundUp(old.Expires)
 	}
 	if s.Uses < 0 || s.over(time.Now()) {
 		return nil

@@ -34,9 +34,13 @@ type secretID struct {
 	CIDRs      []string          `json:"cidrs,omitempty"`
 	TokenCIDRs []string          `json:"token_cidrs,omitempty"`
 	Metadata   map[string]string `json:"metadata,omitempty"`
+	// ExpiresEarly is the nanoseconds by which the exact expiry is before Expires; see engine.RoundUp.
+	ExpiresEarly int64 `json:"expires_early,omitempty"`
 }
 
-func (s *secretID) over(now time.Time) bool { return s.Expires != 0 && now.Unix() >= s.Expires }
+func (s *secretID) expiresAt() time.Time { return time.Unix(s.Expires, -s.ExpiresEarly) }
+
+func (s *secretID) over(now time.Time) bool { return s.Expires != 0 && !now.Before(s.expiresAt()) }
 
 func secretKey(uid, hash string) string       { return secretFolder + uid + "/" + hash }
 func accessorKey(uid, accessor string) string { return accessorFolder + uid + "/" + accessor }
@@ -128,7 +132,7 @@ func (ids *secretIDs) register(ctx context.Context, req *engine.Request, secret 
 	if s.Expires != 0 {
 		req.Due.Add(s.Expires, dueSecretID(r.UID, h))
 	}
-	return &engine.Response{Data: param.Show(&secretMade{secret, s.Accessor, s.TTL, s.Uses})}, nil
+	return &engine.Response{Data: param.Show(&secretMade{secret, s.Accessor, s.TTL, s.Uses}), Accessor: s.Accessor}, nil
 }
 
 // newSecretID is a secret id as the caller wants it and the role allows.
@@ -161,7 +165,7 @@ func (r *role) newSecretID(d engine.Data, mount engine.Mount) (*secretID, error)
 		s.TTL = min(s.TTL, limit)
 	}
 	if s.TTL > 0 {
-		s.Expires = now.Add(time.Second-1).Unix() + s.TTL
+		s.Expires, s.ExpiresEarly = engine.RoundUp(now.Add(time.Duration(s.TTL) * time.Second))
 	}
 	if err := r.checkCIDRs(w); err != nil {
 		return nil, err
@@ -292,14 +296,14 @@ func lookup(find finder) engine.Handler {
 		if err != nil || f.secretID == nil {
 			return nil, err
 		}
-		return &engine.Response{Data: param.Show(f.info())}, nil
+		return &engine.Response{Data: param.Show(f.info()), Accessor: f.Accessor}, nil
 	}
 }
 
 func (s *secretID) info() *secretInfo {
 	expires := time.Time{} // never, as Vault answers it
 	if s.Expires != 0 {
-		expires = time.Unix(s.Expires, 0)
+		expires = s.expiresAt()
 	}
 	stamp := func(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 	return &secretInfo{

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -29,10 +30,35 @@ type Lease struct {
 	Tries     int    `json:"tries,omitempty"` // failed attempts to end it
 	Error     string `json:"error,omitempty"` // of the last one
 	Quota     string `json:"quota,omitempty"` // the mark of what counts it
+	// The nanoseconds by which the exact times are before Issued, Renewed and Expires; see engine.RoundUp.
+	IssuedEarly  int64 `json:"issued_early,omitempty"`
+	RenewedEarly int64 `json:"renewed_early,omitempty"`
+	ExpiresEarly int64 `json:"expires_early,omitempty"`
+}
+
+// IssuedAt is the exact time at which the lease was issued.
+func (l *Lease) IssuedAt() time.Time { return time.Unix(l.Issued, -l.IssuedEarly) }
+
+// RenewedAt is the exact time of the last renewal, if Renewed is not 0.
+func (l *Lease) RenewedAt() time.Time { return time.Unix(l.Renewed, -l.RenewedEarly) }
+
+// ExpiresAt is the exact time at which the lease expires.
+func (l *Lease) ExpiresAt() time.Time { return time.Unix(l.Expires, -l.ExpiresEarly) }
+
+// expire moves the expiry to now, unless it is earlier.
+func (l *Lease) expire(now time.Time) {
+	if now.Unix() < l.Expires {
+		l.Expires, l.ExpiresEarly = now.Unix(), 0
+	}
+}
+
+// CappedWarning tells a client that a token or a lease got a shorter TTL than it asked for.
+func CappedWarning(asked, granted time.Duration) string {
+	return fmt.Sprintf("the TTL is capped at %s instead of %s, because of the maximum TTL of the token, role or mount", granted.Truncate(time.Second), asked)
 }
 
 // Over says whether the lease has ended, though its secret may still work.
-func (l *Lease) Over(now time.Time) bool { return now.Unix() >= l.Expires }
+func (l *Lease) Over(now time.Time) bool { return !now.Before(l.ExpiresAt()) }
 
 // Irrevocable says whether the lease could not be ended so often that it is
 // tried once a day only.
@@ -190,24 +216,26 @@ func (b *Book) Get(ctx context.Context, r storage.Reader, id string) (l *Lease, 
 	return l, "", nil
 }
 
-// Extend gives l a new end.
-func (b *Book) Extend(tx *storage.Tx, l *Lease, expires int64) error {
-	l.Expires, l.Renewed = expires, time.Now().Unix()
-	return b.put(tx, l, expires)
+// Extend renews l at now, for ttl.
+func (b *Book) Extend(tx *storage.Tx, l *Lease, now time.Time, ttl time.Duration) error {
+	l.Renewed, l.RenewedEarly = engine.RoundUp(now)
+	l.Expires, l.ExpiresEarly = engine.RoundUp(now.Add(ttl))
+	return b.put(tx, l, l.Expires)
 }
 
 // End has l ended as soon as may be, by whoever works its mount's queue off.
 func (b *Book) End(tx *storage.Tx, l *Lease) error {
-	now := time.Now().Unix()
+	now := time.Now()
 	tx.Delete(b.stuckKey(l.ID))
-	l.Expires, l.Tries = min(l.Expires, now), 0
-	return b.put(tx, l, now)
+	l.expire(now)
+	l.Tries = 0
+	return b.put(tx, l, now.Unix())
 }
 
 // Failed notes that l could not be ended, and when that is to be tried again.
 func (b *Book) Failed(tx *storage.Tx, l *Lease, cause error) error {
 	now := time.Now()
-	l.Expires = min(l.Expires, now.Unix())
+	l.expire(now)
 	l.Tries, l.Error = l.Tries+1, cause.Error()
 	if len(l.Error) > maxError {
 		l.Error = strings.ToValidUTF8(l.Error[:maxError], "")

@@ -78,7 +78,7 @@ func TestBookModel(t *testing.T) {
 						model[l.ID] = l
 						return err
 					case 1:
-						return b.Extend(tx, l, now+100)
+						return b.Extend(tx, l, time.Unix(now, 0), 100*time.Second)
 					case 2:
 						return b.End(tx, l)
 					case 3:

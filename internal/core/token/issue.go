@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -81,9 +83,6 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 	return t, raw, warnings, s.put(tx, t)
 }
 
-// wholeUnix is now, rounded up: a token never lives shorter than it was granted, and less than a second longer.
-func wholeUnix(now time.Time) int64 { return now.Add(time.Second - 1).Unix() }
-
 // whole is d in seconds, rounded up; the longest duration there is does not overflow.
 func whole(d time.Duration) int64 {
 	n := int64(d / time.Second)
@@ -102,7 +101,7 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 	}
 	if spec.ExplicitMaxTTL > 0 {
 		if spec.ExplicitMaxTTL > spec.Mount.MaxTTL && spec.Period == 0 {
-			warnings = append(warnings, fmt.Sprintf("Explicit max TTL of %q is greater than system/mount allowed value; value is being capped to %q", spec.ExplicitMaxTTL, spec.Mount.MaxTTL))
+			warnings = append(warnings, fmt.Sprintf("explicit_max_ttl is %s, but the mount's max_lease_ttl expires the token after %s: tune the auth mount to allow more", spec.ExplicitMaxTTL, spec.Mount.MaxTTL))
 		}
 		limit = min(limit, spec.ExplicitMaxTTL)
 	}
@@ -115,17 +114,20 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 	}
 	if ttl > limit {
 		if spec.Period == 0 {
-			warnings = append(warnings, fmt.Sprintf("TTL of %q exceeded the effective max_ttl of %q; TTL value is capped accordingly", ttl, limit))
+			warnings = append(warnings, lease.CappedWarning(ttl, limit))
 		}
 		ttl = limit
 	}
 	t.TTL, t.Max = whole(ttl), whole(limit)
-	t.Created = wholeUnix(now) // so that a token lives neither longer nor shorter than between its times
-	t.Expires = t.Created + t.TTL
+	t.Created, t.CreatedEarly = engine.RoundUp(now)
+	t.Expires, t.ExpiresEarly = t.Created+t.TTL, t.CreatedEarly
 	return warnings
 }
 
-func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
+// seconds is n seconds as a duration. It does not overflow for what whole returns.
+func seconds(n int64) time.Duration {
+	return time.Duration(min(n, math.MaxInt64/int64(time.Second))) * time.Second
+}
 
 // Policies brings a list of policy names to the form a token carries: lower
 // case, sorted, each once, "default" added unless refused; root stands alone.

@@ -54,6 +54,10 @@ type Token struct {
 	Quota       string `json:"quota,omitempty"`      // the mark of what counts it; see Counter
 	HasLeases   bool   `json:"has_leases,omitempty"` // the same, of secrets lent to it
 	Type        string `json:"type,omitempty"`       // Batch; nothing: a service token
+	// The nanoseconds by which the exact times are before Created, Renewed and Expires; see engine.RoundUp.
+	CreatedEarly int64 `json:"created_early,omitempty"`
+	RenewedEarly int64 `json:"renewed_early,omitempty"`
+	ExpiresEarly int64 `json:"expires_early,omitempty"`
 }
 
 // Kind is the token's type.
@@ -67,21 +71,30 @@ func (t *Token) Kind() string {
 // Root says whether the token may do everything.
 func (t *Token) Root() bool { return len(t.Policies) == 1 && t.Policies[0] == "root" }
 
-// Left is the token's remaining life, 0 if it never expires.
+// CreatedAt is the exact time at which the token was created.
+func (t *Token) CreatedAt() time.Time { return time.Unix(t.Created, -t.CreatedEarly) }
+
+// RenewedAt is the exact time of the last renewal, if Renewed is not 0.
+func (t *Token) RenewedAt() time.Time { return time.Unix(t.Renewed, -t.RenewedEarly) }
+
+// ExpiresAt is the exact time at which the token expires, if Expires is not 0.
+func (t *Token) ExpiresAt() time.Time { return time.Unix(t.Expires, -t.ExpiresEarly) }
+
+// Left is the token's remaining lifetime, or 0 if it never expires.
 func (t *Token) Left(now time.Time) time.Duration {
 	if t.Expires == 0 {
 		return 0
 	}
-	return max(0, time.Unix(t.Expires, 0).Sub(now).Truncate(time.Second))
+	return max(0, t.ExpiresAt().Sub(now))
 }
 
-// Granted is the life that the token was last given, at its making or its renewal; 0 if it never expires.
+// Granted is the TTL from the token's creation or last renewal, rounded down to seconds; 0 if it never expires.
 func (t *Token) Granted() time.Duration {
 	switch {
 	case t.Expires == 0:
 		return 0
 	case t.Renewed != 0:
-		return seconds(t.Expires - t.Renewed)
+		return t.ExpiresAt().Sub(t.RenewedAt()).Truncate(time.Second)
 	}
 	return seconds(t.TTL)
 }
@@ -101,7 +114,7 @@ func parseCIDR(text string) (netip.Prefix, error) {
 	return netip.ParsePrefix(text)
 }
 
-func (t *Token) over(now time.Time) bool { return t.Expires != 0 && now.Unix() >= t.Expires }
+func (t *Token) over(now time.Time) bool { return t.Expires != 0 && !now.Before(t.ExpiresAt()) }
 
 // ErrInvalid: there is no such token, or it has ended. The text is what clients match.
 var ErrInvalid error = &engine.Error{Kind: engine.Denied, Text: "2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}

@@ -237,7 +237,7 @@ func TestNoTokenTwice(t *testing.T) {
 	s, store := open(t)
 	spec := Spec{Raw: "chosen", Mount: engine.Mount{UUID: "m", DefaultTTL: time.Hour, MaxTTL: 24 * time.Hour}}
 	s.issue(t, store, spec)
-	if _, _, _, err := s.Issue(t.Context(), storage.Begin(store), spec); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "duplicate ID") {
+	if _, _, _, err := s.Issue(t.Context(), storage.Begin(store), spec); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a chosen ID: %v", err)
 	}
 	for _, spec.Raw = range []string{"", "another"} {

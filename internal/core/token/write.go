@@ -1,11 +1,12 @@
 package token
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -17,7 +18,7 @@ func (s *Records) vacant(ctx context.Context, tx *storage.Tx, id string, chosen 
 	}
 	version, err := tx.Version(ctx, s.recordKey(id))
 	if err == nil && version != 0 {
-		err = engine.Invalidf("cannot create a token with a duplicate ID")
+		err = engine.Invalidf("a token with this id already exists: choose another, or leave id out")
 	}
 	return err
 }
@@ -72,28 +73,27 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	if !t.Renewable || t.Expires == 0 {
 		return nil, nil, engine.Invalidf("lease is not renewable")
 	}
-	now := wholeUnix(time.Now())
+	now := time.Now()
 	next := *t
-	ttl := whole(increment)
-	if ttl == 0 {
-		ttl = t.TTL
-	}
+	ttl := seconds(cmp.Or(whole(increment), t.TTL))
+	age := now.Sub(t.CreatedAt())
 	var warnings []string
 	if t.Period > 0 {
-		ttl = min(t.Period, t.Max)
-	} else if left := t.Created + t.Max - now; ttl > left {
-		if increment > 0 { // nobody who asks for nothing needs to hear that it was capped
-			warnings = append(warnings, fmt.Sprintf("TTL of %q exceeded the effective max_ttl of %q; TTL value is capped accordingly", seconds(ttl), seconds(left)))
+		ttl = seconds(min(t.Period, t.Max))
+	} else if left := seconds(t.Max) - age; ttl > left {
+		if increment > 0 { // a caller who asked for no TTL needs no warning
+			warnings = append(warnings, lease.CappedWarning(increment, left))
 		}
 		ttl = left
 	}
 	if t.ExplicitMaxTTL > 0 {
-		ttl = min(ttl, t.Created+t.ExplicitMaxTTL-now)
+		ttl = min(ttl, seconds(t.ExplicitMaxTTL)-age)
 	}
 	if ttl < 0 { // a limit was lowered, or is lower here than on the server that the token was imported from
 		return nil, nil, engine.Invalidf("the token is past its maximum TTL, so it cannot be renewed: log in again before it expires")
 	}
-	next.Expires, next.Renewed = now+ttl, now
+	next.Renewed, next.RenewedEarly = engine.RoundUp(now)
+	next.Expires, next.ExpiresEarly = engine.RoundUp(now.Add(ttl))
 	tx.Delete(s.dueKey(t.Expires, t.ID))
 	tx.Put(s.dueKey(next.Expires, t.ID), nil)
 	return &next, warnings, storage.PutJSON(tx, s.recordKey(t.ID), next)

@@ -116,7 +116,7 @@ func authOf(t *token.Token, raw string) *audit.Auth {
 	return &audit.Auth{
 		ClientToken: raw, Accessor: t.Accessor, DisplayName: t.DisplayName, Policies: t.Policies, TokenPolicies: t.Policies, Metadata: t.Meta,
 		NoDefaultPolicy: !t.Root() && !slices.Contains(t.Policies, "default"),
-		TokenType:       kind, TokenTTL: time.Duration(t.TTL) * time.Second, TokenIssueTime: time.Unix(t.Created, 0), RemainingUses: t.Uses,
+		TokenType:       kind, TokenTTL: time.Duration(t.TTL) * time.Second, TokenIssueTime: t.CreatedAt(), RemainingUses: t.Uses,
 	}
 }
 

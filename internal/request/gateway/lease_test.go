@@ -341,7 +341,7 @@ func TestLastUseBorrowsNothing(t *testing.T) {
 	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		twice, _ := s.Create(s.Root, "create", `{"policies":"borrower","num_uses":2}`)
 		s.Borrow(twice, `{}`)
-		s.Fails(engine.Invalid, "token had one use left", twice, engine.Update, "db/creds/app", `{}`)
+		s.Fails(engine.Invalid, "last use", twice, engine.Update, "db/creds/app", `{}`)
 		activetest.Settle()
 		if len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
 			t.Errorf("alive %v, left %v", w.Alive(), leaseKeys(s))

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -33,7 +32,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	}
 	owner, err := v.Home.Tokens.Lend(ctx, v.Tx, v.Token, v.Namespace)
 	if err == token.ErrInvalid {
-		return engine.Invalidf("Secret cannot be returned; token had one use left, so leased credentials were immediately revoked.")
+		return engine.Invalidf("no secret was issued: this request is the token's last use, and a lease is revoked with its token. Give the token one more use (num_uses)")
 	}
 	if err != nil {
 		return err
@@ -44,14 +43,15 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 		limit = min(limit, asked.MaxTTL)
 	}
 	if v.Token.Type == token.Batch { // it cannot be ended, so its leases do not outlive it
-		limit = min(limit, v.Token.Left(now))
+		limit = min(limit, v.Token.Left(now).Truncate(time.Second))
 	}
 	ttl, warning := capped(asked.TTL, v.Mount.Mount.DefaultTTL, limit)
 	if warning != "" {
 		out.Warnings = append(out.Warnings, warning)
 	}
-	rec := &lease.Lease{Mount: v.Mount.Entry.UUID, Owner: owner, Issued: now.Unix(), Expires: now.Unix() + seconds(ttl), TTL: seconds(ttl), Max: seconds(limit),
-		Renewable: asked.Renewable, Revoke: asked.Revoke}
+	rec := &lease.Lease{Mount: v.Mount.Entry.UUID, Owner: owner, TTL: seconds(ttl), Max: seconds(limit), Renewable: asked.Renewable, Revoke: asked.Revoke}
+	rec.Issued, rec.IssuedEarly = engine.RoundUp(now)
+	rec.Expires, rec.ExpiresEarly = rec.Issued+rec.TTL, rec.IssuedEarly
 	path := strings.TrimSuffix(v.path, "/")
 	if l.counter != nil {
 		if rec.Quota, err = l.counter.Hold(ctx, v.Tx, v.Here.Path, v.Mount.Entry.Path, path, ""); err != nil {
@@ -73,7 +73,7 @@ func capped(asked, usual, limit time.Duration) (time.Duration, string) {
 	case asked == 0:
 		return min(usual, limit), ""
 	case asked > limit:
-		return limit, fmt.Sprintf("TTL of %q exceeded the effective max_ttl of %q; TTL value is capped accordingly", asked, limit)
+		return limit, lease.CappedWarning(asked, limit)
 	}
 	return asked, ""
 }

@@ -17,7 +17,7 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 	if !rec.Renewable {
 		return nil, engine.Invalidf("lease is not renewable")
 	}
-	left := time.Duration(rec.Issued+rec.Max-now.Unix()) * time.Second
+	left := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly).Sub(now)
 	ttl, warning := capped(increment, time.Duration(rec.TTL)*time.Second, left)
 	m := in.Routing.ByUUID(rec.Mount)
 	if m == nil {
@@ -38,5 +38,5 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 	if warning != "" {
 		warnings = append(warnings, warning)
 	}
-	return warnings, lease.Open(in.Here.ID).Extend(tx, rec, now.Unix()+seconds(ttl))
+	return warnings, lease.Open(in.Here.ID).Extend(tx, rec, now, ttl)
 }

@@ -127,7 +127,8 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.WrapInfo = &call.WrapInfo{Token: raw, Accessor: t.Accessor, TTL: time.Duration(t.TTL) * time.Second, Created: time.Unix(t.Created, 0).UTC(), Path: t.Path}
+	out.WrapInfo = &call.WrapInfo{Token: raw, Accessor: t.Accessor, TTL: time.Duration(t.TTL) * time.Second, Created: t.CreatedAt().UTC(), Path: t.Path,
+		WrappedAccessor: out.Accessor}
 	if out.Auth != nil {
 		out.WrapInfo.WrappedAccessor = out.Auth.Token.Accessor
 	}

@@ -236,13 +236,13 @@ func since(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil
 	}
-	first := c.Token.Created
+	first := c.Token.CreatedAt().Unix()
 	for t, err := range c.Home.Tokens.Line(ctx, c.Tx, c.Token) {
 		if err != nil {
 			return 0, err
 		}
 		if t.EntityID == c.Token.EntityID {
-			first = min(first, t.Created)
+			first = min(first, t.CreatedAt().Unix())
 		}
 	}
 	return first, nil

@@ -128,21 +128,22 @@ func lookupLease(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 		if err != nil {
 			return nil, err
 		}
-		l = &lease.Lease{Issued: t.Created, Renewed: t.Renewed, Expires: t.Expires, Renewable: t.Renewable}
+		l = &lease.Lease{Issued: t.Created, Renewed: t.Renewed, Expires: t.Expires, Renewable: t.Renewable,
+			IssuedEarly: t.CreatedEarly, RenewedEarly: t.RenewedEarly, ExpiresEarly: t.ExpiresEarly}
 	}
 	if l == nil || l.Over(now) {
 		return nil, engine.Invalidf("invalid lease")
 	}
 	var renewed any
 	if l.Renewed != 0 {
-		renewed = stamp(l.Renewed)
+		renewed = stamp(l.RenewedAt())
 	}
-	return &engine.Response{TopLevel: true, Data: map[string]any{"id": id, "issue_time": stamp(l.Issued), "expire_time": stamp(l.Expires),
-		"last_renewal": renewed, "renewable": l.Renewable, "ttl": max(0, l.Expires-now.Unix())}}, nil
+	return &engine.Response{TopLevel: true, Data: map[string]any{"id": id, "issue_time": stamp(l.IssuedAt()), "expire_time": stamp(l.ExpiresAt()),
+		"last_renewal": renewed, "renewable": l.Renewable, "ttl": int64(l.ExpiresAt().Sub(now).Round(time.Second) / time.Second)}}, nil
 }
 
-// stamp is a time as answers show it.
-func stamp(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.RFC3339Nano) }
+// stamp formats a time for a response.
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 func listLeases(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	prefix := req.Data.String("prefix")
@@ -181,7 +182,7 @@ func (r leaseRoutes) renewLease(ctx context.Context, c *call.Call, req *engine.R
 		return nil, err
 	}
 	c.LeaseID = id
-	return &engine.Response{Warnings: warnings, Lease: &engine.Lease{TTL: time.Duration(l.Expires-l.Renewed) * time.Second, Renewable: l.Renewable}}, nil
+	return &engine.Response{Warnings: warnings, Lease: &engine.Lease{TTL: l.ExpiresAt().Sub(l.RenewedAt()).Truncate(time.Second), Renewable: l.Renewable}}, nil
 }
 
 // revokeLease succeeds if there is no such lease, because the lease has ended then.

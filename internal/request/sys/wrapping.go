@@ -89,6 +89,6 @@ func lookupWrapping(ctx context.Context, c *call.Call, req *engine.Request) (*en
 		return nil, err
 	}
 	return &engine.Response{Data: map[string]any{
-		"creation_path": t.Path, "creation_time": time.Unix(t.Created, 0).UTC().Format(time.RFC3339Nano), "creation_ttl": t.TTL,
+		"creation_path": t.Path, "creation_time": stamp(t.CreatedAt()), "creation_ttl": t.TTL,
 	}}, nil
 }

@@ -120,17 +120,17 @@ func lookup(find Finder) call.Handler {
 func show(t *token.Token, raw string) map[string]any {
 	var expire any
 	if t.Expires != 0 {
-		expire = time.Unix(t.Expires, 0).UTC().Format(time.RFC3339Nano)
+		expire = t.ExpiresAt().UTC().Format(time.RFC3339Nano)
 	}
 	var meta any
 	if len(t.Meta) > 0 {
 		meta = t.Meta
 	}
 	out := map[string]any{
-		"accessor": t.Accessor, "creation_time": t.Created, "creation_ttl": t.TTL, "display_name": t.DisplayName,
+		"accessor": t.Accessor, "creation_time": t.CreatedAt().Unix(), "creation_ttl": t.TTL, "display_name": t.DisplayName,
 		"expire_time": expire, "explicit_max_ttl": t.ExplicitMaxTTL, "id": raw, "meta": meta, "num_uses": t.Uses,
 		"orphan": t.Parent == "", "path": t.Path, "policies": t.Policies, "renewable": t.Renewable,
-		"ttl": int64(t.Left(time.Now()) / time.Second), "type": t.Kind(), "issue_time": time.Unix(t.Created, 0).UTC().Format(time.RFC3339Nano),
+		"ttl": int64(t.Left(time.Now()).Round(time.Second) / time.Second), "type": t.Kind(), "issue_time": t.CreatedAt().UTC().Format(time.RFC3339Nano),
 	}
 	if t.Expires == 0 {
 		delete(out, "issue_time")
@@ -143,7 +143,7 @@ func show(t *token.Token, raw string) map[string]any {
 		out["role"] = t.Role
 	}
 	if t.Renewed > 0 {
-		out["last_renewal"], out["last_renewal_time"] = time.Unix(t.Renewed, 0).UTC().Format(time.RFC3339Nano), t.Renewed
+		out["last_renewal"], out["last_renewal_time"] = t.RenewedAt().UTC().Format(time.RFC3339Nano), t.RenewedAt().Unix()
 	}
 	if len(t.BoundCIDRs) > 0 {
 		out["bound_cidrs"] = t.BoundCIDRs
