@@ -45,6 +45,13 @@ type Field struct {
 	Enum []string
 	// Of is the parameter that this is a former name of. A policy's rules for either hold for both.
 	Of string
+	// Zero is a word that a number or duration accepts for 0, such as "system".
+	Zero string
+}
+
+// IsZeroWord reports whether the JSON value raw is f.Zero.
+func (f Field) IsZeroWord(raw json.RawMessage) bool {
+	return f.Zero != "" && len(raw) > 0 && textOf(raw) == f.Zero
 }
 
 // Data holds a request's parameters in their Go forms: string, int64, bool,
@@ -156,6 +163,9 @@ func (d *Data) decodeBody(body []byte) (unknown []string, err error) {
 
 // set converts raw to the field's type.
 func (d *Data) set(f Field, raw json.RawMessage) error {
+	if f.IsZeroWord(raw) {
+		raw = json.RawMessage("0")
+	}
 	v, err := convert(f.Type, raw)
 	if f.Default == true && string(raw) == `""` {
 		// Most such flags are checks, such as bind_secret_id. A script's unset variable must not turn one off.

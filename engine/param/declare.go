@@ -132,7 +132,7 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	}
 	old := f.Tag.Get("old")
 	p := &parameter{tag: f.Tag, options: options[1:], old: old, takesOld: old != ""}
-	p.Field = engine.Field{Name: name, Help: f.Tag.Get("help"), Required: p.is("required"), Of: f.Tag.Get("of")}
+	p.Field = engine.Field{Name: name, Help: f.Tag.Get("help"), Required: p.is("required"), Of: f.Tag.Get("of"), Zero: f.Tag.Get("zero")}
 	if err := p.setType(f.Type); err != nil {
 		return nil, err
 	}

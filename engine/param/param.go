@@ -15,6 +15,7 @@
 //	default:"…"           the value in New, and engine.Field.Default
 //	old:"…"               a former name that is taken as well; on a struct, the former names of its parameters that are taken, or "-"
 //	of:"…"                engine.Field.Of, for a former name that has a field of its own
+//	zero:"…"              engine.Field.Zero
 //	answer:"…"            the parameter's description in answers
 //	enum, api             what they are to schema.Book.Of; enum is engine.Field.Enum too
 //

@@ -156,7 +156,7 @@ func (s *Store) Put(tx *storage.Tx, name, text string) error {
 	case name == "" || strings.Contains(name, ",") || strings.TrimSpace(name) != name || strings.HasSuffix(name, "/"):
 		return engine.Invalidf("policy name %q must not be empty, hold ',', begin or end with a space, or end with '/'", name)
 	case strings.TrimSpace(text) == "":
-		return engine.Invalidf("'policy' parameter not supplied or empty")
+		return engine.Invalidf("the policy is empty: send its rules, in HCL or JSON, in the parameter \"policy\"")
 	}
 	if _, err := policy.Parse(name, text); err != nil {
 		return engine.Invalidf("failed to parse policy: %v", err)

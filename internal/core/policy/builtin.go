@@ -112,7 +112,10 @@ func Current(name, text string) string {
 // WrappingText its text. It is built in: nobody can change or assign it.
 const (
 	ResponseWrapping = "response-wrapping"
-	WrappingText     = `path "sys/wrapping/unwrap" {
+	WrappingText     = `path "cubbyhole/response" {
+  capabilities = ["read"]
+}
+path "sys/wrapping/unwrap" {
   capabilities = ["update"]
 }
 `
@@ -120,5 +123,5 @@ const (
 
 // Wrapping is the policy WrappingText.
 func Wrapping() *Policy {
-	return &Policy{Name: ResponseWrapping, Rules: []Rule{{Path: "sys/wrapping/unwrap", Line: 1, Capabilities: Update}}}
+	return &Policy{Name: ResponseWrapping, Rules: []Rule{{Path: "cubbyhole/response", Line: 1, Capabilities: Read}, {Path: "sys/wrapping/unwrap", Line: 4, Capabilities: Update}}}
 }

@@ -16,6 +16,7 @@ type Param struct {
 	Same  []string    // further names of the same parameter
 	// Paging marks "after" and "limit" of a list. They grant nothing, so only a rule that names them applies.
 	Paging bool
+	Zero   bool // Value is the field's word for 0; see engine.Field.Zero
 }
 
 // hasRequired reports whether params has all of the rule's required parameters.
@@ -101,6 +102,16 @@ func denies(values []any, p Param) bool {
 		if among(values, e) {
 			return true
 		}
+	}
+	if text, ok := given.(string); ok { // as in Vault, whatever the type: a handler, or whoever reads the value later, may split it
+		for part := range strings.SplitSeq(text, ",") {
+			if among(values, strings.TrimSpace(part)) {
+				return true
+			}
+		}
+	}
+	if p.Zero {
+		p.Value = json.RawMessage("0")
 	}
 	for _, text := range p.Type.Texts(p.Value) {
 		for _, v := range values {

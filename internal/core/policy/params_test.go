@@ -24,7 +24,9 @@ func TestConstraintsHoldForWhatIsUnderstood(t *testing.T) {
 		{denied, `["admin"]`, `["admin "]`, engine.StringList, false},
 		{denied, `["admin"]`, `["default","administrator"]`, engine.StringList, true},
 		{denied, `["admin*"]`, `"default,administrator"`, engine.StringList, false},
-		{denied, `["admin"]`, `"default,admin"`, engine.String, true}, // one text, with a comma
+		{denied, `["admin"]`, `"default,admin"`, engine.String, false}, // split as in Vault, whatever the type
+		{denied, `["admin"]`, `"default, admin"`, engine.Any, false},
+		{denied, `["admin"]`, `"default,admins"`, engine.Any, true},
 		{denied, `["admin"]`, `"Admin"`, engine.Name, false},
 		{denied, `[false]`, `"f"`, engine.Bool, false},
 		{denied, `["false"]`, `0`, engine.Bool, false},

@@ -110,8 +110,6 @@ func checkPath(path string) (string, error) {
 		return "", fmt.Errorf("the path is empty; write \"*\" for every path")
 	case strings.Contains(path, "+*"):
 		return "", fmt.Errorf("\"+*\" is not a pattern; end with \"+\" for one segment or with \"*\" for any rest")
-	case strings.Contains(strings.TrimSuffix(path, "*"), "*"):
-		return "", fmt.Errorf("\"*\" is only allowed as the last character; use \"+\" for one whole segment")
 	}
 	return path, nil
 }

@@ -23,7 +23,7 @@ type Policy struct {
 // Rule is what a policy says of one path.
 type Rule struct {
 	// Path has no leading slash. A last "*" stands for any rest, a segment "+"
-	// for any one segment; a path without either is exact.
+	// for any one segment; a path without either is exact. Any other "*" is a literal.
 	Path         string
 	Line         int // where it first appears in the text, from 1
 	Capabilities Capability

@@ -40,7 +40,7 @@ func Salvage(name, text string) Salvaged {
 func (s *Salvaged) decodeRule(entry item) (Rule, error) {
 	path, template, err := checkTemplate(entry.key)
 	if err != nil {
-		// Vault reads a "*" before the end of a path as an ordinary character, and so does ACL.
+		// An empty path, or one with a stray "}}", is a literal in Vault.
 		if strings.Contains(entry.key, "{{") || strings.Contains(entry.key, "+*") {
 			return Rule{}, err
 		}

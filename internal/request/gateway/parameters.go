@@ -45,7 +45,7 @@ func typedParameter(fields []engine.Field, name string, value json.RawMessage) p
 	for _, f := range fields {
 		switch {
 		case f.Name == name:
-			p.Type = f.Type
+			p.Type, p.Zero = f.Type, f.IsZeroWord(value)
 			if f.Of != "" {
 				p.Same = append(p.Same, f.Of)
 			}

@@ -77,8 +77,8 @@ func writePolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	if err := c.ACLs.Put(c.Tx, name, text); err != nil {
 		return nil, err
 	}
-	if p, err := policy.Parse(name, text); err == nil && len(p.Rules) == 0 {
-		return &engine.Response{Warnings: []string{"the policy allows nothing: it has no path \"…\" { … } block"}}, nil
+	if warnings := policy.Salvage(name, text).Warnings(); len(warnings) > 0 {
+		return &engine.Response{Warnings: warnings}, nil
 	}
 	return nil, nil
 }
