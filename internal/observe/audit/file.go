@@ -25,6 +25,8 @@ type file struct {
 	denied  []string    // folders
 	within  string      // a folder that it may not leave, and in which missing ones are made; "": anywhere
 
+	mayCreateDir bool // the file's directory, once
+
 	f      *os.File
 	plain  bool // f is a regular file
 	looked time.Time
@@ -58,7 +60,7 @@ func (l *Log) fileSink(o *options, trusted bool) sink {
 	if err != nil {
 		o.fail("file_path: %w", err)
 	}
-	f := &file{path: absolute, mode: mode, trusted: trusted, denied: programFolders(l.options.Forbidden)}
+	f := &file{path: absolute, mode: mode, trusted: trusted, mayCreateDir: !trusted, denied: programFolders(l.options.Forbidden)}
 	if !trusted {
 		if f.within = l.options.folderOf(absolute); f.within == "" && !l.options.AllowAPI {
 			o.fail("file_path is in none of this server's audit_directories")
@@ -100,12 +102,12 @@ func (f *file) settle() error {
 	return nil
 }
 
-// check refuses a path in a denied folder, links followed.
+// check refuses a path in a denied directory, links followed.
 func (f *file) check() error {
 	if err := f.settle(); err != nil {
 		return err
 	}
-	folder, err := filepath.EvalSymlinks(filepath.Dir(f.path))
+	folder, missing, err := resolveDir(filepath.Dir(f.path), f.mayCreateDir)
 	if err != nil {
 		return fmt.Errorf("the folder of file_path cannot be used: %w", cause(err))
 	}
@@ -126,7 +128,24 @@ func (f *file) check() error {
 			return errors.New("file_path is in a folder of programs, configuration or the server's data: choose a folder of its own, such as /var/log/strongroom")
 		}
 	}
+	f.mayCreateDir = false // if it disappears later, its volume may be gone
+	if missing {
+		if err := os.Mkdir(folder, 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
+			return fmt.Errorf("the directory of file_path cannot be created: %w", cause(err))
+		}
+	}
 	return nil
+}
+
+// resolveDir follows the symbolic links in dir. Its last element mayBeMissing, unless that is hidden: programs
+// read their configuration from directories such as ~/.ssh.
+func resolveDir(dir string, mayBeMissing bool) (resolved string, missing bool, err error) {
+	if _, err := os.Lstat(dir); !mayBeMissing || !errors.Is(err, fs.ErrNotExist) || strings.HasPrefix(filepath.Base(dir), ".") {
+		resolved, err = filepath.EvalSymlinks(dir)
+		return resolved, false, err
+	}
+	parent, err := filepath.EvalSymlinks(filepath.Dir(dir))
+	return filepath.Join(parent, filepath.Base(dir)), true, err
 }
 
 // cause is err without the path, which its reader has given.

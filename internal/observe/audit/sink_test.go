@@ -177,7 +177,9 @@ func TestLessonAuditPathsNeverIntoExecutableOrPluginFolders(t *testing.T) {
 		{filepath.Join(logs, "ours.log"), "", "", "symbolic link"},
 		{filepath.Join(logs, "pipe"), "", "-", "cannot be appended to"}, // trusted, it waits for a reader
 		{"/dev/full", "", "", "no ordinary file"},
-		{filepath.Join(dir, "missing", "x"), "", "folder of file_path", "folder of file_path"},
+		{filepath.Join(logs, "missing", "x"), "", "-", ""},
+		{filepath.Join(logs, "two", "missing", "x"), "", "folder of file_path", "folder of file_path"},
+		{filepath.Join(logs, ".ssh", "x"), "", "folder of file_path", "folder of file_path"},
 		{"", "", "file_path is needed", "file_path is needed"},
 		{"stdout", "", "", ""},
 		{"discard", "", "", ""},
