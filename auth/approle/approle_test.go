@@ -341,17 +341,18 @@ func TestSecretIDExpires(t *testing.T) {
 		f.must(engine.Create, "role/r", object{"secret_id_ttl": "1h"})
 		id := f.roleID("r")
 		s := f.secretID("r", nil)
+		time.Sleep(300 * time.Millisecond)
 		short := f.secretID("r", object{"ttl": 60})
-		time.Sleep(59 * time.Second)
+		time.Sleep(time.Minute - time.Nanosecond)
 		if _, err := f.login(id, short["secret_id"]); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Second)
+		time.Sleep(time.Nanosecond)
 		if _, err := f.login(id, short["secret_id"]); !engine.IsBadLogin(err) {
 			t.Errorf("after its time: %v", err)
 		}
 		f.fails(engine.Update, "role/r/secret-id-accessor/lookup", object{"secret_id_accessor": short["secret_id_accessor"]}, "failed to find")
-		if n := f.Expire(time.Now()); n != 1 {
+		if n := f.Expire(time.Now().Add(time.Second)); n != 1 {
 			t.Errorf("%d items were due", n)
 		}
 		if got := f.must(engine.List, "role/r/secret-id", nil)["keys"]; !reflect.DeepEqual(got, []string{s["secret_id_accessor"].(string)}) {

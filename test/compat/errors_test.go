@@ -28,7 +28,7 @@ path "secret/data/deny" { capabilities = ["deny"] }`).Token()
 		{"only read", limited, "POST", "secret/data/app", `{"data":{}}`, 403, []string{"1 error occurred:\n\t* permission denied\n\n"}},
 		{"nothing there", limited, "GET", "secret/data/app", "", 404, []string{}},
 		{"nothing to list", "root", "LIST", "secret/metadata/none", "", 404, []string{}},
-		{"no such mount", "root", "GET", "none/app", "", 404, []string{`no handler for route "none/app". route entry not found.`}},
+		{"no such mount", "root", "GET", "none/app", "", 404, []string{`no handler for route "none/app": nothing is mounted there. Check the path and the namespace`}},
 		{"no such mount, as anybody", limited, "GET", "none/app", "", 403, []string{"1 error occurred:\n\t* permission denied\n\n"}},
 		{"unsupported operation", "root", "DELETE", "sys/policies/acl", "", 405, []string{"unsupported operation"}},
 		{"not JSON", "root", "POST", "secret/data/app", `{"data"`, 400, []string{"failed to parse JSON input"}},

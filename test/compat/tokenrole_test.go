@@ -34,7 +34,7 @@ func TestGoClientTokenRoles(t *testing.T) {
 		t.Errorf("lookup: %v", data)
 	}
 	_, err := maker.Auth().Token().CreateWithRole(&api.TokenCreateRequest{Policies: []string{"prod"}}, "nomad")
-	refused(t, err, 400, "must be subset of the role's allowed policies")
+	refused(t, err, 400, "the role does not allow the policy")
 	_, err = root.Auth().Token().CreateWithRole(&api.TokenCreateRequest{}, "none")
 	refused(t, err, 400, "unknown role none")
 	if err := root.Sys().RevokePrefix("auth/token/create/nomad/v1"); err != nil {

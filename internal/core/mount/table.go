@@ -38,13 +38,15 @@ type Entry struct {
 	Entropy     bool              `json:"external_entropy_access,omitempty"`
 	Config      Config            `json:"config"`
 	Upgraded    int64             `json:"upgraded,omitempty"` // see engine.Mount
+	// Generic marks a KV mount that was enabled by the old type name "generic". sys/mounts reports that name, or Terraform would replace the mount.
+	Generic bool `json:"generic,omitempty"`
 }
 
 // Config is what tuning changes. Durations are in seconds; 0 means the
 // server's own.
 type Config struct {
-	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" help:"Lease time when none is asked; 0 or system is the server's."`
-	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" help:"Longest lease time; 0 or system is the server's."`
+	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" zero:"system" help:"Lease time when none is asked; 0 or system is the server's."`
+	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" zero:"system" help:"Longest lease time; 0 or system is the server's."`
 	ForceNoCache              bool     `json:"force_no_cache" help:"Kept for compatibility."`
 	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"unauth or hidden."` // or ""
 	TokenType                 string   `json:"token_type,omitempty" help:"Type of the tokens an auth method issues."`
@@ -52,6 +54,7 @@ type Config struct {
 	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that audit shows in plain."`
 	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty" help:"Request headers given to the engine."`
 	AllowedResponseHeaders    []string `json:"allowed_response_headers,omitempty" help:"Response headers the engine may set."`
+	TrimTrailingSlashes       bool     `json:"trim_request_trailing_slashes,omitempty" help:"Ignore a slash at the end of a write's path."`
 
 	UserLockout *UserLockout `json:"user_lockout,omitempty" param:"-"` // of an auth method
 }

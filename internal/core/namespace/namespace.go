@@ -226,7 +226,7 @@ func (t *Tree) Refusal(n *Namespace, unlocks bool) error {
 		case a.Deleting:
 			return engine.Errorf(engine.NotFound, "the namespace %q is being deleted", a.Path)
 		case a.Locked && !unlocks:
-			return engine.Errorf(engine.Unavailable, "API access to this namespace has been locked by an administrator - %q must be unlocked to gain access.", a.Path)
+			return engine.Errorf(engine.Unavailable, "the namespace %q is locked: an administrator can open it with \"vault namespace unlock\"", a.Path)
 		}
 	}
 	return nil

@@ -97,9 +97,31 @@ func (s *Records) ByAccessor(ctx context.Context, tx *storage.Tx, accessor strin
 	return s.ByID(ctx, tx, string(e.Value), mounts)
 }
 
-// Accessors lists the accessors of all tokens, greater than after, at most limit (0: all).
-func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, limit int) ([]string, error) {
-	return tx.View(s.prefix+"accessor/").List(ctx, "", after, limit)
+// Accessors lists the accessors of valid tokens, greater than after, at most limit (0: all). The index also has
+// those of tokens that have expired or lost their parent, until the sweep reaches them.
+func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, limit int, mounts Mounts) ([]string, error) {
+	var valid []string
+	for {
+		page, err := tx.View(s.prefix+"accessor/").List(ctx, "", after, limit)
+		if err != nil {
+			return nil, err
+		}
+		for _, accessor := range page {
+			// In a transaction of its own, so that tx does not collect a condition for every token.
+			if _, err := s.ByAccessor(ctx, storage.Begin(tx.Store()), accessor, mounts); err == ErrInvalid {
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			if valid = append(valid, accessor); len(valid) == limit {
+				return valid, nil
+			}
+		}
+		if limit <= 0 || len(page) < limit {
+			return valid, nil
+		}
+		after = page[len(page)-1]
+	}
 }
 
 // Use takes one of a use-limited token's uses; the last one ends it.

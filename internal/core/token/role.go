@@ -70,7 +70,7 @@ func (r *Role) Validate() error {
 	case r.NumUses < 0:
 		return engine.Invalidf("'token_num_uses' cannot be negative; 0 sets no limit")
 	case r.PathSuffix != "" && !suffix.MatchString(r.PathSuffix):
-		return engine.Invalidf("given role path suffix contains invalid characters; must match %s", suffix)
+		return engine.Invalidf("path_suffix must be one path segment that matches %s", suffix)
 	}
 	return auth.CheckCIDRs("token_bound_cidrs", r.BoundCIDRs)
 }
@@ -112,7 +112,7 @@ func (r *Role) Check(policies []string) error {
 		case r.disallows(p):
 			return engine.Invalidf("token policy %q is disallowed by this role", p)
 		case r.Listed() && p != "default" && !matches(r.AllowedPolicies, r.AllowedPoliciesGlob, p):
-			return engine.Invalidf("token policies (%q) must be subset of the role's allowed policies (%q) or glob policies (%q)", policies, r.AllowedPolicies, r.AllowedPoliciesGlob)
+			return engine.Invalidf("the role does not allow the policy %q: its allowed_policies are %q, and its allowed_policies_glob %q", p, r.AllowedPolicies, r.AllowedPoliciesGlob)
 		}
 	}
 	return nil

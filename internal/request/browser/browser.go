@@ -42,6 +42,17 @@ func StandardHeaders() []string {
 		"X-Vault-Wrap-TTL", "X-Vault-Policy-Override", "Authorization", "X-Vault-Token"}
 }
 
+// AllowedHeaders are the standard headers followed by c's own, each once. Writing this list back changes nothing.
+func (c CORS) AllowedHeaders() []string {
+	headers := StandardHeaders()
+	for _, h := range c.Headers {
+		if !slices.ContainsFunc(headers, func(have string) bool { return strings.EqualFold(have, h) }) {
+			headers = append(headers, h)
+		}
+	}
+	return headers
+}
+
 // SentHeaders are all that a browser may send for a page that c allows.
 func (c CORS) SentHeaders() []string {
 	return slices.Concat(StandardHeaders(), []string{"X-Vault-Namespace", "X-Vault-Request", "X-Vault-Index", "X-Vault-Inconsistent"}, c.Headers)
@@ -55,10 +66,10 @@ func (c CORS) Allows(origin string) bool {
 // Check says what is wrong with c.
 func (c CORS) Check() error {
 	if len(c.Origins) == 0 {
-		return errors.New("at least one origin or the wildcard must be provided: allowed_origins, such as https://app.example.com")
+		return errors.New("allowed_origins is empty: list origins such as https://app.example.com, or delete the configuration to turn CORS off")
 	}
 	if slices.Contains(c.Origins, "*") && len(c.Origins) > 1 {
-		return errors.New("to allow all origins the '*' must be the only value for allowed_origins")
+		return errors.New("allowed_origins mixes '*' with named origins: keep one or the other")
 	}
 	if c.Credentials && slices.Contains(c.Origins, "*") {
 		return errors.New("allow_credentials does not go with '*': any page could act with the client certificate of whoever looks at it; name the origins")

@@ -52,7 +52,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	}
 	switch {
 	case v.Mount == nil:
-		return v, engine.Errorf(engine.NotFound, "no handler for route %q. route entry not found.", v.path)
+		return v, engine.Errorf(engine.NotFound, "no handler for route %q: nothing is mounted there. Check the path and the namespace", v.path)
 	case v.route == nil:
 		return v, engine.Errorf(engine.NotFound, "unsupported path: %s has no %q", v.Mount.Entry.Path, rest)
 	}
@@ -61,6 +61,9 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	}
 	if v.handler = v.route.Handler(v.engReq.Operation); v.handler == nil {
 		return v, engine.ErrUnsupported
+	}
+	if v.unwrapsByCubbyhole() {
+		v.handler = v.unwrapCaller
 	}
 	return v, refuseUnsupported(v)
 }
@@ -73,6 +76,9 @@ func match(v *visit) (rest string, params map[string]string) {
 		return rest, nil
 	}
 	v.Mount = m
+	if m.Entry.Config.TrimTrailingSlashes && v.req.Operation == engine.Update && strings.HasSuffix(rest, "/") {
+		v.path, rest = strings.TrimSuffix(v.path, "/"), strings.TrimSuffix(rest, "/") // before policies see the path
+	}
 	if v.route, params, _ = m.Router.Match(v.req.Operation, rest); v.route != nil && v.route.RootOnly && !v.Here.Root() {
 		v.route = nil // no such path here
 	}

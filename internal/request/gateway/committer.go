@@ -67,7 +67,7 @@ type passwords struct {
 // Generate implements engine.Passwords.
 func (p passwords) Generate(ctx context.Context, policy string) (string, error) {
 	e, err := p.tx.Get(ctx, password.Key(p.ns, policy))
-	if err == nil && !e.Exists() { // the API stores names in lower case, and only an import stores others
+	if err == nil && !e.Exists() { // older releases stored names in lower case
 		e, err = p.tx.Get(ctx, password.Key(p.ns, strings.ToLower(policy)))
 	}
 	if err != nil {

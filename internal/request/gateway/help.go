@@ -40,7 +40,7 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 		return nil, err
 	}
 	if !ok {
-		return nil, engine.Errorf(engine.NotFound, "no handler for route %q. route entry not found.", v.path)
+		return nil, engine.Errorf(engine.NotFound, "no handler for route %q: nothing is mounted there. Check the path and the namespace", v.path)
 	}
 	text := ""
 	if rest == "" {

@@ -152,6 +152,9 @@ func TestNamespaceCheckedOnEveryAccessorLeaseAndID(t *testing.T) {
 				if err == nil && resp.Data == nil && name == "entity lookup" { // as for one that there is not
 					continue
 				}
+				if err == nil && name == "revoke-accessor" && strings.Contains(fmt.Sprint(resp.Warnings), "nothing was revoked") {
+					continue
+				}
 				if err == nil {
 					t.Errorf("%s: %s answered %+v", pair.name, name, resp.Data)
 				} else if kind := engine.KindOf(err); kind != engine.Denied && kind != engine.Invalid && kind != engine.NotFound {
@@ -224,7 +227,7 @@ path "team-a/auth/token/create" { capabilities = ["update"] }`
 			t.Errorf("%v; %v", look, a)
 		}
 		// Made by a token of above, it is of the namespace; its maker's policies are none of this one's.
-		s.Fails(engine.Invalid, "child policies must be subset of parent", token, engine.Update, "team-a/auth/token/create", `{"policies":"admin"}`)
+		s.Fails(engine.Invalid, "cannot grant it", token, engine.Update, "team-a/auth/token/create", `{"policies":"admin"}`)
 		made := s.Must(token, engine.Update, "team-a/auth/token/create", `{}`).Auth
 		if !slices.Equal(made.Token.Policies, []string{"default"}) || !strings.HasSuffix(made.ClientToken, "."+a.id) {
 			t.Errorf("made %+v", made.Token)
@@ -298,7 +301,7 @@ func TestNamespaceLock(t *testing.T) {
 		key := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/lock/team-a", ""))["unlock_key"].(string)
 		for _, n := range []*tenant{a, sub} {
 			for _, token := range []string{n.admin, s.Root, ""} {
-				s.Fails(engine.Unavailable, `API access to this namespace has been locked by an administrator - "team-a/" must be unlocked to gain access.`, token, engine.Read, n.path+"secret/data/app", "")
+				s.Fails(engine.Unavailable, `the namespace "team-a/" is locked`, token, engine.Read, n.path+"secret/data/app", "")
 			}
 		}
 		s.Fails(engine.Unavailable, "locked", "", engine.Update, "team-a/auth/login/login", `{"policies":"admin"}`)

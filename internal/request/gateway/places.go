@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mount"
@@ -43,14 +44,17 @@ func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 	v.Here = tree.Root()
 	n, path := tree.Resolve(req.Namespace, req.Path)
 	if n == nil {
-		return v, engine.Errorf(engine.NotFound, "no handler for route %q. route entry not found.", req.Namespace+"/"+req.Path)
+		return v, engine.Errorf(engine.NotFound, "no handler for route %q: the namespace does not exist. Check X-Vault-Namespace (VAULT_NAMESPACE)", req.Namespace+"/"+req.Path)
 	}
-	if wraps(path) || itself(path) { // a token knows where it is of; who has it need not
+	if wraps(path) || itself(path) || readsCubbyholeResponse(req.Operation, path) { // a token knows where it is of; who has it need not
 		if own := tree.ByID(token.Namespace(req.Token)); own != nil && n.Holds(own) {
 			n = own
 		}
 	}
 	v.Here, v.Namespace, v.path, v.Wrap.Path = n, n.ID, path, path
+	if req.Operation.Lists() && req.WrapTTL > 0 { // as in Vault, the creation path of a list ends in a slash
+		v.Wrap.Path = strings.TrimSuffix(path, "/") + "/"
+	}
 	if !n.Root() { // it must not be deleted or locked under the request
 		if err := v.Tx.Expect(namespace.Key, version); err != nil {
 			return v, err

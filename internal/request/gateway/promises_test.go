@@ -54,7 +54,7 @@ func TestOnlyRootCreatesRootTokens(t *testing.T) {
 	for name, capabilities := range map[string]string{"plain": `"update"`, "sudo": `"update", "sudo"`} {
 		token := s.Grant(name, `path "auth/token/create" { capabilities = [`+capabilities+`] }`)
 		for _, policies := range []string{`["root"]`, `[" ROOT "]`, `["default","root"]`} {
-			s.Fails(engine.Invalid, "root tokens may not be created", token, engine.Update, "auth/token/create", `{"policies":`+policies+`}`)
+			s.Fails(engine.Invalid, "only a root token can grant", token, engine.Update, "auth/token/create", `{"policies":`+policies+`}`)
 		}
 	}
 }

@@ -49,6 +49,7 @@ type Response struct {
 	engine.Response
 	WrapInfo  *call.WrapInfo // stands for all the rest
 	Empty     bool
+	Embedded  bool // the client gets the whole response as a JSON string, in data.response
 	Auth      *call.Auth
 	MFA       *openapi.MFARequirement // what a login needs before there is an Auth
 	MountType string

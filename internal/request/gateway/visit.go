@@ -44,7 +44,7 @@ func (v *visit) beside(ctx context.Context, resp *Response) error {
 
 // local says whether the answer depends on nothing but storage.
 func (v *visit) local() bool {
-	return v.engReq.Operation.Reads() && v.Wrap.TTL == 0 && !v.route.External && (v.route.AnyNode || !v.system())
+	return v.engReq.Operation.Reads() && v.Wrap.TTL == 0 && !v.route.External && (v.route.AnyNode || !v.system()) && !v.unwrapsByCubbyhole()
 }
 
 // system says whether the server itself serves the request.

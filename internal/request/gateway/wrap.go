@@ -108,6 +108,9 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 		if out, err = unpack(v.Wrap.Unwrapped); err != nil {
 			return nil, err
 		}
+		if v.Wrap.TTL == 0 && v.unwrapsByCubbyhole() {
+			embed(out)
+		}
 	}
 	switch {
 	case v.Wrap.TTL == 0, out.Missing, out.Empty && out.Auth == nil, out.MFA != nil: // the token that comes in the end can be wrapped

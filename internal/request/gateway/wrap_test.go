@@ -39,7 +39,8 @@ func TestWrapAndUnwrap(t *testing.T) {
 	s.Fails(engine.Denied, "permission denied", w.Token, engine.Read, "secret/data/app/db", "")
 	s.Fails(engine.Denied, "permission denied", w.Token, engine.Read, "auth/token/lookup-self", "")
 	s.Fails(engine.Denied, "permission denied", w.Token, engine.Update, "auth/token/create", "")
-	s.Fails(engine.Denied, "permission denied", w.Token, engine.Read, "cubbyhole/response", "")
+	s.Fails(engine.Denied, "permission denied", w.Token, engine.Read, "cubbyhole/other", "")
+	s.Fails(engine.Denied, "permission denied", w.Token, engine.Update, "cubbyhole/response", `{"response":"forged"}`)
 
 	got := activetest.Data(t, s.Must(w.Token, engine.Update, "sys/wrapping/unwrap", ""))
 	if got["data"].(map[string]any)["k"] != "v" || got["metadata"].(map[string]any)["version"] != 1.0 {
@@ -163,9 +164,13 @@ func TestUnwrapOnce(t *testing.T) {
 	w := s.Wrap(s.Root, engine.Read, "secret/data/app/db", "")
 	var got atomic.Int32
 	var wg sync.WaitGroup
-	for range 16 {
+	for i := range 16 {
 		wg.Go(func() {
-			if _, err := s.Do(w, engine.Update, "sys/wrapping/unwrap", ""); err == nil {
+			op, path := engine.Update, "sys/wrapping/unwrap"
+			if i%2 == 0 {
+				op, path = engine.Read, "cubbyhole/response"
+			}
+			if _, err := s.Do(w, op, path, ""); err == nil {
 				got.Add(1)
 			}
 		})
@@ -229,5 +234,39 @@ func TestWrappingPolicyIsNotForOthers(t *testing.T) {
 	s.Fails(engine.Invalid, "cannot update", s.Root, engine.Update, "sys/policy/response-wrapping", `{"policy":"path \"*\" { capabilities = [\"read\"] }"}`)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/policies/acl/response-wrapping", "")); !strings.Contains(got["policy"].(string), "sys/wrapping/unwrap") {
 		t.Errorf("the policy reads as %v", got)
+	}
+}
+
+func TestUnwrapByCubbyholeIsAudited(t *testing.T) {
+	s, log := activetest.StartAudited(t)
+	s.Must(s.Root, engine.Update, "cubbyhole/a", `{"k":"a-value-to-keep-out-of-the-log"}`)
+	w := s.Wrap(s.Root, engine.Read, "cubbyhole/a", "")
+	log.Take()
+	s.Must(w, engine.Read, "cubbyhole/response", "")
+	lines := log.Take()
+	if got := said(t, lines); !slices.Equal(got, []string{"request read cubbyhole/response", "response read cubbyhole/response"}) {
+		t.Fatalf("recorded %q", got)
+	}
+	if records(t, lines)[1].Response.Data["k"] == nil || strings.Contains(lines[1], "keep-out") {
+		t.Errorf("the value is not recorded as a hash: %s", lines[1])
+	}
+}
+
+func TestUnwrapByCubbyholeInNamespaces(t *testing.T) {
+	s := activetest.Start(t)
+	s.Must(s.Root, engine.Update, "sys/namespaces/a", "")
+	s.Must(s.Root, engine.Update, "sys/namespaces/b", "")
+	for _, prefix := range []string{"a/", ""} {
+		w := s.Wrap(s.Root, engine.Update, "a/sys/wrapping/wrap", `{"k":"v"}`)
+		s.Fails(engine.Denied, "permission denied", w, engine.Read, "b/cubbyhole/response", "")
+		if got := activetest.Data(t, s.Must(w, engine.Read, prefix+"cubbyhole/response", "")); got["k"] != "v" {
+			t.Errorf("in %q: %v", prefix, got)
+		}
+		s.Fails(engine.Denied, "invalid token", w, engine.Read, prefix+"cubbyhole/response", "")
+	}
+	// For any other token it is a key like the others.
+	s.Must(s.Root, engine.Update, "cubbyhole/response", `{"k":"mine"}`)
+	if resp := s.Must(s.Root, engine.Read, "cubbyhole/response", ""); resp.Embedded || activetest.Data(t, resp)["k"] != "mine" {
+		t.Errorf("got %+v", resp)
 	}
 }

@@ -77,6 +77,7 @@ type oldConfig struct {
 	ListingVisibility         string        `json:"listing_visibility"`
 	PassthroughRequestHeaders []string      `json:"passthrough_request_headers"`
 	AllowedResponseHeaders    []string      `json:"allowed_response_headers"`
+	TrimTrailingSlashes       bool          `json:"trim_request_trailing_slashes"`
 	TokenType                 int           `json:"token_type"`
 	Lockout                   *struct {
 		Threshold int64         `json:"lockout_threshold"`
@@ -167,8 +168,9 @@ func (m *oldMount) entry() mount.Entry {
 		Config: mount.Config{
 			DefaultLeaseTTL: seconds(c.DefaultLeaseTTL), MaxLeaseTTL: seconds(c.MaxLeaseTTL), ForceNoCache: c.ForceNoCache, ListingVisibility: c.ListingVisibility,
 			AuditNonHMACRequestKeys: c.AuditNonHMACRequestKeys, AuditNonHMACResponseKeys: c.AuditNonHMACResponseKeys,
-			PassthroughRequestHeaders: c.PassthroughRequestHeaders, AllowedResponseHeaders: c.AllowedResponseHeaders,
+			PassthroughRequestHeaders: c.PassthroughRequestHeaders, AllowedResponseHeaders: c.AllowedResponseHeaders, TrimTrailingSlashes: c.TrimTrailingSlashes,
 		},
+		Generic: m.Type == "generic",
 	}
 	if c.TokenType > 0 && c.TokenType < len(tuned) {
 		e.Config.TokenType = tuned[c.TokenType]

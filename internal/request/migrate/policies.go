@@ -89,6 +89,10 @@ func (r *run) policy(ctx context.Context, tx *storage.Tx, in *realm, name string
 		r.report.Alert(at, fmt.Sprintf("its holders are denied %s until you rewrite it, because it uses something that this server cannot enforce. The other rules apply", strings.Join(parsed.Denied, ", ")))
 	case refusal != nil:
 		r.report.Note(at, fmt.Sprintf("it works as before, but this server refuses its text when you write it again: %v", refusal))
+	case len(parsed.Rules) > 0:
+		for _, warning := range parsed.Warnings() {
+			r.report.Note(at, "it works as before, but check "+warning)
+		}
 	}
 	if err := r.storePolicy(ctx, tx, acl.Open(in.id, in.identities), name, text); err != nil {
 		return err
@@ -131,7 +135,7 @@ func denyPaths(p *policy.Policy) string {
 }
 
 func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error {
-	below, renamed := in.prefix+"sys/password_policy/", map[string]bool{}
+	below := in.prefix + "sys/password_policy/"
 	for key, err := range r.from.Names(below) {
 		if err != nil {
 			return err
@@ -144,15 +148,6 @@ func (r *run) passwordPolicies(ctx context.Context, in *realm, w *writer) error 
 		if _, err := password.Parse(p.Policy); err != nil {
 			r.report.Lose(in.path+"sys/policies/password/"+name, "not imported, so nothing generates passwords with it: "+err.Error())
 			continue
-		}
-		if lower := strings.ToLower(name); lower != name { // the API here knows only lower case
-			if twin, err := r.from.Get(below + lower); err != nil {
-				return err
-			} else if twin == nil && !renamed[lower] {
-				name, renamed[lower] = lower, true
-			} else {
-				r.report.Lose(in.path+"sys/policies/password/"+name, fmt.Sprintf("engines still use it, but names ignore case here, so this path leads to the policy %q. Write it again under another name", lower))
-			}
 		}
 		r.report.Counts["password policies"]++
 		if err := w.do(ctx, func(tx *storage.Tx) error {

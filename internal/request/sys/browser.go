@@ -61,7 +61,7 @@ func (r browserRoutes) readCORS(ctx context.Context, c *call.Call, _ *engine.Req
 	data := map[string]any{"enabled": s.CORS.Enabled}
 	if s.CORS.Enabled {
 		data["allowed_origins"], data["allow_credentials"] = s.CORS.Origins, s.CORS.Credentials
-		data["allowed_headers"] = slices.Concat(browser.StandardHeaders(), s.CORS.Headers)
+		data["allowed_headers"] = s.CORS.AllowedHeaders()
 	}
 	return &engine.Response{TopLevel: true, Data: data}, nil
 }
@@ -75,6 +75,7 @@ func writeCORS(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	if err := cors.Check(); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
+	cors.Headers = cors.AllowedHeaders()[len(browser.StandardHeaders()):]
 	return nil, browser.Change(ctx, c.Tx, func(s *browser.Settings) { s.CORS = cors })
 }
 

@@ -40,7 +40,7 @@ func countEntities(ctx context.Context, c *call.Call, _ *engine.Request) (*engin
 }
 
 func countTokens(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
-	accessors, err := c.Tokens.Accessors(ctx, c.Tx, "", 0)
+	accessors, err := c.Tokens.Accessors(ctx, c.Tx, "", 0, c.Issuers)
 	return count("service_tokens", len(accessors)), err
 }
 

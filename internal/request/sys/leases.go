@@ -47,11 +47,11 @@ func (r leaseRoutes) routes() []engine.Route {
 	routes := []engine.Route{
 		{Path: "leases", Help: "List leases of a type.", Sudo: true, Answers: engine.Answers{engine.Read: irrevocableLeases{}}, Read: call.Handle(listIrrevocable),
 			Fields: append(slices.Clone(kind), engine.Field{Name: "limit", Help: "How many at most; \"none\": all."})},
-		{Path: "leases/count", Help: "Count leases of a type.", Sudo: true, Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
+		{Path: "leases/count", Help: "Count leases of a type.", Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
 		{Path: "leases/lookup", Help: "What a lease is; with LIST, the first segments of all ids.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
 			Answers: engine.Answers{engine.Update: engine.TopLevel{Data: leaseInfo{}}, engine.List: engine.Keys{}}},
 		{Path: "leases/lookup/{prefix...}", Help: "List the ids of leases and tokens below a prefix.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
-		{Path: "leases/tidy", Help: "Look for what stands for no token any more.", Sudo: true, Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
+		{Path: "leases/tidy", Help: "Look for what stands for no token any more.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
 	}
 	renewed := engine.Answers{engine.Update: engine.Envelope{}}
 	nothing := engine.Answers{engine.Update: engine.Nothing{}}
@@ -102,7 +102,7 @@ func leaseID(ctx context.Context, c *call.Call, req *engine.Request) (string, *c
 	if id == "" {
 		return "", nil, engine.Invalidf("lease_id must be specified")
 	}
-	id = strings.Trim(id, "/")
+	id = strings.Trim(strings.TrimSpace(id), "/") // an ID from a file often ends in a newline
 	p, err := c.Reach(ctx, lease.Namespace(id))
 	return id, p, err
 }

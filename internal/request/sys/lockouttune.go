@@ -9,6 +9,14 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
+// lockoutTuning describes what showLockout adds.
+type lockoutTuning struct {
+	Threshold    int64 `json:"user_lockout_threshold,omitempty"`
+	NoLockout    bool  `json:"user_lockout_disable,omitempty"`
+	Lockout      int64 `json:"user_lockout_duration,omitempty" help:"Seconds."`
+	LockoutReset int64 `json:"user_lockout_counter_reset_duration,omitempty" help:"Seconds."`
+}
+
 // tuneLockout applies user_lockout_config; 0 restores a default
 // (https://developer.hashicorp.com/vault/api-docs/system/auth#tune-auth-method).
 func tuneLockout(e *mount.Entry, raw json.RawMessage) error {
@@ -16,7 +24,7 @@ func tuneLockout(e *mount.Entry, raw json.RawMessage) error {
 		return nil
 	}
 	if e.Type != "approle" && e.Type != "ldap" && e.Type != "userpass" {
-		return engine.Invalidf("tuning of user lockout configuration for auth type %q not allowed: only approle, ldap and userpass count failed logins", e.Type)
+		return engine.Invalidf("leave user_lockout_config out for a mount of type %q: only approle, ldap and userpass count failed logins", e.Type)
 	}
 	data, _, err := engine.Decode(param.Fields[mount.UserLockout](), raw, nil, nil)
 	if err != nil {

@@ -53,11 +53,12 @@ type mountInfo struct {
 }
 
 type mountConfig struct {
-	DefaultLeaseTTL   int64  `json:"default_lease_ttl" help:"Seconds; 0: the server's."`
-	MaxLeaseTTL       int64  `json:"max_lease_ttl" help:"Seconds; 0: the server's."`
-	ForceNoCache      bool   `json:"force_no_cache"`
-	ListingVisibility string `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
-	TokenType         string `json:"token_type,omitempty" help:"Of an auth method."`
+	DefaultLeaseTTL   int64          `json:"default_lease_ttl" help:"Seconds; 0: the server's."`
+	MaxLeaseTTL       int64          `json:"max_lease_ttl" help:"Seconds; 0: the server's."`
+	ForceNoCache      bool           `json:"force_no_cache"`
+	ListingVisibility string         `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
+	TokenType         string         `json:"token_type,omitempty" help:"Of an auth method."`
+	Lockout           *lockoutTuning `json:"user_lockout_config,omitempty"`
 	headerLists
 }
 
@@ -67,6 +68,7 @@ type headerLists struct {
 	ResponseKeys []string `json:"audit_non_hmac_response_keys,omitempty"`
 	Passed       []string `json:"passthrough_request_headers,omitempty"`
 	Allowed      []string `json:"allowed_response_headers,omitempty"`
+	TrimSlashes  bool     `json:"trim_request_trailing_slashes,omitempty"`
 }
 
 // showLists adds those that are set to out.
@@ -76,6 +78,9 @@ func showLists(c mount.Config, out map[string]any) {
 		if len(v) > 0 {
 			out[name] = v
 		}
+	}
+	if c.TrimTrailingSlashes {
+		out["trim_request_trailing_slashes"] = true
 	}
 }
 
@@ -89,10 +94,7 @@ type mountTuning struct {
 	Visibility  string            `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
 	TokenType   string            `json:"token_type,omitempty"`
 	headerLists
-	Threshold    int64 `json:"user_lockout_threshold,omitempty"`
-	NoLockout    bool  `json:"user_lockout_disable,omitempty"`
-	Lockout      int64 `json:"user_lockout_duration,omitempty" help:"Seconds."`
-	LockoutReset int64 `json:"user_lockout_counter_reset_duration,omitempty" help:"Seconds."`
+	lockoutTuning
 }
 
 // mountInput has the parameters for enabling and tuning a mount.
@@ -108,6 +110,18 @@ type mountInput struct {
 	Plugin        string            `param:"plugin_name" help:"Type of the engine, by its old name." of:"type"`
 	PluginVersion string            `param:"plugin_version" help:"Version of the engine; each has the server's."`
 	tuningInput
+}
+
+// kind is the type to enable. Older clients send the type "plugin", and the real one as plugin_name, beside it or in config.
+func (in *mountInput) kind() string {
+	if in.Type != "" && in.Type != "plugin" {
+		return in.Type
+	}
+	var config struct {
+		Plugin string `json:"plugin_name"`
+	}
+	_ = json.Unmarshal(in.Tuning, &config) // if there is none, the caller reports a missing type
+	return cmp.Or(in.Plugin, config.Plugin)
 }
 
 // tuningInput has the parameters that tuning changes.
@@ -126,6 +140,11 @@ func describe(m *mount.Mounted) map[string]any {
 		config["token_type"] = tokenType(e.Config.TokenType)
 	}
 	showLists(e.Config, config)
+	if u := e.Config.UserLockout; u != nil {
+		lockout := map[string]any{}
+		showLockout(u, lockout)
+		config["user_lockout_config"] = lockout
+	}
 	var options any // null when there are none, as Vault answers
 	if len(e.Options) > 0 {
 		options = e.Options
@@ -135,6 +154,15 @@ func describe(m *mount.Mounted) map[string]any {
 		"local": e.Local, "seal_wrap": e.SealWrap, "external_entropy_access": e.Entropy, "plugin_version": "",
 		"running_plugin_version": "", "running_sha256": "", "deprecation_status": "supported",
 	}
+}
+
+// describeAsEnabled is describe with the type by which the mount was enabled.
+func describeAsEnabled(m *mount.Mounted) map[string]any {
+	out := describe(m)
+	if m.Entry.Generic {
+		out["type"] = "generic"
+	}
+	return out
 }
 
 func tokenType(set string) string {
@@ -149,7 +177,7 @@ func listMounts(prefix string) call.Handler {
 		data := map[string]any{}
 		for path, m := range c.Routing.All() {
 			if m.Entry.Auth() == (prefix != "") {
-				data[strings.TrimPrefix(path, prefix)] = describe(m)
+				data[strings.TrimPrefix(path, prefix)] = describeAsEnabled(m)
 			}
 		}
 		return &engine.Response{TopLevel: true, Data: data}, nil
@@ -189,7 +217,7 @@ func readMount(prefix string) call.Handler {
 		case m == nil:
 			return nil, engine.Invalidf("No %s at %s", map[bool]string{true: "auth engine", false: "secret engine mount"}[prefix != ""], strings.TrimPrefix(path, prefix))
 		case !tune:
-			return &engine.Response{TopLevel: true, Data: describe(m)}, nil
+			return &engine.Response{TopLevel: true, Data: describeAsEnabled(m)}, nil
 		}
 		return &engine.Response{TopLevel: true, Data: tuning(m)}, nil
 	}
@@ -244,9 +272,13 @@ func (r mountRoutes) enable(table *mount.Table, path string, req *engine.Request
 	if err != nil {
 		return err
 	}
-	kind, options := cmp.Or(in.Type, in.Plugin), in.Options
-	if kind == "" || kind == "plugin" {
-		return engine.Invalidf("backend type must be specified as a string")
+	kind, options := in.kind(), in.Options
+	if kind == "" {
+		return engine.Invalidf("type is missing: name the engine or auth method, such as kv-v2 or userpass")
+	}
+	generic := kind == "generic"
+	if generic {
+		kind = "kv"
 	}
 	if v := in.PluginVersion; v != "" && !strings.HasSuffix(v, "+builtin") && !strings.HasSuffix(v, "+builtin.vault") {
 		return engine.Invalidf("plugin_version %q: engines are built in, and each has one version: leave it out", v)
@@ -259,7 +291,7 @@ func (r mountRoutes) enable(table *mount.Table, path string, req *engine.Request
 		options["version"] = version
 	}
 	e := mount.NewEntry(path, kind, in.Description, options)
-	e.Local, e.SealWrap, e.Entropy = in.Local, in.SealWrap, in.Entropy
+	e.Local, e.SealWrap, e.Entropy, e.Generic = in.Local, in.SealWrap, in.Entropy, generic
 	if err := applyLimits(&e, in); err != nil {
 		return err
 	}
@@ -291,7 +323,7 @@ func applyLimits(e *mount.Entry, in *mountInput) error {
 // kvAlias splits kv-v1 and kv-v2 into type and version.
 func kvAlias(kind string) (string, string) {
 	switch kind {
-	case "kv-v1", "generic":
+	case "kv-v1":
 		return "kv", "1"
 	case "kv-v2":
 		return "kv", "2"
@@ -332,7 +364,7 @@ func configure(e *mount.Entry, body []byte) error {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil
 	}
-	body, err := systemIsZero(body)
+	body, err := withoutEmptyTTLs(body)
 	if err != nil {
 		return err
 	}
@@ -361,17 +393,14 @@ func configure(e *mount.Entry, body []byte) error {
 	return tuneLockout(e, in.Lockout)
 }
 
-// systemIsZero turns the lease time "system" into 0 and leaves out "", which the Go client sends for what it does not change.
-func systemIsZero(body []byte) ([]byte, error) {
+// withoutEmptyTTLs drops a TTL of "", which the Go client sends for one that it does not change.
+func withoutEmptyTTLs(body []byte) ([]byte, error) {
 	var obj map[string]json.RawMessage
 	if err := json.Unmarshal(body, &obj); err != nil {
 		return nil, engine.Invalidf("the configuration must be a JSON object")
 	}
 	for _, name := range []string{"default_lease_ttl", "max_lease_ttl"} {
-		switch string(obj[name]) {
-		case `"system"`:
-			obj[name] = json.RawMessage("0")
-		case `""`:
+		if string(obj[name]) == `""` {
 			delete(obj, name)
 		}
 	}

@@ -94,7 +94,7 @@ func TestRemount(t *testing.T) {
 	}
 	s.Fails(engine.NotFound, "no handler for route", s.Root, engine.Read, "a/x", "")
 	info := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/remount/status/"+id, ""))["migration_info"].(map[string]any)
-	if info["status"] != "success" || info["source_mount"] != "a" || info["target_mount"] != "b/deep" {
+	if info["status"] != "success" || info["source_mount"] != "a/" || info["target_mount"] != "b/deep/" {
 		t.Errorf("status: %v", info)
 	}
 	s.Must(s.Root, engine.Update, "sys/remount", `{"from":"auth/login","to":"auth/other"}`)

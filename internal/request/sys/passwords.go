@@ -3,6 +3,8 @@ package sys
 import (
 	"context"
 	"encoding/base64"
+	"fmt"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/password"
@@ -12,7 +14,7 @@ import (
 // passwordRoutes serve sys/policies/password
 // (https://developer.hashicorp.com/vault/api-docs/system/policies-password).
 func passwordRoutes() []engine.Route {
-	fields := []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the password policy."}, {Name: "policy", Help: "The rules, in HCL or JSON, or either in base64."}}
+	fields := []engine.Field{{Name: "name", Help: "Name of the password policy."}, {Name: "policy", Help: "The rules, in HCL or JSON, or either in base64."}}
 	return []engine.Route{
 		{Path: "policies/password", Help: "List the password policies.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPasswordPolicies)},
 		{Path: "policies/password/{name}", Help: "Read, write or delete a password policy.", Fields: fields, AnyNode: true, Answers: engine.Answers{engine.Read: passwordPolicyText{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
@@ -40,13 +42,34 @@ func listPasswordPolicies(ctx context.Context, c *call.Call, _ *engine.Request) 
 	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }
 
-// passwordPolicy is the text of the policy that req names.
+// passwordPolicy returns the text of the policy that req names. Names are case-sensitive. Older releases stored them in
+// lower case, so that spelling is the fallback, for callers who may read it too.
 func passwordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
-	e, err := c.Tx.Get(ctx, password.Key(c.Namespace, req.Data.String("name")))
+	name := req.Data.String("name")
+	e, err := c.Tx.Get(ctx, password.Key(c.Namespace, name))
 	if err == nil && !e.Exists() {
-		err = engine.ErrNotFound
+		d := c.ACL.Decide(engine.Read, c.Prefix+"sys/"+strings.ToLower(req.Path), nil)
+		if d.Allowed && c.Wrap.TTL >= d.MinWrappingTTL {
+			e, err = c.Tx.Get(ctx, password.Key(c.Namespace, strings.ToLower(name)))
+		}
+	}
+	if err == nil && !e.Exists() {
+		err = engine.Errorf(engine.NotFound, "there is no password policy %q: list them at sys/policies/password", name)
 	}
 	return string(e.Value), err
+}
+
+// warnOfLowerCase is the response to a write or delete of name. It warns if the name also exists in lower case: an
+// older release may have stored there what the caller means to change.
+func warnOfLowerCase(ctx context.Context, c *call.Call, name string) (*engine.Response, error) {
+	lower := strings.ToLower(name)
+	if lower == name {
+		return nil, nil
+	}
+	if version, err := c.Tx.Version(ctx, password.Key(c.Namespace, lower)); err != nil || version == 0 {
+		return nil, err
+	}
+	return &engine.Response{Warnings: []string{fmt.Sprintf("names are case-sensitive: the password policy %q is another one, and was not changed", lower)}}, nil
 }
 
 func readPasswordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -70,15 +93,15 @@ func writePasswordPolicy(ctx context.Context, c *call.Call, req *engine.Request)
 		return nil, engine.Invalidf("invalid password policy: %v", err)
 	}
 	if _, err := p.Generate(); err != nil {
-		return nil, engine.Invalidf("unable to generate password from provided policy: %v", err)
+		return nil, engine.Invalidf("no password can meet this policy: %v", err)
 	}
 	c.Tx.Put(password.Key(c.Namespace, req.Data.String("name")), []byte(text))
-	return nil, nil
+	return warnOfLowerCase(ctx, c, req.Data.String("name"))
 }
 
 func deletePasswordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	c.Tx.Delete(password.Key(c.Namespace, req.Data.String("name")))
-	return nil, nil
+	return warnOfLowerCase(ctx, c, req.Data.String("name"))
 }
 
 func generatePassword(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

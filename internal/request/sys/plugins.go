@@ -28,13 +28,14 @@ func (r pluginRoutes) routes() []engine.Route {
 		return nil, engine.Invalidf("plugins cannot be registered: this server runs no program but itself")
 	}
 	return []engine.Route{
-		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload is over when it is answered.", Sudo: true, Fields: []engine.Field{{Name: "reload_id", Help: "What the reload answered."}},
+		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload is over when it is answered.", Fields: []engine.Field{{Name: "reload_id", Help: "What the reload answered."}},
 			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
-		{Path: "plugins/catalog", Help: "List the engines and methods there are.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: plugins{}, engine.List: plugins{}}, Read: r.listPlugins, List: r.listPlugins},
+		{Path: "plugins/catalog", Help: "List the engines and methods there are.", AnyNode: true, Answers: engine.Answers{engine.Read: plugins{}, engine.List: plugins{}}, Read: r.listPlugins, List: r.listPlugins},
 		{Path: "plugins/catalog/{type}", Help: "List those of a type.", Sudo: true, AnyNode: true, Fields: fields, Answers: engine.Answers{engine.List: engine.Keys{}}, List: r.listPluginsOf},
 		{Path: "plugins/catalog/{type}/{name}", Help: "One engine or method.", Sudo: true, AnyNode: true, Fields: program,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: plugin{}}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}, Read: r.readPlugin, Write: refuse, Delete: refuse},
-		{Path: "plugins/reload/backend", Help: "Kept for compatibility: engines read their settings for each request, so there is nothing to reload.", Sudo: true,
+		{Path: "plugins/pins", Help: "List the pinned plugin versions: there are none, because every engine is built in.", AnyNode: true, Answers: engine.Answers{engine.Read: pluginPins{}}, Read: listPins},
+		{Path: "plugins/reload/backend", Help: "Kept for compatibility: engines read their settings for each request, so there is nothing to reload.",
 			Fields: param.Fields[reloadInput](), Answers: engine.Answers{engine.Update: engine.TopLevel{Data: reloaded{}}}, Write: call.Handle(r.reload)},
 	}
 }
@@ -73,6 +74,14 @@ func (r pluginRoutes) reload(_ context.Context, c *call.Call, req *engine.Reques
 
 func noReload(context.Context, *engine.Request) (*engine.Response, error) {
 	return nil, engine.Errorf(engine.NotFound, "no reload is under way: each is over when it is answered")
+}
+
+type pluginPins struct {
+	Pinned []string `json:"pinned_versions"`
+}
+
+func listPins(context.Context, *engine.Request) (*engine.Response, error) {
+	return &engine.Response{Data: map[string]any{"pinned_versions": []string{}}}, nil
 }
 
 type plugins struct {

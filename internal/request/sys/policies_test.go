@@ -35,12 +35,63 @@ func TestPasswordPolicies(t *testing.T) {
 	s.Fails(engine.NotFound, "", s.Root, engine.List, "sys/policies/password", "")
 	s.Fails(engine.Invalid, "length", s.Root, engine.Update, "sys/policies/password/Short", `{"policy":"length = 1"}`)
 	s.Must(s.Root, engine.Update, "sys/policies/password/Mine", `{"policy":"length = 12\nrule \"charset\" { charset = \"abc\" }"}`)
-	got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/policies/password/mine/generate", ""))["password"].(string)
+	got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/policies/password/Mine/generate", ""))["password"].(string)
 	if len(got) != 12 || strings.Trim(got, "abc") != "" {
 		t.Errorf("generated %q", got)
 	}
-	s.Must(s.Root, engine.Delete, "sys/policies/password/MINE", "")
 	s.Fails(engine.NotFound, "", s.Root, engine.Read, "sys/policies/password/mine", "")
+	s.Must(s.Root, engine.Delete, "sys/policies/password/Mine", "")
+	s.Fails(engine.NotFound, "", s.Root, engine.Read, "sys/policies/password/Mine", "")
+}
+
+// Older releases stored "Old" as "old".
+func TestPasswordPoliciesInLowerCase(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	const rules = `{"policy":"length = 12\nrule \"charset\" { charset = \"abc\" }"}`
+	s.Must(s.Root, engine.Update, "sys/policies/password/old", rules)
+	s.Must(s.Root, engine.Read, "sys/policies/password/Old/generate", "")
+	denied := s.Grant("p", `path "sys/policies/password/*" { capabilities = ["read"] }
+path "sys/policies/password/old" { capabilities = ["deny"] }`)
+	s.Fails(engine.NotFound, "", denied, engine.Read, "sys/policies/password/Old", "")
+	for _, op := range []engine.Operation{engine.Update, engine.Delete} {
+		if got := s.Must(s.Root, op, "sys/policies/password/Old", rules).Warnings; len(got) != 1 || !strings.Contains(got[0], `"old"`) {
+			t.Errorf("%s warns %q", op, got)
+		}
+	}
+	s.Must(s.Root, engine.Read, "sys/policies/password/old", "")
+}
+
+func TestStarInsideAPathIsALiteral(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	const rules = `path "a/*/b" { capabilities = ["read"] }
+path "c/*" { capabilities = ["read"] }
+path "c/*/{{identity.entity.id}}" { capabilities = ["deny"] }
+path "c/**" { capabilities = ["deny"] }`
+	warnings := s.Must(s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(rules)+`}`).Warnings
+	if len(warnings) != 3 || !strings.Contains(warnings[0], "grants nothing") || !strings.Contains(warnings[1], "does NOT deny") || !strings.HasPrefix(warnings[2], `line 4: path "c/**"`) {
+		t.Errorf("warnings: %q", warnings)
+	}
+	got := activetest.Data(t, s.Must(s.Grant("p", rules), engine.Update, "sys/capabilities-self", `{"paths":"a/*/b,a/x/b,c/x,c/*x"}`))
+	if b, _ := json.Marshal(got); string(b) != `{"a/*/b":["read"],"a/x/b":["deny"],"c/*x":["deny"],"c/x":["read"]}` {
+		t.Errorf("capabilities: %s", b)
+	}
+}
+
+// Neither the word "system" nor a trailing slash gets around a rule.
+func TestTuningDoesNotBypassPolicies(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	s.Must(s.Root, engine.Update, "sys/mounts/k", `{"type":"kv","config":{"trim_request_trailing_slashes":true}}`)
+	token := s.Grant("p", `path "sys/mounts/k/tune" { capabilities = ["update"], denied_parameters = { max_lease_ttl = [0] } }
+path "k/*" { capabilities = ["create"] }
+path "k/no" { capabilities = ["deny"] }`)
+	s.Must(token, engine.Update, "sys/mounts/k/tune", `{"default_lease_ttl":"system"}`)
+	s.Fails(engine.Denied, "permission denied", token, engine.Update, "sys/mounts/k/tune", `{"max_lease_ttl":"system"}`)
+	s.Must(token, engine.Update, "k/yes/", `{"a":1}`)
+	s.Must(s.Root, engine.Read, "k/yes", "")
+	s.Fails(engine.Denied, "permission denied", token, engine.Update, "k/no/", `{"a":1}`)
 }
 
 // What the calling token's policies grant is told as they are merged.

@@ -209,7 +209,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind, name stri
 			return err
 		}
 		if other := rules.Put(r); other != "" {
-			return engine.Invalidf("quota rule with similar properties exists under the name %q: change that one", other)
+			return engine.Invalidf("the quota %q already covers this path and role: change or delete it", other)
 		}
 		return nil
 	})

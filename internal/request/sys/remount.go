@@ -3,7 +3,6 @@ package sys
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/google/uuid"
 
@@ -100,6 +99,6 @@ func remountStatus(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	}
 	m := kept[i]
 	return &engine.Response{TopLevel: true, Data: map[string]any{
-		"migration_id": m.ID, "migration_info": map[string]any{"source_mount": strings.TrimSuffix(m.From, "/"), "target_mount": strings.TrimSuffix(m.To, "/"), "status": "success"},
+		"migration_id": m.ID, "migration_info": map[string]any{"source_mount": m.From, "target_mount": m.To, "status": "success"},
 	}}, nil
 }

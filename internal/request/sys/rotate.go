@@ -68,7 +68,7 @@ type keyStatus struct {
 
 type rotateConfig struct {
 	MaxOperations uint64 `json:"max_operations"`
-	Interval      int64  `json:"interval" help:"Seconds; 0: none."`
+	Interval      any    `json:"interval" help:"A duration such as \"48h0m0s\", or the number 0 for none."`
 	Enabled       bool   `json:"enabled"`
 }
 
@@ -93,7 +93,11 @@ func (r rotateRoutes) readRotateConfig(ctx context.Context, _ *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{TopLevel: true, Data: map[string]any{"max_operations": p.MaxOperations, "interval": int64(p.Interval / time.Second), "enabled": p.Enabled}}, nil
+	var interval any = 0
+	if p.Interval > 0 {
+		interval = p.Interval.String()
+	}
+	return &engine.Response{TopLevel: true, Data: map[string]any{"max_operations": p.MaxOperations, "interval": interval, "enabled": p.Enabled}}, nil
 }
 
 func (r rotateRoutes) writeRotateConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -120,7 +124,7 @@ func readBackup(path string) call.Handler {
 			return nil, err
 		}
 		if !ok {
-			return nil, engine.Errorf(engine.NotFound, "no backed-up keys found: only a rekey with PGP keys and -backup keeps a copy")
+			return nil, engine.Invalidf("no backed-up keys found: only a rekey with PGP keys and -backup keeps a copy")
 		}
 		return &engine.Response{TopLevel: true, Data: map[string]any{"nonce": b.Nonce, "keys": b.Keys, "keys_base64": b.KeysB64}}, nil
 	}

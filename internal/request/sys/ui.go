@@ -2,6 +2,7 @@ package sys
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -60,6 +61,7 @@ type uiFeatureFlags struct {
 }
 
 type replicationStatus struct {
+	replicationMode
 	DR          replicationMode `json:"dr"`
 	Performance replicationMode `json:"performance"`
 }
@@ -139,7 +141,7 @@ func uiFeatures(context.Context, *engine.Request) (*engine.Response, error) {
 
 func noReplication(context.Context, *engine.Request) (*engine.Response, error) {
 	disabled := map[string]string{"mode": "disabled"}
-	return &engine.Response{TopLevel: true, Data: map[string]any{"dr": disabled, "performance": disabled}}, nil
+	return &engine.Response{TopLevel: true, Data: map[string]any{"mode": "disabled", "dr": disabled, "performance": disabled}}, nil
 }
 
 func noReplicationOf(_ context.Context, req *engine.Request) (*engine.Response, error) {
@@ -158,7 +160,7 @@ func noExperiments(context.Context, *engine.Request) (*engine.Response, error) {
 	return &engine.Response{Data: map[string]any{"available_experiments": []string{}, "enabled_experiments": []string{}}}, nil
 }
 
-// readResultantACL answers the caller's rules by path. The path of a glob has no star.
+// readResultantACL answers the caller's rules by path. A path with "+" counts as a glob, and a final "*" is left out.
 func readResultantACL(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	rules, root := c.ACL.Rules()
 	exact, glob := map[string]any{}, map[string]any{}
@@ -169,7 +171,7 @@ func readResultantACL(ctx context.Context, c *call.Call, _ *engine.Request) (*en
 		switch {
 		case isGlob && strings.HasPrefix(c.Prefix, path):
 			glob[""] = entry
-		case isGlob && ok:
+		case ok && (isGlob || slices.Contains(strings.Split(path, "/"), "+")):
 			glob[below] = entry
 		case ok:
 			exact[below] = entry

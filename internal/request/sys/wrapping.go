@@ -46,7 +46,7 @@ func wrapData(ctx context.Context, c *call.Call, req *engine.Request) (*engine.R
 
 // wrapping returns the wrapping token that the request is about.
 func wrapping(ctx context.Context, c *call.Call, req *engine.Request) string {
-	if raw := req.Data.String("token"); raw != "" {
+	if raw := tokenapi.Named(req); raw != "" {
 		return raw
 	}
 	return c.RawToken

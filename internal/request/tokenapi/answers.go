@@ -15,13 +15,13 @@ type tokenInfo struct {
 	NamespacePath    string            `json:"namespace_path"`
 	Type             string            `json:"type" enum:"service,batch"`
 	Orphan           bool              `json:"orphan"`
-	Renewable        bool              `json:"renewable,omitempty"`
+	Renewable        bool              `json:"renewable"`
 	TTL              int64             `json:"ttl" help:"Seconds left."`
 	CreationTTL      int64             `json:"creation_ttl" help:"Seconds."`
 	ExplicitMaxTTL   int64             `json:"explicit_max_ttl" help:"Seconds; 0: none."`
 	Period           int64             `json:"period,omitempty" help:"Seconds."`
 	CreationTime     int64             `json:"creation_time" help:"Seconds since 1970."`
-	IssueTime        string            `json:"issue_time,omitempty"`
+	IssueTime        string            `json:"issue_time"`
 	ExpireTime       *string           `json:"expire_time" help:"null: it does not expire."`
 	LastRenewal      string            `json:"last_renewal,omitempty"`
 	LastRenewalTime  int64             `json:"last_renewal_time,omitempty" help:"Seconds since 1970."`

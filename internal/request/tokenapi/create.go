@@ -3,6 +3,7 @@ package tokenapi
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -46,7 +47,7 @@ func createOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 		return nil, err
 	}
 	spec := in.spec(c, req.Mount)
-	spec.Parent = nil
+	spec.Parent, spec.Path = nil, "auth/token/create-orphan"
 	return makeToken(ctx, c, req, in, spec, nil)
 }
 
@@ -87,6 +88,8 @@ func lesser[T time.Duration | int](a, b T) T {
 	return a
 }
 
+var notInDisplayName = regexp.MustCompile(`[^a-zA-Z0-9-]`)
+
 // spec returns the token that in describes. The token is bound to the addresses of its maker, so that a bound token
 // cannot make an unbound one.
 func (in *creation) spec(c *call.Call, m engine.Mount) token.Spec {
@@ -94,7 +97,7 @@ func (in *creation) spec(c *call.Call, m engine.Mount) token.Spec {
 	spec.Grant = engine.Grant{Policies: in.Policies, NoDefaultPolicy: in.NoDefaultPolicy, Metadata: in.Meta, TTL: cmp.Or(in.TTL, in.Lease),
 		ExplicitMaxTTL: in.ExplicitMaxTTL, Period: in.Period, NumUses: int(in.NumUses), BoundCIDRs: c.Token.BoundCIDRs}
 	if spec.DisplayName = "token"; in.DisplayName != "" {
-		spec.DisplayName = "token-" + strings.ReplaceAll(in.DisplayName, " ", "-")
+		spec.DisplayName = strings.TrimSuffix("token-"+notInDisplayName.ReplaceAllString(in.DisplayName, "-"), "-")
 	}
 	if in.NoParent {
 		spec.Parent = nil
@@ -148,7 +151,7 @@ func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creat
 
 // mayCreate refuses a token that would have more rights than its maker or the role allows. It completes spec.
 func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec, role *token.Role) error {
-	path := "auth/token/create"
+	path := "auth/token/create" // for create-orphan too: older releases demanded sudo there, which never granted other policies
 	if role != nil {
 		path = "auth/token/" + req.Path
 	}
@@ -157,19 +160,19 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 	case c.Token.Type == token.Batch:
 		return engine.Invalidf("batch tokens cannot create more tokens")
 	case c.Token.MaxUses > 0:
-		return engine.Invalidf("restricted use token cannot generate child tokens")
+		return engine.Invalidf("a token with num_uses cannot create tokens, because they would escape its limit: use a token without one")
 	case spec.Raw != "" && !c.Token.Root():
-		return engine.Invalidf("root or sudo privileges required to specify token id")
+		return engine.Invalidf("only a root token may choose the id of a new token: leave id out")
 	case strings.ContainsAny(spec.Raw, "\r\n\t ."):
 		return engine.Invalidf("a token id must not hold blanks or '.'")
 	case in.NoParent && !sudo && role == nil: // a role decides whose child the token is
-		return engine.Invalidf("root or sudo privileges required to create orphan token")
+		return engine.Invalidf("no_parent needs sudo on %s: leave it out, and use auth/token/create-orphan or a role with orphan=true", path)
 	case in.Period > 0 && !sudo:
-		return engine.Invalidf("root or sudo privileges required to create periodic token")
+		return engine.Invalidf("period needs sudo on %s: leave it out, and set token_period on a token role", path)
 	case spec.NumUses < 0 || in.NumUses < 0:
 		return engine.Invalidf("number of uses cannot be negative")
 	case in.EntityAlias != "" && role == nil:
-		return engine.Invalidf("'entity_alias' is only allowed in combination with token role")
+		return engine.Invalidf("entity_alias needs a token role: use auth/token/create/ROLE, with the alias in the role's allowed_entity_aliases")
 	case spec.Type == token.Batch:
 		if err := in.checkBatch(); err != nil {
 			return err
@@ -213,7 +216,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	if slices.Contains(want, "root") {
 		if !maker.Root() {
-			return engine.Invalidf("root tokens may not be created without parent token being root")
+			return engine.Invalidf("only a root token can grant the root policy: ask for other policies, or run \"vault operator generate-root\"")
 		}
 		spec.NeverExpires = spec.Type != token.Batch && maker.Expires == 0 && spec.TTL == 0 && spec.ExplicitMaxTTL == 0 && spec.Period == 0
 		return nil
@@ -223,7 +226,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	for _, p := range want {
 		if !slices.Contains(own, p) {
-			return engine.Invalidf("child policies must be subset of parent")
+			return engine.Invalidf("your token does not have the policy %q, so it cannot grant it: use a token role that allows it, or get sudo on auth/token/create", p)
 		}
 	}
 	return nil

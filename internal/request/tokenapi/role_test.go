@@ -40,7 +40,7 @@ func TestTokenRoleAPI(t *testing.T) {
 		`{"token_type":"batch","token_period":"1h"}`: "'token_period'",
 		`{"token_type":"batch","token_num_uses":1}`:  "'token_num_uses'",
 		`{"token_num_uses":-1}`:                      "cannot be negative",
-		`{"path_suffix":"a/b"}`:                      "path suffix",
+		`{"path_suffix":"a/b"}`:                      "path_suffix",
 		`{"token_bound_cidrs":["10.0.0.0/33"]}`:      "token_bound_cidrs",
 	} {
 		s.Fails(engine.Invalid, text, s.Root, engine.Update, "auth/token/roles/bad", body)
@@ -64,13 +64,13 @@ func TestTokenRolePolicies(t *testing.T) {
 		{`{"allowed_policies":"a,b","token_no_default_policy":true}`, `{}`, "[a b]"},
 		{`{"allowed_policies":"a,b","disallowed_policies":"default"}`, `{}`, "[a b]"},
 		{`{"allowed_policies":"a,b","disallowed_policies_glob":"def*"}`, `{}`, "[a b]"},
-		{`{"allowed_policies":"a"}`, `{"policies":"a,c"}`, "must be subset of the role's allowed policies"},
+		{`{"allowed_policies":"a"}`, `{"policies":"a,c"}`, "the role does not allow the policy"},
 		{`{"allowed_policies":"a,b","disallowed_policies":"b"}`, `{"policies":"b"}`, `"b" is disallowed`},
 		{`{"allowed_policies_glob":"app-*-read"}`, `{"policies":"app-x-y-read"}`, "[app-x-y-read default]"},
-		{`{"allowed_policies_glob":"app-*-read"}`, `{"policies":"app-read"}`, "must be subset"},
+		{`{"allowed_policies_glob":"app-*-read"}`, `{"policies":"app-read"}`, "the role does not allow the policy"},
 		{`{"disallowed_policies_glob":"*secret*"}`, `{"policies":"topsecrets"}`, "is disallowed"},
 		{`{"disallowed_policies":"x"}`, `{"policies":"y"}`, "[default y]"},
-		{`{"disallowed_policies":"x"}`, `{"policies":"root"}`, "root tokens may not be created"},
+		{`{"disallowed_policies":"x"}`, `{"policies":"root"}`, "only a root token can grant"},
 		{`{}`, `{}`, "[default maker]"},
 		{`{}`, `{"no_default_policy":true}`, "[maker]"},
 		{`{}`, `{"no_default_policy":true,"policies":"Default,maker"}`, "[maker]"},
@@ -79,7 +79,7 @@ func TestTokenRolePolicies(t *testing.T) {
 		{`{"allowed_policies":"a,default"}`, `{"no_default_policy":true}`, "[a]"},
 		{`{"allowed_policies":"a,default","token_no_default_policy":true}`, `{}`, "[a default]"},
 		{`{"disallowed_policies":"maker"}`, `{}`, `"maker" is disallowed`},
-		{`{"allowed_policies":"root"}`, `{}`, "root tokens may not be created"},
+		{`{"allowed_policies":"root"}`, `{}`, "only a root token can grant"},
 	} {
 		s.Must(s.Root, engine.Delete, "auth/token/roles/r", "")
 		s.Must(s.Root, engine.Update, "auth/token/roles/r", c.role)
@@ -106,7 +106,7 @@ func TestTokenRoleShapes(t *testing.T) {
 			t.Errorf("%s is %v, want %v", name, got[name], want)
 		}
 	}
-	s.Fails(engine.Invalid, "to create periodic token", maker, engine.Update, "auth/token/create/r", `{"period":"1h"}`)
+	s.Fails(engine.Invalid, "period needs sudo", maker, engine.Update, "auth/token/create/r", `{"period":"1h"}`)
 	if _, got := s.Create(maker, "create/r", `{"no_parent":true}`); got["orphan"] != true {
 		t.Errorf("asked for an orphan: %v", got)
 	}
@@ -119,7 +119,7 @@ func TestTokenRoleShapes(t *testing.T) {
 		t.Errorf("a periodic token of a role for batch tokens: %v", got)
 	}
 	s.Fails(engine.Invalid, "invalid 'entity_alias' value", maker, engine.Update, "auth/token/create/r", `{"entity_alias":"web"}`)
-	s.Fails(engine.Invalid, "only allowed in combination with token role", s.Root, engine.Update, "auth/token/create", `{"entity_alias":"web"}`)
+	s.Fails(engine.Invalid, "entity_alias needs a token role", s.Root, engine.Update, "auth/token/create", `{"entity_alias":"web"}`)
 
 	for _, c := range []struct{ role, asked, want string }{
 		{"default-service", "", "service"}, {"default-service", "batch", "batch"}, {"default-batch", "", "batch"}, {"default-batch", "service", "service"},

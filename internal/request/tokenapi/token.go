@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/auth"
@@ -30,24 +31,30 @@ func Routes() []engine.Route {
 	routes := []engine.Route{
 		{Path: "create", Help: "Make a token.", Fields: create, Answers: login, Write: call.Handle(createToken)},
 		{Path: "create/{role_name}", Help: "Make a token by a role.", Fields: append(create, roleName), Answers: login, Write: call.Handle(createByRole)},
-		{Path: "create-orphan", Help: "Make a token without a parent.", Fields: create, Answers: login, Sudo: true, Write: call.Handle(createOrphan)},
+		{Path: "create-orphan", Help: "Make a token without a parent.", Fields: create, Answers: login, Write: call.Handle(createOrphan)},
 		{Path: "lookup-self", Help: "The calling token.", Fields: own, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}}, AnyNode: true, Read: call.Handle(lookup(callingToken)), Write: call.Handle(lookup(callingToken))},
-		{Path: "lookup", Help: "What a token is.", Fields: tok, Answers: info, Write: call.Handle(lookup(InBody))},
+		{Path: "lookup", Help: "Look up a token, or the calling token if none is given.", Fields: tok, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}},
+			Read: call.Handle(lookup(inBodyOrCaller)), Write: call.Handle(lookup(inBodyOrCaller))},
 		{Path: "lookup-accessor", Help: "What the token with an accessor is.", Fields: acc, Answers: info, Write: call.Handle(lookup(ByAccessor))},
 		{Path: "renew-self", Help: "Renew the calling token.", Fields: append(own, increment), Answers: login, Write: call.Handle(renew(callingToken))},
-		{Path: "renew", Help: "Renew a token.", Fields: append(tok, increment), Answers: login, Write: call.Handle(renew(InBody))},
+		{Path: "renew", Help: "Renew a token.", Fields: append(tok, increment), Answers: login, Write: call.Handle(renew(mustExist))},
 		{Path: "renew-accessor", Help: "Renew the token with an accessor.", Fields: append(acc, increment), Answers: login, Write: call.Handle(renew(ByAccessor))},
 		{Path: "revoke-self", Help: "End the calling token and all made with it.", Answers: nothing, Write: call.Handle(revoke(callingToken))},
 		{Path: "revoke", Help: "End a token and all made with it.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(InBody))},
 		{Path: "revoke-accessor", Help: "End the token with an accessor and all made with it.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
 		{Path: "revoke-orphan", Help: "End a token but not what was made with it.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
 		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(accessors)},
-		{Path: "tidy", Help: "Look for what stands for no token any more.", Sudo: true, Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
+		{Path: "tidy", Help: "Look for what stands for no token any more.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
 	}
 	return append(routes, tokenRoleRoutes()...)
 }
 
-var errBadToken error = &engine.Error{Kind: engine.Denied, Text: "bad token"}
+// Clients match these texts.
+var (
+	errBadToken      error = &engine.Error{Kind: engine.Denied, Text: "bad token"}
+	errTokenNotFound error = &engine.Error{Kind: engine.Invalid, Text: "token not found: it has expired, was revoked, or belongs to another namespace"}
+	errBadAccessor   error = &engine.Error{Kind: engine.Invalid, Text: "invalid accessor"} // on 403, clients would discard their own token
+)
 
 // Finder finds the token that a request names, and the token's namespace. It finds tokens in the namespace of the
 // request and below it, never elsewhere.
@@ -57,8 +64,31 @@ func callingToken(ctx context.Context, c *call.Call, _ *engine.Request) (*call.P
 	return c.Home, c.Token, nil
 }
 
+// Named returns the token in the parameter "token". A token from a file often ends in a newline, and a
+// revocation that missed the token because of it would still report success.
+func Named(req *engine.Request) string { return strings.TrimSpace(req.Data.String("token")) }
+
+// inBodyOrCaller falls back to the caller only if the parameter is absent. A service that validates its
+// clients' tokens must not get its own token back for an empty one.
+func inBodyOrCaller(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
+	if !req.Data.Has("token") {
+		return callingToken(ctx, c, req)
+	}
+	return InBody(ctx, c, req)
+}
+
+// mustExist is InBody for the routes that report an unknown token with 400.
+func mustExist(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
+	p, t, err := InBody(ctx, c, req)
+	if err == errBadToken {
+		err = errTokenNotFound
+	}
+	return p, t, err
+}
+
+// InBody finds the token in the parameter "token".
 func InBody(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
-	raw := req.Data.String("token")
+	raw := Named(req)
 	if raw == "" {
 		return nil, nil, engine.Invalidf("missing token ID")
 	}
@@ -83,19 +113,18 @@ func PlaceOf(ctx context.Context, c *call.Call, raw string) (*call.Place, error)
 }
 
 func ByAccessor(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
-	accessor := req.Data.String("accessor")
+	accessor := strings.TrimSpace(req.Data.String("accessor"))
 	if accessor == "" {
 		return nil, nil, engine.Invalidf("missing accessor")
 	}
-	unknown := engine.Invalidf("invalid accessor") // not 403, by which clients would take their own token for ended
 	_, id := lease.Split(accessor)
 	p, err := c.Reach(ctx, id)
 	if err != nil || p == nil {
-		return nil, nil, cmp.Or(err, unknown)
+		return nil, nil, cmp.Or(err, errBadAccessor)
 	}
 	t, err := p.Tokens.ByAccessor(ctx, c.Tx, accessor, p.Issuers)
 	if err == token.ErrInvalid {
-		return nil, nil, unknown
+		return nil, nil, errBadAccessor
 	}
 	return p, t, err
 }
@@ -106,7 +135,7 @@ func lookup(find Finder) call.Handler {
 		if err != nil {
 			return nil, err
 		}
-		raw := req.Data.String("token")
+		raw := Named(req)
 		if t == c.Token {
 			raw = c.RawToken
 		}
@@ -131,10 +160,6 @@ func show(t *token.Token, raw string) map[string]any {
 		"expire_time": expire, "explicit_max_ttl": t.ExplicitMaxTTL, "id": raw, "meta": meta, "num_uses": t.Uses,
 		"orphan": t.Parent == "", "path": t.Path, "policies": t.Policies, "renewable": t.Renewable,
 		"ttl": int64(t.Left(time.Now()).Round(time.Second) / time.Second), "type": t.Kind(), "issue_time": t.CreatedAt().UTC().Format(time.RFC3339Nano),
-	}
-	if t.Expires == 0 {
-		delete(out, "issue_time")
-		delete(out, "renewable")
 	}
 	if t.Period > 0 {
 		out["period"] = t.Period
@@ -171,7 +196,7 @@ func renew(find Finder) call.Handler {
 		if err != nil {
 			return nil, err
 		}
-		raw := req.Data.String("token")
+		raw := Named(req)
 		if t.ID == c.Token.ID {
 			raw = c.RawToken
 		}
@@ -186,6 +211,9 @@ func revoke(find Finder) call.Handler {
 		if err == errBadToken {
 			return nil, nil // there is nothing to revoke
 		}
+		if err == errBadAccessor {
+			return &engine.Response{Warnings: []string{"nothing was revoked: this accessor belongs to no valid token"}}, nil
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -198,7 +226,7 @@ func revoke(find Finder) call.Handler {
 }
 
 func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	p, t, err := InBody(ctx, c, req)
+	p, t, err := mustExist(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +237,7 @@ func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 }
 
 func accessors(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	names, err := c.Tokens.Accessors(ctx, c.Tx, req.Data.String("after"), int(req.Data.Int("limit")))
+	names, err := c.Tokens.Accessors(ctx, c.Tx, req.Data.String("after"), int(req.Data.Int("limit")), c.Issuers)
 	if err != nil {
 		return nil, err
 	}
@@ -222,7 +250,7 @@ func accessors(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 // Tidy starts the search for leftovers of ended tokens. It serves sys/leases/tidy too, as both have the same leftovers.
 func Tidy(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	c.Tokens.AskTidy(c.Tx)
-	return &engine.Response{Accepted: true, Warnings: []string{"Tidy operation successfully started. Any information from the operation will be printed to the server's logs."}}, nil
+	return &engine.Response{Accepted: true, Warnings: []string{"the cleanup runs in the background: the server logs any failure"}}, nil
 }
 
 // addEntity adds the entity of t, and the policies that the entity grants, to the answer of a lookup.

@@ -28,8 +28,8 @@ func TestTokens(t *testing.T) {
 	s.Must(s.Root, engine.Update, "sys/policy/maker", `{"policy":"path \"auth/token/create\" { capabilities = [\"update\"] }"}`)
 	maker := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["maker","reader"]}`).Auth.ClientToken
 	child := s.Must(maker, engine.Update, "auth/token/create", `{"policies":["reader"]}`).Auth.ClientToken
-	s.Fails(engine.Invalid, "child policies must be subset", maker, engine.Update, "auth/token/create", `{"policies":["other"]}`)
-	s.Fails(engine.Invalid, "root tokens may not be created", maker, engine.Update, "auth/token/create", `{"policies":["root"]}`)
+	s.Fails(engine.Invalid, "cannot grant it", maker, engine.Update, "auth/token/create", `{"policies":["other"]}`)
+	s.Fails(engine.Invalid, "only a root token can grant", maker, engine.Update, "auth/token/create", `{"policies":["root"]}`)
 	s.Fails(engine.Invalid, "orphan", maker, engine.Update, "auth/token/create", `{"no_parent":true}`)
 	s.Must(child, engine.Read, "secret/data/app/db", "")
 	s.Must(s.Root, engine.Update, "auth/token/revoke", `{"token":"`+maker+`"}`)
@@ -85,4 +85,27 @@ func TestExpiry(t *testing.T) {
 		}
 		s.Session.Close()
 	})
+}
+
+func TestCreateOrphanGrantsNothingMore(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	for _, capabilities := range []string{`"update"`, `"update", "sudo"`} {
+		maker := s.Grant("maker", `path "auth/token/create-orphan" { capabilities = [`+capabilities+`] }`)
+		if got := s.Must(maker, engine.Update, "auth/token/create-orphan", "").Auth.Token; got.Parent != "" || got.Path != "auth/token/create-orphan" {
+			t.Errorf("created %+v", got)
+		}
+		for body, text := range map[string]string{`{"policies":"other"}`: "cannot grant it", `{"policies":"root"}`: "only a root token", `{"period":"1h"}`: "needs sudo", `{"id":"x"}`: "only a root token"} {
+			s.Fails(engine.Invalid, text, maker, engine.Update, "auth/token/create-orphan", body)
+		}
+	}
+}
+
+func TestLookupOfEmptyTokenIsNotTheCaller(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	if got := activetest.Data(t, s.Must(s.Root, engine.Update, "auth/token/lookup", `{}`)); got["id"] != s.Root {
+		t.Errorf("without the parameter: %v", got)
+	}
+	s.Fails(engine.Invalid, "missing token", s.Root, engine.Update, "auth/token/lookup", `{"token":""}`)
 }

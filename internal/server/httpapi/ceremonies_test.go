@@ -210,5 +210,5 @@ func TestRotate(t *testing.T) {
 	peers[2].start()
 	peers[2].unseal(shares)
 	peers[2].want(200, `"v":2`, "GET", "secret/data/k2", root, "")
-	peers[2].want(404, "no backed-up keys", "GET", "sys/rekey/backup", root, "")
+	peers[2].want(400, "no backed-up keys", "GET", "sys/rekey/backup", root, "")
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -74,6 +75,14 @@ func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
 // respond writes a gateway's response in Vault's envelope.
 func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Response) {
 	switch {
+	case resp.Embedded:
+		inner, err := envelope(nil, id, resp)
+		if err != nil {
+			r.respondError(w, id, err)
+			return
+		}
+		resp = &gateway.Response{MountType: "cubbyhole"}
+		resp.Data = map[string]string{"response": string(bytes.TrimSpace(inner))}
 	case resp.Raw != nil:
 		maps.Copy(w.Header(), resp.Raw.Header)
 		w.Header().Set("Content-Type", resp.Raw.ContentType)

@@ -69,3 +69,15 @@ func TestWrappingOnStandbys(t *testing.T) {
 		t.Errorf("a JWT: %d %v", code, got)
 	}
 }
+
+func TestUnwrapByCubbyholeOnStandbys(t *testing.T) {
+	t.Parallel()
+	peers, _, root := three(t)
+	leader, other := standby(t, peers)
+	_, got := leader.ask("POST", "sys/wrapping/wrap", root, `{"v":"s3cret"}`, map[string]string{"X-Vault-Wrap-TTL": "1h"})
+	token := got["wrap_info"].(map[string]any)["token"].(string)
+	other.want(200, `\"data\":{\"v\":\"s3cret\"}`, "GET", "cubbyhole/response", token, "")
+	for _, p := range peers {
+		p.want(403, "invalid token", "GET", "cubbyhole/response", token, "")
+	}
+}

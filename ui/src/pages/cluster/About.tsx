@@ -26,7 +26,7 @@ const parts = queryOptions({
 /** Which version serves, which did before, and under which licences the parts of this page are. */
 export function About() {
   const { data: status } = useQuery(sealStatus)
-  const may = useMay('sys/version-history', 'list', 'sudo')
+  const may = useMay('sys/version-history', 'list')
   const { data: history } = useQuery({
     queryKey: ['version-history'],
     enabled: may,

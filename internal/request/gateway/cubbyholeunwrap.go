@@ -1,0 +1,33 @@
+package gateway
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// cubbyholeResponse is where Vault stores a wrapped response. Some clients, such as vault-ruby, unwrap by reading it with the wrapping token.
+const cubbyholeResponse = "cubbyhole/response"
+
+func readsCubbyholeResponse(op engine.Operation, path string) bool {
+	return op == engine.Read && path == cubbyholeResponse
+}
+
+// unwrapsByCubbyhole reports whether v is such a read. It revokes the token, so only the active node serves it.
+func (v *visit) unwrapsByCubbyhole() bool {
+	return v.Token != nil && v.Token.Wraps && readsCubbyholeResponse(v.req.Operation, v.path)
+}
+
+// unwrapCaller is the handler of such a read. It takes the same steps as sys/wrapping/unwrap, so only one of them can succeed.
+func (v *visit) unwrapCaller(ctx context.Context, _ *engine.Request) (_ *engine.Response, err error) {
+	_, v.Wrap.Unwrapped, err = v.Home.Tokens.Unwrap(ctx, v.Tx, v.RawToken, v.Home.Issuers)
+	return nil, err
+}
+
+// embed marks out to be sent as a JSON string. A body that is not JSON gets the form in which Vault stores it.
+func embed(out *Response) {
+	if r := out.Raw; r != nil {
+		out.Data, out.Raw = keptRaw{r.Status, r.ContentType, r.Body}, nil
+	}
+	out.Embedded, out.Status = true, 0
+}
