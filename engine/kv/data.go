@@ -181,7 +181,7 @@ func patchData(ctx context.Context, req *engine.Request) (*engine.Response, erro
 		return nil, engine.ErrNotFound
 	}
 	if !last.readable(time.Now().UnixNano()) {
-		return s.answer("data", nil, s.current, last), nil
+		return &engine.Response{Data: json.RawMessage(s.appendVersion(nil, s.current, last)), Missing: true}, nil
 	}
 	c, err := loadConfig(ctx, req.Storage)
 	if err != nil {

@@ -167,7 +167,7 @@ func sealRSA(v *version, plaintext []byte, padding string) (raw []byte, err erro
 		return nil, errPadding(padding)
 	}
 	if err != nil {
-		return nil, engine.Invalidf("failed to RSA encrypt the plaintext: %v", err)
+		return nil, engine.Invalidf("RSA cannot encrypt this plaintext (%v): encrypt large data with a data key", err)
 	}
 	return raw, nil
 }

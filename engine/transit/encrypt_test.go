@@ -122,7 +122,7 @@ func TestDerivedAndConvergent(t *testing.T) {
 	}
 	refused(t, m, "PUT keys/x", with("convergent_encryption", true), "also needs derived=true")
 	refused(t, m, "PUT keys/x", with("derived", true, "convergent_encryption", true, "type", "ed25519"), "leave out convergent_encryption")
-	refused(t, m, "PUT keys/x", with("derived", true, "type", "rsa-2048"), "key derivation not supported for key type rsa-2048")
+	refused(t, m, "PUT keys/x", with("derived", true, "type", "rsa-2048"), "rsa-2048 cannot be derived")
 }
 
 func TestAssociatedData(t *testing.T) {

@@ -157,7 +157,7 @@ func (h *importing) importKey(ctx context.Context, req *engine.Request) (*engine
 	case d.Bool("convergent_encryption"):
 		return nil, engine.Invalidf("an imported key cannot be convergent: leave out convergent_encryption")
 	case k.Derived && !k.Kind.is().derives:
-		return nil, engine.Invalidf("key derivation not supported for key type %v", k.Kind)
+		return nil, engine.Invalidf("a key of type %v cannot be derived: leave out derived", k.Kind)
 	}
 	n, err := h.foreign(ctx, req, k.Kind)
 	if err != nil {

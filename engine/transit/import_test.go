@@ -121,7 +121,7 @@ func TestImportErrors(t *testing.T) {
 		{"PUT keys/k/import", with("ciphertext", good, "type", "rsa-2048"), "PKCS #8"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p384"), "not that of a key of type ecdsa-p384"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ed25519"), "not that of a key of type ed25519"},
-		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "key derivation not supported"},
+		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "cannot be derived"},
 		{"PUT keys/k/import", with("ciphertext", good, "auto_rotate_period", "1h"), "imported without allow_rotation"},
 		{"PUT keys/k/import", with("public_key", "x", "type", "rsa-2048"), "public_key must be PEM"},
 		{"PUT keys/k/import", with("public_key", pemText("PUBLIC KEY", []byte("x")), "type", "rsa-2048"), "public_key must hold a public key"},

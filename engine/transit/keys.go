@@ -100,7 +100,7 @@ func (k *key) create(req *engine.Request, now time.Time) error {
 	case !validName(k.name):
 		return errName
 	case k.Derived && !t.derives:
-		return engine.Invalidf("key derivation not supported for key type %v", k.Kind)
+		return engine.Invalidf("a key of type %v cannot be derived: leave out derived", k.Kind)
 	case k.Convergent && !k.Derived:
 		return engine.Invalidf("convergent_encryption also needs derived=true")
 	case k.Convergent && !t.encrypts:
