@@ -80,27 +80,28 @@ func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*ord
 	if o.form, err = parseForm(req.Data); err != nil {
 		return nil, err
 	}
-	from, err := issuerFor(req, cmp.Or(r.Issuer, "default"))
-	if err != nil {
-		return nil, err
-	}
-	o.signer, err = h.signers.signer(ctx, req.Storage, from, useIssuing)
+	o.signer, err = h.signers.requested(ctx, req, cmp.Or(r.Issuer, "default"))
 	return o, err
 }
 
 // bodyIssuer is the issuer that a request names beside a path without one.
 var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "The issuer. Another than the usual one is named in the path, which policies look at: issuer/REF/…"}
 
-// issuerFor is the issuer that req names, or the usual one. A policy for a path allows the usual one alone, so the body cannot choose another.
-func issuerFor(req *engine.Request, usual string) (string, error) {
-	given := req.Data.String("issuer_ref")
-	if given == "" {
-		return usual, nil
+// requested returns the signer that req names, or the usual one. A policy for a path allows only the usual one,
+// so the body cannot choose another. It may name the usual one by its ID or name, as Terraform does.
+func (m *signers) requested(ctx context.Context, req *engine.Request, usual string) (*signer, error) {
+	given := cmp.Or(req.Data.String("issuer_ref"), usual)
+	if given == usual || strings.HasPrefix(req.Path, "issuer/") {
+		return m.signer(ctx, req.Storage, given, useIssuing)
 	}
-	if !strings.HasPrefix(req.Path, "issuer/") && given != usual {
-		return "", engine.Invalidf("issuer_ref: this path signs with the issuer %q; for %q write to issuer/%[2]s/%s", usual, given, strings.TrimPrefix(req.Path, "root/"))
+	s, err := m.signer(ctx, req.Storage, usual, useIssuing)
+	if err != nil {
+		return nil, err
 	}
-	return given, nil
+	if named, err := m.issuers.issuer(ctx, req.Storage, given); err != nil || named.ID != s.ID {
+		return nil, engine.Invalidf("issuer_ref: this path signs with the issuer %q; for %q write to issuer/%[2]s/%s", usual, given, strings.TrimPrefix(req.Path, "root/"))
+	}
+	return s, nil
 }
 
 // lifetime is the life that the role gives what req asks for.

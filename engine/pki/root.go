@@ -310,11 +310,7 @@ func putAsked(t *x509.CertificateRequest, d engine.Data) error {
 
 // signerOf is the issuer that req names, or the default.
 func (h *authorityHandlers) signerOf(ctx context.Context, req *engine.Request) (*signer, error) {
-	name, err := issuerFor(req, "default")
-	if err != nil {
-		return nil, err
-	}
-	return h.signers.signer(ctx, req.Storage, name, useIssuing)
+	return h.signers.requested(ctx, req, "default")
 }
 
 func (h *authorityHandlers) signIntermediate(ctx context.Context, req *engine.Request) (*engine.Response, error) {
