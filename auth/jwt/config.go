@@ -45,10 +45,11 @@ type config struct {
 	Algorithms   []string    `json:"jwt_supported_algs,omitempty" help:"Signature algorithms; by default all for jwt roles, RS256 for oidc roles."`
 	DefaultRole  string      `json:"default_role,omitempty" param:",lower" help:"The role of logins that name none."`
 
-	Published published          `json:"-"` // JWKS as the API has it
-	Response  response           `json:"response,omitzero"`
-	Fixed     fixed              `json:"-"`
-	keys      []crypto.PublicKey // of PublicKeys
+	Published          published          `json:"-"` // JWKS as the API has it
+	Response           response           `json:"response,omitzero"`
+	Fixed              fixed              `json:"-"`
+	NoNamespaceInState bool               `json:"no_namespace_in_state,omitempty" param:"-"` // only read back
+	keys               []crypto.PublicKey // of PublicKeys
 }
 
 // published are the parameters that say where keys are published: one place, or several.
@@ -78,7 +79,7 @@ func (r *response) check() error {
 
 const formPost = "form_post"
 
-// fixed are the parameters that have one value here.
+// fixed are the parameters that have no effect here.
 type fixed struct {
 	ProviderConfig   noProvider `param:"provider_config,object" help:"Not supported: nothing is done for particular providers."`
 	NamespaceInState bool       `param:"namespace_in_state" help:"Kept for compatibility."`
@@ -88,10 +89,11 @@ type fixed struct {
 type configInfo config
 
 func decodeConfig(b []byte) (*config, error) {
-	c := &config{Fixed: fixed{NamespaceInState: true}}
+	c := &config{}
 	if err := json.Unmarshal(b, c); err != nil {
 		return nil, fmt.Errorf("jwt: decode config: %w", err)
 	}
+	c.Fixed.NamespaceInState = !c.NoNamespaceInState
 	if c.Pairs {
 		c.Published.Pairs = c.JWKS
 	} else if len(c.JWKS) > 0 {
@@ -141,6 +143,7 @@ func given(d engine.Data) (*config, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.NoNamespaceInState = d.Has("namespace_in_state") && !c.Fixed.NamespaceInState
 	if err := c.Response.check(); err != nil {
 		return nil, err
 	}

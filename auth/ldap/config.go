@@ -65,7 +65,7 @@ type people struct {
 	NextPass       auth.Secret `json:"next_bindpass,omitempty" param:"-"`
 	UserDN         string      `json:"userdn" param:",trim" help:"DN below which users are, such as ou=people,dc=example,dc=com."`
 	UserAttr       string      `json:"userattr" param:",trim" help:"Attribute that is the name users log in with: uid, sAMAccountName; cn by default. Users must not be able to change it."`
-	UserFilter     string      `json:"userfilter" param:",trim" help:"Filter that finds a user, by {{.UserAttr}} and {{.Username}}; by default ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
+	UserFilter     string      `json:"userfilter" help:"Filter that finds a user, by {{.UserAttr}} and {{.Username}}; by default ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
 	UPNDomain      string      `json:"upndomain" param:",trim" help:"Domain of Active Directory that is put behind names: users are known by userPrincipalName."`
 	SAMAccountName bool        `json:"enable_samaccountname_login" help:"With upndomain, take sAMAccountName as well as userPrincipalName."`
 	DiscoverDN     bool        `json:"discoverdn" help:"Search for users without logging in to the directory."`
@@ -74,7 +74,7 @@ type people struct {
 // membership is how a user's groups are found.
 type membership struct {
 	GroupDN        string `json:"groupdn" param:",trim" help:"DN below which groups are; none: policies are given by user alone."`
-	GroupFilter    string `json:"groupfilter" param:",trim" help:"Filter that finds a user's groups, by {{.UserDN}} and {{.Username}}; by default memberUid, member and uniqueMember."`
+	GroupFilter    string `json:"groupfilter" help:"Filter that finds a user's groups, by {{.UserDN}} and {{.Username}}; by default memberUid, member and uniqueMember."`
 	GroupAttr      string `json:"groupattr" param:",trim" help:"Attribute that is a group's name; of a DN, as memberOf has it, its cn counts. cn by default."`
 	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups without logging in to the directory."`
 	TokenGroups    bool   `json:"use_token_groups" help:"Take groups from Active Directory's tokenGroups, nested ones too. Off by default."`

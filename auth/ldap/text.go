@@ -36,6 +36,7 @@ var variable = regexp.MustCompile(`\{\{-?\s*\.([A-Za-z]+)\s*-?\}\}`)
 // template once, so a value that looks like a variable stays text.
 func render(template string, values map[string]string) (string, error) {
 	var unknown string
+	template = strings.TrimSpace(template) // it is stored as written, perhaps with a heredoc's newline
 	filter := variable.ReplaceAllStringFunc(template, func(found string) string {
 		name := variable.FindStringSubmatch(found)[1]
 		value, ok := values[name]
