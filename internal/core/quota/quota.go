@@ -36,8 +36,9 @@ type Rule struct {
 	ID          string `json:"id"` // new with every change: what was counted by the old rule is not the new one's
 	Type        string `json:"type"`
 	Name        string `json:"name"`
-	Path        string `json:"path"`           // "" for all, "secret/" for a mount, "secret/data/a", "secret/data/*"
-	Role        string `json:"role,omitempty"` // of logins to the auth method at Path
+	Spelling    string `json:"spelling,omitempty"` // of Name, if it was not written in lower case; only read back
+	Path        string `json:"path"`               // "" for all, "secret/" for a mount, "secret/data/a", "secret/data/*"
+	Role        string `json:"role,omitempty"`     // of logins to the auth method at Path
 	Inheritable bool   `json:"inheritable"`
 
 	Rate          float64       `json:"rate,omitempty"` // requests per Interval

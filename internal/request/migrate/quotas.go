@@ -33,6 +33,9 @@ func (q *oldQuota) rule() quota.Rule {
 		path = q.Namespace + path
 	}
 	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: path, Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
+	if q.Name != rule.Name {
+		rule.Spelling = q.Name
+	}
 	if q.Type == quota.RateLimit {
 		rule.Rate, rule.Interval, rule.BlockInterval, rule.GroupBy, rule.SecondaryRate = q.Rate, q.Interval, q.BlockInterval, q.GroupBy, q.SecondaryRate
 		if rule.GroupBy == "" {

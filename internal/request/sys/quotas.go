@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -158,7 +159,7 @@ func (q quotaRoutes) readQuota(kind string) call.Handler {
 		if !ok {
 			return nil, engine.ErrNotFound
 		}
-		data := map[string]any{"type": r.Type, "name": r.Name, "path": r.Path, "role": r.Role, "inheritable": r.Inheritable}
+		data := map[string]any{"type": r.Type, "name": cmp.Or(r.Spelling, r.Name), "path": r.Path, "role": r.Role, "inheritable": r.Inheritable}
 		if kind == quota.LeaseCount {
 			count, err := q.quotas.Count(ctx, tx, r)
 			if err != nil {
@@ -183,9 +184,12 @@ func (q quotaRoutes) deleteQuota(kind string) call.Handler {
 }
 
 // putQuota makes or changes a rule with the parameters in, lets change fill in the rest, and stores it.
-func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind, name string, in *ruleInput, change func(*quota.Rule) error) error {
+func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, req *engine.Request, in *ruleInput, change func(*quota.Rule) error) error {
 	return q.quotas.Change(ctx, c.Tx, func(rules *quota.Rules) error {
-		r := quota.Rule{Type: kind, Name: name, Inheritable: true}
+		r := quota.Rule{Type: kind, Name: req.Data.String("name"), Inheritable: true}
+		if written := path.Base(req.Path); written != r.Name { // Terraform replaces a quota whose name reads back differently
+			r.Spelling = written
+		}
 		if have, ok := rules.Find(kind, r.Name); ok {
 			r = *have
 		}
@@ -259,7 +263,7 @@ func (q quotaRoutes) writeRateLimit(ctx context.Context, c *call.Call, req *engi
 	if err != nil {
 		return nil, err
 	}
-	return nil, q.putQuota(ctx, c, quota.RateLimit, req.Data.String("name"), &in.ruleInput, in.change)
+	return nil, q.putQuota(ctx, c, quota.RateLimit, req, &in.ruleInput, in.change)
 }
 
 // change applies the parameters of a rate limit to r, and checks the result.
@@ -304,7 +308,7 @@ func (q quotaRoutes) writeLeaseCount(ctx context.Context, c *call.Call, req *eng
 	if err != nil {
 		return nil, err
 	}
-	return nil, q.putQuota(ctx, c, quota.LeaseCount, req.Data.String("name"), &in.ruleInput, func(r *quota.Rule) error {
+	return nil, q.putQuota(ctx, c, quota.LeaseCount, req, &in.ruleInput, func(r *quota.Rule) error {
 		set(&r.MaxLeases, in.MaxLeases)
 		if r.MaxLeases <= 0 {
 			return engine.Invalidf("max_leases must be more than 0")
