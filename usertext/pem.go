@@ -1,7 +1,7 @@
 package usertext
 
 import (
-	"crypto/tls"
+	"bytes"
 	"encoding/base64"
 	"encoding/pem"
 	"errors"
@@ -19,8 +19,12 @@ const (
 )
 
 // PEM is text in the form that encoding/pem reads, however it was saved. It may be indented, as in YAML, or have \n or spaces
-// in place of line ends, as in JSON and environment variables. It may also be in base64, as Kubernetes shows a Secret.
+// in place of line ends, as in JSON and environment variables. It may also be in base64, as Kubernetes shows a Secret,
+// or DER. Use Blocks to read it: encoding/pem skips damaged blocks silently.
 func PEM[T ~string](text T) []byte {
+	if converted := fromDER(string(text)); converted != nil {
+		return converted
+	}
 	rest := Lines(string(text))
 	if trimmed := strings.TrimSpace(rest); strings.HasPrefix(trimmed, encoded) {
 		if decoded, err := base64.StdEncoding.DecodeString(trimmed); err == nil {
@@ -39,11 +43,11 @@ func PEM[T ~string](text T) []byte {
 		}
 		before = strings.TrimRight(before, " \t")
 		out.WriteString(before)
-		if before != "" && !strings.HasSuffix(before, "\n") || before == "" && out.Len() > 0 {
+		if before != "" && !strings.HasSuffix(before, "\n") {
 			out.WriteString("\n")
 		}
-		out.WriteString(block)
-		rest = after
+		out.WriteString(block + "\n") // the next file may follow on the same line
+		rest = strings.TrimPrefix(after, "\n")
 	}
 }
 
@@ -57,7 +61,7 @@ func cutBlock(text string) (before, block, after string) {
 	label, _, closed := strings.Cut(text[begin+len(pemBegin):], pemRule)
 	last := pemEnd + label + pemRule
 	end := strings.Index(text[begin:], last)
-	if !closed || end < 0 {
+	if !closed || end < len(pemBegin+label+pemRule) {
 		return text, "", ""
 	}
 	block, after = text[begin:begin+end+len(last)], text[begin+end+len(last):]
@@ -80,6 +84,12 @@ func ReadPEM(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if converted := fromDER(string(content)); converted != nil {
+		return converted, nil
+	}
+	if bytes.Contains(content, []byte(pemBegin)) { // the text around the blocks may be in any encoding
+		return PEM(string(content)), nil
+	}
 	text, err := Decode(content)
 	if err == nil && strings.TrimSpace(text) == "" {
 		err = errors.New("the file is empty")
@@ -88,18 +98,4 @@ func ReadPEM(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return PEM(text), nil
-}
-
-// KeyPair reads a certificate and its private key from PEM files.
-func KeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := ReadPEM(certFile)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	key, err := ReadPEM(keyFile)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	defer clear(key)
-	return tls.X509KeyPair(cert, key)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 type object = map[string]any
@@ -136,7 +137,7 @@ func TestRole(t *testing.T) {
 	}{
 		{object{}, "failed to parse certificate"},
 		{object{"certificate": "text"}, "failed to parse certificate"},
-		{object{"certificate": ca.pem() + "more"}, "nothing else"},
+		{object{"certificate": ca.pem() + "-----BEGIN CERT"}, "PEM block 2 is damaged"},
 		{object{"certificate": "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----"}, "PRIVATE KEY"},
 		{object{"certificate": "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"}, "malformed"},
 		{object{"certificate": strings.Repeat(ca.pem(), maxCertificates+1)}, "more than 50"},
@@ -377,7 +378,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----", "hex:1.2:ff")
 	f.Add("", ":")
 	f.Fuzz(func(t *testing.T, text, rule string) {
-		if certs, err := parseCertificates(text); (err == nil) != (len(certs) > 0) {
+		if certs, err := parseCertificates(text, usertext.Clients); (err == nil) != (len(certs) > 0) {
 			t.Errorf("%q: %d certificates, %v", text, len(certs), err)
 		}
 		if c, err := parseCRL(text); (err == nil) != (c != nil) {

@@ -4,11 +4,8 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -37,20 +34,17 @@ func decodeCRL(b []byte) (*crl, error) {
 	return c, nil
 }
 
-// parseCRL reads one PEM CRL. Its signature and its times are not judged: whoever
-// may write it is believed.
+// parseCRL reads one or more CRLs. It checks neither signatures nor dates: whoever may write them is trusted.
 func parseCRL(text string) (*crl, error) {
-	block, rest := pem.Decode(usertext.PEM(text))
-	if block == nil || strings.TrimSpace(string(rest)) != "" || block.Type != "X509 CRL" {
-		return nil, errors.New("failed to parse CRL: it must be one PEM block \"X509 CRL\", such as crl=@crl.pem")
-	}
-	list, err := x509.ParseRevocationList(block.Bytes)
+	lists, err := usertext.CRLs(text)
 	if err != nil {
-		return nil, errors.New("failed to parse CRL: it is malformed")
+		return nil, fmt.Errorf("failed to parse CRL: %w", err)
 	}
 	c := &crl{Serials: []string{}}
-	for _, e := range list.RevokedCertificateEntries {
-		c.Serials = append(c.Serials, e.SerialNumber.String())
+	for _, list := range lists {
+		for _, e := range list.RevokedCertificateEntries {
+			c.Serials = append(c.Serials, e.SerialNumber.String())
+		}
 	}
 	slices.Sort(c.Serials)
 	c.Serials = slices.Compact(c.Serials)

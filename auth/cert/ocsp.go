@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ocsp"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 const (
@@ -46,7 +47,7 @@ func (r *ocspRule) compile() error {
 	r.signers = nil
 	if r.CAs != "" {
 		var err error
-		if r.signers, err = parseCertificates(r.CAs); err != nil {
+		if r.signers, err = parseCertificates(r.CAs, usertext.AnyPurpose); err != nil {
 			return fmt.Errorf("ocsp_ca_certificates: %w", err)
 		}
 	}

@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -55,7 +53,7 @@ func decodeRole(b []byte) (*role, error) {
 
 // compile parses what the role holds as text.
 func (r *role) compile() error {
-	certs, err := parseCertificates(r.Certificate)
+	certs, err := parseCertificates(r.Certificate, usertext.Clients)
 	if err != nil {
 		return err
 	}
@@ -81,28 +79,17 @@ func (r *role) compile() error {
 	return nil
 }
 
-// parseCertificates reads PEM certificates and nothing else.
-func parseCertificates(text string) ([]*x509.Certificate, error) {
-	var certs []*x509.Certificate
-	for rest := usertext.PEM(text); ; {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			if len(certs) == 0 || strings.TrimSpace(string(rest)) != "" {
-				return nil, errors.New("failed to parse certificate: it must be PEM, and nothing else, such as certificate=@ca.pem")
-			}
-			return certs, nil
-		}
-		if block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("failed to parse certificate: the PEM holds a %q", block.Type)
-		}
-		c, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("failed to parse certificate %d: it is malformed", len(certs)+1)
-		}
-		if certs = append(certs, c); len(certs) > maxCertificates {
-			return nil, fmt.Errorf("more than %d certificates: use several roles", maxCertificates)
-		}
+// parseCertificates reads PEM certificates and nothing else. It tolerates a damaged block, because earlier releases stored
+// such roles; update refuses new ones.
+func parseCertificates(text string, purpose usertext.Purpose) ([]*x509.Certificate, error) {
+	certs, err := usertext.Certificates(text, purpose)
+	if err != nil && (len(certs) == 0 || !errors.Is(err, usertext.ErrDamaged)) {
+		return nil, fmt.Errorf("failed to parse certificate: %w", err)
 	}
+	if len(certs) > maxCertificates {
+		return nil, fmt.Errorf("more than %d certificates: use several roles", maxCertificates)
+	}
+	return certs, nil
 }
 
 // writeRole makes a role, or changes what the caller gives of one.
@@ -114,6 +101,11 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 }
 
 func (r *role) update(d engine.Data) error {
+	for _, name := range []string{"certificate", "ocsp_ca_certificates"} {
+		if _, err := usertext.Blocks(d.String(name)); errors.Is(err, usertext.ErrDamaged) {
+			return engine.Invalidf("failed to parse %s: %v", name, err)
+		}
+	}
 	if err := param.Update(d, r); err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/go-jose/go-jose/v4"
 
@@ -210,8 +209,8 @@ func checkURL(name, text, ca string) error {
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || u.User != nil || u.Fragment != "" {
 		return engine.Invalidf("%s must be a URL such as \"https://login.example.com\", without a user or password", name)
 	}
-	if ca != "" && !x509.NewCertPool().AppendCertsFromPEM(usertext.PEM(ca)) {
-		return engine.Invalidf("the CA for %s holds no PEM certificate", name)
+	if _, err := usertext.CertPool(ca, usertext.Servers); ca != "" && err != nil {
+		return engine.Invalidf("the CA for %s: %v", name, err)
 	}
 	return nil
 }
@@ -220,9 +219,9 @@ func checkURL(name, text, ca string) error {
 func parseKeys(texts []string) ([]crypto.PublicKey, error) {
 	var keys []crypto.PublicKey
 	for i, text := range texts {
-		block, rest := pem.Decode(usertext.PEM(text))
-		if block == nil || strings.TrimSpace(string(rest)) != "" {
-			return nil, fmt.Errorf("entry %d is not one PEM block", i+1)
+		block, err := usertext.PublicKeyBlock(text)
+		if err != nil {
+			return nil, fmt.Errorf("entry %d is not one PEM block: %w", i+1, err)
 		}
 		key, err := parseKey(block)
 		if err != nil {

@@ -29,7 +29,7 @@ func TestConfig(t *testing.T) {
 		{object{"jwks_url": "https://x", "jwks_pairs": []object{{"jwks_url": "https://y"}}}, "cannot be used with"},
 		{object{"jwks_url": "ftp://x"}, "jwks_url must be a URL"},
 		{object{"jwks_url": "https://user:pw@x"}, "jwks_url must be a URL"},
-		{object{"jwks_url": "https://x", "jwks_ca_pem": "text"}, "holds no PEM"},
+		{object{"jwks_url": "https://x", "jwks_ca_pem": "text"}, "no PEM certificate"},
 		{object{"jwks_pairs": "text"}, "jwks_pairs must be"},
 		{object{"jwt_validation_pubkeys": "text"}, "not one PEM block"},
 		{object{"jwt_validation_pubkeys": "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----"}, "a PEM public key is needed"},

@@ -3,7 +3,6 @@ package jwt
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -63,10 +62,11 @@ func (r *remote) client(ca string) (*http.Client, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(usertext.PEM(ca)) {
-			return nil, errors.New("jwt: the CA holds no certificate")
+		pool, err := usertext.CertPool(ca, usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("jwt: the CA: %w", err)
 		}
+		config.RootCAs = pool
 	}
 	c := &http.Client{
 		Timeout:       fetchTimeout,

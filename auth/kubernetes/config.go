@@ -5,7 +5,6 @@ import (
 	"crypto"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"net/url"
 	"strings"
@@ -101,7 +100,7 @@ func (c *config) validate() error {
 		return engine.Invalidf("kubernetes_host must not hold a user or password; the API server is asked with token_reviewer_jwt")
 	}
 	if c.CACert != "" {
-		if err := checkCertificates(c.CACert); err != nil {
+		if _, err := usertext.Certificates(c.CACert, usertext.Servers); err != nil {
 			return engine.Invalidf("kubernetes_ca_cert: %v; give the whole PEM file, such as kubernetes_ca_cert=@ca.crt", err)
 		}
 	}
@@ -132,35 +131,12 @@ func (c *config) warnings(own auth.Secret) []string {
 	return out
 }
 
-// checkCertificates demands at least one certificate and nothing else.
-func checkCertificates(text string) error {
-	n := 0
-	for rest := usertext.PEM(text); ; n++ {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			if n == 0 {
-				return fmt.Errorf("no PEM certificate in it")
-			}
-			if strings.TrimSpace(string(rest)) != "" {
-				return fmt.Errorf("something that is not PEM follows certificate %d", n)
-			}
-			return nil
-		}
-		if block.Type != "CERTIFICATE" {
-			return fmt.Errorf("it holds a %s", block.Type)
-		}
-		if _, err := x509.ParseCertificate(block.Bytes); err != nil {
-			return fmt.Errorf("certificate %d cannot be read: %w", n+1, err)
-		}
-	}
-}
-
 func parseKeys(texts []string) ([]crypto.PublicKey, error) {
 	var keys []crypto.PublicKey
 	for i, text := range texts {
-		block, rest := pem.Decode(usertext.PEM(text))
-		if block == nil || strings.TrimSpace(string(rest)) != "" {
-			return nil, fmt.Errorf("entry %d is not one PEM block", i+1)
+		block, err := usertext.PublicKeyBlock(text)
+		if err != nil {
+			return nil, fmt.Errorf("entry %d is not one PEM block: %w", i+1, err)
 		}
 		switch block.Type {
 		case "CERTIFICATE":

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"net"
 	"net/url"
@@ -288,15 +287,16 @@ func tlsVersion(name string) uint16 {
 func (c *config) tls(host string) (*tls.Config, error) {
 	out := &tls.Config{ServerName: host, MinVersion: tlsVersion(c.TLSMin), MaxVersion: tlsVersion(c.TLSMax), InsecureSkipVerify: c.InsecureTLS}
 	if c.Certificate != "" {
-		out.RootCAs = x509.NewCertPool()
-		if !out.RootCAs.AppendCertsFromPEM(usertext.PEM(c.Certificate)) {
-			return nil, fmt.Errorf("certificate holds no PEM certificate, such as certificate=@ca.pem")
+		pool, err := usertext.CertPool(c.Certificate, usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("certificate: %w", err)
 		}
+		out.RootCAs = pool
 	}
 	if c.ClientCert != "" || c.ClientKey != "" {
-		pair, err := tls.X509KeyPair(usertext.PEM(c.ClientCert), usertext.PEM(c.ClientKey))
+		pair, err := usertext.ParseKeyPair(c.ClientCert, string(c.ClientKey))
 		if err != nil {
-			return nil, fmt.Errorf("client_tls_cert and client_tls_key are not a PEM certificate and its key: give both")
+			return nil, fmt.Errorf("client_tls_cert and client_tls_key are not a PEM certificate and its key: %w", err)
 		}
 		out.Certificates = []tls.Certificate{pair}
 	}

@@ -159,7 +159,7 @@ func TestImport(t *testing.T) {
 	accepted(t, must(t, m, "PUT issue/any", with("common_name", "one.test")))
 	leaf := must(t, m, "PUT issue/any", with("common_name", "one.test"))
 	refused(t, m, "PUT config/ca", with("pem_bundle", leaf["certificate"]), "is not a CA's")
-	refused(t, m, "PUT config/ca", with("pem_bundle", "x"), "contained no data")
+	refused(t, m, "PUT config/ca", with("pem_bundle", "x"), "there is no PEM block")
 	refused(t, m, "DELETE key/default", "", "it is used by issuer "+id)
 	must(t, m, "DELETE issuer/"+id, "")
 	must(t, m, "DELETE key/default", "")

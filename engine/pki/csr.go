@@ -1,11 +1,10 @@
 package pki
 
 import (
-	"bytes"
 	"crypto"
 	"crypto/x509"
 	"encoding/asn1"
-	"encoding/pem"
+	"errors"
 	"slices"
 	"strings"
 
@@ -30,11 +29,15 @@ func parseCSR(text string) (*x509.CertificateRequest, error) {
 	if len(text) > maxBundle {
 		return nil, engine.Invalidf("csr is over the limit of %d bytes", maxBundle)
 	}
-	block, _ := pem.Decode(usertext.PEM(text))
-	if block == nil || block.Type != "CERTIFICATE REQUEST" && block.Type != "NEW CERTIFICATE REQUEST" {
-		return nil, engine.Invalidf("csr contains no data: it must be PEM of a CERTIFICATE REQUEST")
+	blocks, err := usertext.Blocks(text)
+	if err != nil && !errors.Is(err, usertext.ErrEncrypted) { // openssl req may write the key into the same file
+		return nil, engine.Invalidf("csr: %v", err)
 	}
-	csr, err := x509.ParseCertificateRequest(block.Bytes)
+	at := slices.IndexFunc(blocks, func(b usertext.Block) bool { return b.Type == "CERTIFICATE REQUEST" })
+	if at < 0 {
+		return nil, engine.Invalidf("csr has no CERTIFICATE REQUEST block: create one with openssl req -new")
+	}
+	csr, err := x509.ParseCertificateRequest(blocks[at].Bytes)
 	if err != nil {
 		return nil, engine.Invalidf("certificate request could not be parsed")
 	}
@@ -83,25 +86,22 @@ func isCA(csr *x509.CertificateRequest) bool {
 
 // bundle is what a text of PEM holds.
 type bundle struct {
-	certs []*x509.Certificate
-	keys  []crypto.Signer
+	certs  []*x509.Certificate
+	keys   []crypto.Signer
+	hasCRL bool
 }
 
-// parseBundle reads certificates and private keys in PEM, in any order. Lists of
-// revoked certificates are passed over, and what stands between the blocks.
+// parseBundle reads certificates and private keys in PEM, in any order. It ignores CRLs.
 func parseBundle(text string) (*bundle, error) {
 	if len(text) > maxBundle {
 		return nil, engine.Invalidf("the bundle is over the limit of %d bytes", maxBundle)
 	}
+	blocks, err := usertext.Blocks(text)
+	if err != nil {
+		return nil, engine.Invalidf("%v", err)
+	}
 	out := &bundle{}
-	// Files without a line's end at their end, as -field prints them, meet when they are concatenated.
-	rest := bytes.TrimSpace(usertext.PEM(strings.ReplaceAll(text, "----------", "-----\n-----")))
-	defer clear(rest)
-	for len(rest) > 0 {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			break
-		}
+	for _, block := range blocks {
 		switch {
 		case block.Type == "CERTIFICATE":
 			c, err := x509.ParseCertificate(block.Bytes)
@@ -118,13 +118,14 @@ func parseBundle(text string) (*bundle, error) {
 				return nil, err
 			}
 			out.keys = append(out.keys, k)
-		case block.Type == "X509 CRL" || strings.HasSuffix(block.Type, "PARAMETERS"):
+		case block.Type == "X509 CRL":
+			out.hasCRL = true
 		default:
 			return nil, engine.Invalidf("the bundle holds a PEM block that is neither a certificate nor a private key")
 		}
 	}
 	if len(out.certs)+len(out.keys) == 0 {
-		return nil, engine.Invalidf("provided PEM block contained no data: it must hold certificates or private keys")
+		return nil, engine.Invalidf("the PEM has only CRLs: give certificates or private keys")
 	}
 	return out, nil
 }

@@ -45,6 +45,9 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 		}
 		got := &imports{mapping: map[string]string{}}
 		var warnings []string
+		if bundle.hasCRL {
+			warnings = append(warnings, "The CRL in the bundle was not imported. To keep its revocations, write each certificate to revoke.")
+		}
 		_, err = configure(ctx, req.Storage, func(c *config) error {
 			if err := got.add(ctx, h.issuers, req, c, bundle); err != nil {
 				return err

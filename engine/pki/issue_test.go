@@ -282,7 +282,7 @@ func TestSign(t *testing.T) {
 	must(t, m, "PATCH roles/web", with("use_csr_common_name", true, "use_csr_sans", true))
 	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("a.example.com", "other.com")))), "alternative name other.com not allowed by this role")
 	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("other.com")))), "common name other.com not allowed by this role")
-	refused(t, m, "PUT sign/web", with("csr", "nonsense"), "csr contains no data")
+	refused(t, m, "PUT sign/web", with("csr", "nonsense"), "csr: there is no PEM block")
 	block, _ := pem.Decode([]byte(csr))
 	block.Bytes[len(block.Bytes)-3] ^= 1
 	refused(t, m, "PUT sign/web", with("csr", string(pem.EncodeToMemory(block))), "request signature invalid")

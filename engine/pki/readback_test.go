@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 func TestPolicyQualifiers(t *testing.T) {
@@ -88,5 +89,23 @@ func TestACMEWarnsOfLoopback(t *testing.T) {
 		if slices.ContainsFunc(resp.Warnings, func(w string) bool { return strings.Contains(w, "loopback") }) != tc.warns {
 			t.Errorf("%+v: %v", tc, resp.Warnings)
 		}
+	}
+}
+
+func TestNoBlockOfABundleIsSkipped(t *testing.T) {
+	t.Parallel()
+	m := withRoot(t)
+	must(t, m, "PUT roles/web", with("key_type", "ec"))
+	before := field(must(t, m, "GET issuer/root/crl", ""), "crl")
+	must(t, m, "PUT revoke", with("serial_number", must(t, m, "PUT issue/web", with("common_name", "localhost"))["serial_number"]))
+	after := field(must(t, m, "GET issuer/root/crl", ""), "crl")
+	combined := field(must(t, m, "PUT issuer/root/resign-crls", with("crl_number", 9, "crls", []string{before + after})), "crl")
+	if lists := must1(usertext.CRLs(combined)); len(lists[0].RevokedCertificateEntries) != 1 {
+		t.Errorf("the second CRL of an entry is lost: %v", lists[0].RevokedCertificateEntries)
+	}
+	root := field(must(t, m, "GET issuer/root", ""), "certificate")
+	refused(t, mount(t), "PUT issuers/import/cert", with("pem_bundle", root[:200]+"\n"+root), "PEM block 1 is damaged")
+	if resp := must1(call(mount(t), "PUT issuers/import/cert", with("pem_bundle", root+after))); len(resp.Warnings) != 1 {
+		t.Errorf("a CRL is ignored silently: %v", resp)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/hex"
-	"encoding/pem"
 	"fmt"
 	"net"
 	"slices"
@@ -425,9 +424,9 @@ func (s *signer) bound(t *x509.Certificate) error {
 }
 
 func (h *authorityHandlers) signSelfIssued(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	block, rest := pem.Decode(usertext.PEM(req.Data.String("certificate")))
-	if block == nil || block.Type != "CERTIFICATE" || len(slices.DeleteFunc(rest, func(c byte) bool { return c <= ' ' })) > 0 {
-		return nil, engine.Invalidf("certificate must be PEM of one certificate")
+	block, err := usertext.OneBlock(req.Data.String("certificate"))
+	if err != nil {
+		return nil, engine.Invalidf("certificate must be PEM of one certificate: %v", err)
 	}
 	given, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
-	"encoding/pem"
 	"math/big"
 	"slices"
 	"strconv"
@@ -160,6 +159,25 @@ func parseTime(v any) (time.Time, error) {
 	return time.Time{}, engine.Invalidf("revocation_time must be of the form YYYY-MM-ddTHH:MM:SSZ, or seconds since 1970")
 }
 
+// ownCRLs parses all CRLs in texts, and checks that i signed them.
+func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error) {
+	signer := *i.cert
+	signer.KeyUsage |= x509.KeyUsageCRLSign
+	for n, text := range texts {
+		lists, err := usertext.CRLs(text)
+		if err != nil {
+			return nil, engine.Invalidf("crls %d: %v", n+1, err)
+		}
+		for _, list := range lists {
+			if string(list.RawIssuer) != string(i.cert.RawSubject) || list.CheckSignatureFrom(&signer) != nil {
+				return nil, engine.Invalidf("crls %d was not signed by issuer %s", n+1, i.ID)
+			}
+		}
+		all = append(all, lists...)
+	}
+	return all, nil
+}
+
 // combine signs one list of what several lists hold. Of two times of one revocation the earlier counts.
 func (h *listSigning) combine(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
@@ -168,20 +186,11 @@ func (h *listSigning) combine(ctx context.Context, req *engine.Request) (*engine
 	}
 	at := map[string]int{}
 	t := &x509.RevocationList{}
-	for n, text := range req.Data.Strings("crls") {
-		block, _ := pem.Decode(usertext.PEM(text))
-		if block == nil {
-			return nil, engine.Invalidf("crls %d is not PEM", n+1)
-		}
-		list, err := x509.ParseRevocationList(block.Bytes)
-		if err != nil {
-			return nil, engine.Invalidf("crls %d could not be parsed", n+1)
-		}
-		signer := *i.cert
-		signer.KeyUsage |= x509.KeyUsageCRLSign
-		if string(list.RawIssuer) != string(i.cert.RawSubject) || list.CheckSignatureFrom(&signer) != nil {
-			return nil, engine.Invalidf("crls %d was not signed by issuer %s", n+1, i.ID)
-		}
+	lists, err := i.ownCRLs(req.Data.Strings("crls"))
+	if err != nil {
+		return nil, err
+	}
+	for _, list := range lists {
 		for _, e := range list.RevokedCertificateEntries {
 			serial := e.SerialNumber.String()
 			e = x509.RevocationListEntry{SerialNumber: e.SerialNumber, RevocationTime: e.RevocationTime, ExtraExtensions: e.Extensions}

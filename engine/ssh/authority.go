@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // authorityPlace is where the authority stands, JSON.
@@ -171,8 +172,9 @@ func (r *authorityRecord) generate(req *engine.Request, in *authorityRequest) er
 
 // take reads the key that in gives.
 func (r *authorityRecord) take(in *authorityRequest) error {
-	parsed, err := ssh.ParseRawPrivateKey([]byte(lines(in.Private)))
-	if _, locked := errors.AsType[*ssh.PassphraseMissingError](err); locked {
+	key, unreadable := usertext.PlainPEM(in.Private)
+	parsed, err := ssh.ParseRawPrivateKey(key)
+	if _, locked := errors.AsType[*ssh.PassphraseMissingError](err); locked || errors.Is(unreadable, usertext.ErrEncrypted) {
 		return engine.Invalidf("private_key has a passphrase: take it off a copy of the key first (ssh-keygen -p -N '' -f FILE)")
 	}
 	if k, is := parsed.(*ed25519.PrivateKey); is {

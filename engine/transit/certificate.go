@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
 	"strconv"
 	"strings"
 
@@ -74,9 +73,9 @@ func (h *certifying) signCSR(ctx context.Context, req *engine.Request) (*engine.
 	}
 	template := &x509.CertificateRequest{}
 	if s := req.Data.String("csr"); s != "" {
-		block, rest := pem.Decode(usertext.PEM(s))
-		if block == nil || len(strings.TrimSpace(string(rest))) > 0 {
-			return nil, engine.Invalidf("csr must be PEM of one request")
+		block, err := usertext.OneBlock(s)
+		if err != nil {
+			return nil, engine.Invalidf("csr must be PEM of one request: %v", err)
 		}
 		given, err := x509.ParseCertificateRequest(block.Bytes)
 		if err != nil {
@@ -128,9 +127,12 @@ func (h *certifying) setCertificate(ctx context.Context, req *engine.Request) (*
 // parseChain reads PEM certificates, of which each but the last is signed by the next.
 func parseChain(text string) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate
-	for rest := usertext.PEM(strings.TrimSpace(text)); len(rest) > 0; {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil || block.Type != "CERTIFICATE" {
+	blocks, err := usertext.Blocks(text)
+	if err != nil && strings.TrimSpace(text) != "" {
+		return nil, engine.Invalidf("certificate_chain must be PEM of certificates: %v", err)
+	}
+	for _, block := range blocks {
+		if block.Type != "CERTIFICATE" {
 			return nil, engine.Invalidf("certificate_chain must be PEM of certificates")
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
@@ -143,7 +145,6 @@ func parseChain(text string) ([]*x509.Certificate, error) {
 		if chain = append(chain, c); len(chain) > maxChain {
 			return nil, engine.Invalidf("certificate_chain has more than %d certificates", maxChain)
 		}
-		rest = []byte(strings.TrimSpace(string(rest)))
 	}
 	if len(chain) == 0 {
 		return nil, engine.Invalidf("no certificates provided")

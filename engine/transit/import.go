@@ -12,7 +12,6 @@ import (
 	"crypto/sha512"
 	"crypto/x509"
 	"encoding/base64"
-	"encoding/pem"
 	"fmt"
 	"hash"
 	"strings"
@@ -188,11 +187,10 @@ func (h *importing) foreign(ctx context.Context, req *engine.Request, k kind) (*
 	case wrapped == "" && public == "":
 		return nil, engine.Invalidf("either ciphertext or public_key must be set")
 	case public != "":
-		block, _ := pem.Decode(usertext.PEM(public))
-		if block == nil {
-			return nil, engine.Invalidf("public_key must be PEM")
+		block, err := usertext.OneBlock(public)
+		if err != nil {
+			return nil, engine.Invalidf("public_key must be PEM: %v", err)
 		}
-		var err error
 		if v.public, err = x509.ParsePKIXPublicKey(block.Bytes); err != nil || k.symmetric() {
 			return nil, engine.Invalidf("public_key must hold a public key (SubjectPublicKeyInfo) of type %v", k)
 		}

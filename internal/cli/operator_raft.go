@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -78,15 +77,11 @@ func pemArg(text string) (string, error) {
 	if !isFile {
 		return text, nil
 	}
-	b, err := os.ReadFile(name)
+	pem, err := usertext.ReadPEM(name)
 	if err != nil {
 		return "", usagef("Error reading a certificate or key: %w", err)
 	}
-	pem, err := usertext.Decode(b)
-	if err != nil {
-		return "", usagef("Error reading a certificate or key: %s: %w", name, err)
-	}
-	return pem, nil
+	return string(pem), nil
 }
 
 func removePeerCommand() *command {

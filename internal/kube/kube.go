@@ -22,6 +22,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/usertext"
 )
 
 const (
@@ -250,8 +252,8 @@ func (c *Client) client() (*http.Client, error) {
 	}
 	var roots *x509.CertPool // nil: the system's
 	if len(ca) > 0 {
-		roots = x509.NewCertPool()
-		if !roots.AppendCertsFromPEM(ca) {
+		var err error
+		if roots, err = usertext.CertPool(string(ca), usertext.Servers); err != nil {
 			return nil, ErrNoCA
 		}
 	}

@@ -1,7 +1,6 @@
 package kube
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
@@ -122,7 +121,7 @@ func (u *kubeconfigUser) credentials(config *Config, file func(string) string) e
 		}
 	}
 	if len(cert) > 0 {
-		pair, err := tls.X509KeyPair(cert, key)
+		pair, err := usertext.ParseKeyPair(string(cert), string(key))
 		if err != nil {
 			return fmt.Errorf("the user's client certificate: %w", err)
 		}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -120,10 +118,11 @@ func serverTLS(t ListenerTLS) (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("tls_client_ca_file: %w", err)
 		}
-		config.ClientCAs = x509.NewCertPool()
-		if !config.ClientCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("tls_client_ca_file %s: %w", t.ClientCAFile, errors.New("no PEM certificate in it"))
+		pool, err := usertext.CertPool(string(pem), usertext.Clients)
+		if err != nil {
+			return nil, fmt.Errorf("tls_client_ca_file %s: %w", t.ClientCAFile, err)
 		}
+		config.ClientCAs = pool
 	}
 	switch {
 	case t.RequireClientCert:

@@ -412,7 +412,7 @@ func TestListenErrors(t *testing.T) {
 	}{
 		{"port taken", "is another server running there?", Listener{Address: taken.Addr().String(), TLS: good}},
 		{"no certificate", "tls_cert_file absent.pem", Listener{Address: "127.0.0.1:0", TLS: ListenerTLS{CertFile: "absent.pem", KeyFile: good.KeyFile}}},
-		{"client CA is no certificate", "no PEM certificate in it", Listener{Address: "127.0.0.1:0", TLS: noCA}},
+		{"client CA is no certificate", "no PEM certificate can be used", Listener{Address: "127.0.0.1:0", TLS: noCA}},
 	}
 	for _, test := range tests {
 		if _, _, err := Listen(test.l); err == nil || !strings.Contains(err.Error(), test.want) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -241,10 +240,11 @@ func openTransit(p map[string]string) (seal.Auto, error) {
 		if err != nil {
 			return nil, fmt.Errorf("tls_ca_cert: %w", err)
 		}
-		c.TLS.RootCAs = x509.NewCertPool()
-		if !c.TLS.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("tls_ca_cert: %s holds no PEM certificate", path)
+		pool, err := usertext.CertPool(string(pem), usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("tls_ca_cert %s: %w", path, err)
 		}
+		c.TLS.RootCAs = pool
 	}
 	if p["tls_client_cert"] != "" || p["tls_client_key"] != "" {
 		pair, err := usertext.KeyPair(p["tls_client_cert"], p["tls_client_key"])

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
@@ -348,10 +347,11 @@ func joinTLS(r RetryJoin) (*tls.Config, error) {
 		return nil, err
 	}
 	if len(ca) > 0 {
-		t.RootCAs = x509.NewCertPool()
-		if !t.RootCAs.AppendCertsFromPEM(ca) {
-			return nil, errors.New("leader_ca_cert holds no PEM certificate")
+		pool, err := usertext.CertPool(string(ca), usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("leader_ca_cert: %w", err)
 		}
+		t.RootCAs = pool
 	}
 	cert, err := pem(r.LeaderClientCert, r.LeaderClientCertFile)
 	if err != nil {
@@ -362,7 +362,7 @@ func joinTLS(r RetryJoin) (*tls.Config, error) {
 		return nil, err
 	}
 	if len(cert) > 0 {
-		pair, err := tls.X509KeyPair(cert, key)
+		pair, err := usertext.ParseKeyPair(string(cert), string(key))
 		if err != nil {
 			return nil, fmt.Errorf("leader_client_cert: %w", err)
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // tokenSeconds is how long the token lives with which a command logs in: the API server's least.
@@ -54,8 +54,8 @@ func (c *call) dial(at *account) (*vault.Client, error) {
 	}
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: at.serverName, InsecureSkipVerify: at.skipVerify} //nolint:gosec // as the resource asks
 	if len(at.ca) > 0 {
-		trust.RootCAs = x509.NewCertPool()
-		if !trust.RootCAs.AppendCertsFromPEM(at.ca) {
+		var err error
+		if trust.RootCAs, err = usertext.CertPool(string(at.ca), usertext.Servers); err != nil {
 			return nil, fmt.Errorf("the CA certificate for %s is not PEM", address)
 		}
 	}

@@ -76,15 +76,13 @@ func (s *stream) Read(p []byte) (int, error) {
 // blocks are the PEM blocks of a type.
 func blocks(text, kind string) []*pem.Block {
 	var found []*pem.Block
-	for rest := usertext.PEM(text); ; {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			return found
-		}
-		if block.Type == kind || kind == "PRIVATE KEY" && strings.HasSuffix(block.Type, kind) {
-			found = append(found, block)
+	all, _ := usertext.Blocks(text) // a store without a damaged certificate only trusts less
+	for _, block := range all {
+		if block.Type == kind && block.TrustedFor(usertext.AnyPurpose) || kind == "PRIVATE KEY" && strings.HasSuffix(block.Type, kind) {
+			found = append(found, &block.Block)
 		}
 	}
+	return found
 }
 
 func certificatesOf(text string) ([]*x509.Certificate, error) {

@@ -3,7 +3,6 @@ package vaultclient
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -114,8 +113,8 @@ func (c *connections) transport(server Server) (*transport, error) {
 		InsecureSkipVerify: server.SkipTLSVerify, //nolint:gosec // the resource asks for it
 	}
 	if server.CACert != "" {
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(usertext.PEM(server.CACert)) {
+		var err error
+		if config.RootCAs, err = usertext.CertPool(server.CACert, usertext.Servers); err != nil {
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the CA certificate of %s is not PEM", server.Address)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -61,16 +62,17 @@ func secure(config *pgconn.Config, hosts []*pgconn.FallbackConfig, mode string, 
 func credentials(s dbms.Settings) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	if s.CA != "" {
-		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(usertext.PEM(s.CA)) {
-			return nil, errors.New("tls_ca holds no certificate in PEM")
+		var err error
+		if c.RootCAs, err = usertext.CertPool(string(s.CA), usertext.Servers); err != nil {
+			return nil, fmt.Errorf("tls_ca: %w", err)
 		}
 	}
 	if cmp.Or(s.Certificate, s.Key) == "" {
 		return c, nil
 	}
-	pair, err := tls.X509KeyPair(usertext.PEM(s.Certificate), usertext.PEM(s.Key))
+	pair, err := usertext.ParseKeyPair(string(s.Certificate), string(s.Key))
 	if err != nil {
-		return nil, errors.New("tls_certificate and private_key must both be in PEM, and belong together")
+		return nil, fmt.Errorf("tls_certificate and private_key must both be in PEM, and belong together: %w", err)
 	}
 	c.Certificates = []tls.Certificate{pair}
 	return c, nil

@@ -3,48 +3,113 @@
 package trust
 
 import (
+	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"io/fs"
+	"net/http"
 	"os"
+	"path/filepath"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// DefaultConfig is that of the client library, which reads the environment and the file in VAULT_CACERT itself.
+// The client library fails on files in its environment that it cannot read. DefaultConfig moves such a key pair to these variables.
+const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
+
+// DefaultConfig is that of the client library, which reads the environment and the files named there. It changes the environment
+// for files that the library cannot read, because NewClient reads it once more.
 func DefaultConfig() *api.Config {
-	if text := unusualCA(os.Getenv(api.EnvVaultCACert)); text != nil {
-		os.Setenv(api.EnvVaultCACertBytes, string(text)) // NewClient reads the environment once more
+	env := api.TLSConfig{CACert: os.Getenv(api.EnvVaultCACert), CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)), CAPath: os.Getenv(api.EnvVaultCAPath)}
+	if text := convertedCAs(env); text != nil {
+		os.Setenv(api.EnvVaultCACertBytes, string(text))
 		os.Unsetenv(api.EnvVaultCACert)
 	}
-	if text := os.Getenv(api.EnvVaultCACertBytes); text != "" {
-		os.Setenv(api.EnvVaultCACertBytes, string(usertext.PEM(text)))
+	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
+	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
+		os.Setenv(movedCert, cert)
+		os.Setenv(movedKey, key)
+		os.Unsetenv(api.EnvVaultClientCert)
+		os.Unsetenv(api.EnvVaultClientKey)
 	}
 	c := api.DefaultConfig()
+	if cert := os.Getenv(movedCert); cert != "" && c.Error == nil {
+		c.Error = ConfigureTLS(c, api.TLSConfig{ClientCert: cert, ClientKey: os.Getenv(movedKey)})
+	}
 	endDead(c)
 	return c
 }
 
-// ConfigureTLS is that of the client library, for CA files in every form that people save.
+// ConfigureTLS is that of the client library, for files in every form that people save.
 func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
-	if text := unusualCA(t.CACert); text != nil {
+	if text := convertedCAs(t); text != nil {
 		t.CACert, t.CACertBytes = "", text
 	}
-	if len(t.CACertBytes) > 0 {
-		t.CACertBytes = usertext.PEM(string(t.CACertBytes))
+	pair, err := convertedPair(t.ClientCert, t.ClientKey)
+	if err != nil {
+		return err
+	}
+	if transport, ok := c.HttpClient.Transport.(*http.Transport); ok && pair != nil {
+		t.ClientCert, t.ClientKey = "", ""
+		transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair, nil }
 	}
 	return c.ConfigureTLS(&t)
 }
 
-// unusualCA is the PEM in a file of certificates that the client library cannot read, such as one in UTF-16; else nil.
-func unusualCA(file string) []byte {
-	content, err := os.ReadFile(file)
-	if err != nil || x509.NewCertPool().AppendCertsFromPEM(content) {
+// convertedPair returns the key pair in two files, or nil if the client library reads all of it by itself.
+func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
+	if certFile == "" || keyFile == "" {
+		return nil, nil
+	}
+	pair, err := usertext.KeyPair(certFile, keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("the client certificate %s with the key %s: %w", certFile, keyFile, err)
+	}
+	if plain, err := tls.LoadX509KeyPair(certFile, keyFile); err == nil && len(plain.Certificate) == len(pair.Certificate) {
+		return nil, nil
+	}
+	return &pair, nil
+}
+
+// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library reads all of them by itself, or should
+// report the error. As in the library, the file takes precedence over the bytes, and these over the directory.
+func convertedCAs(t api.TLSConfig) []byte {
+	var all []byte
+	usable, converted := true, false
+	add := func(content, text []byte) {
+		certs, _ := usertext.Certificates(string(text), usertext.Servers)
+		plain, ours := x509.NewCertPool(), x509.NewCertPool()
+		plain.AppendCertsFromPEM(content)
+		for _, c := range certs {
+			ours.AddCert(c)
+			all = append(all, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
+		}
+		usable, converted = usable && len(certs) > 0, converted || !plain.Equal(ours)
+	}
+	addFile := func(path string) {
+		content, _ := os.ReadFile(path) // a file that cannot be read is not usable
+		text, _ := usertext.ReadPEM(path)
+		add(content, text)
+	}
+	switch {
+	case t.CACert != "":
+		addFile(t.CACert)
+	case len(t.CACertBytes) > 0:
+		add(t.CACertBytes, t.CACertBytes)
+	case t.CAPath != "":
+		err := filepath.WalkDir(t.CAPath, func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() {
+				addFile(path)
+			}
+			return err
+		})
+		usable = usable && err == nil
+	}
+	if !usable || !converted {
 		return nil
 	}
-	text, err := usertext.ReadPEM(file)
-	if err != nil || !x509.NewCertPool().AppendCertsFromPEM(text) {
-		return nil
-	}
-	return text
+	return all
 }

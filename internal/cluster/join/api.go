@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,10 +21,11 @@ import (
 func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 	t := &tls.Config{ServerName: serverName, MinVersion: tls.VersionTLS12}
 	if ca != "" {
-		t.RootCAs = x509.NewCertPool()
-		if !t.RootCAs.AppendCertsFromPEM(usertext.PEM(ca)) {
-			return nil, errors.New("leader_ca_cert holds no PEM certificate")
+		pool, err := usertext.CertPool(ca, usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("leader_ca_cert: %w", err)
 		}
+		t.RootCAs = pool
 	}
 	if cert == "" && key == "" {
 		return t, nil
@@ -33,7 +33,7 @@ func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 	if cert == "" || key == "" {
 		return nil, errors.New("a client certificate needs both leader_client_cert and leader_client_key")
 	}
-	pair, err := tls.X509KeyPair(usertext.PEM(cert), usertext.PEM(key))
+	pair, err := usertext.ParseKeyPair(cert, key)
 	if err != nil {
 		return nil, fmt.Errorf("leader_client_cert and leader_client_key are no pair in PEM: %w", err)
 	}

@@ -1,0 +1,99 @@
+package usertext
+
+import (
+	"cmp"
+	"encoding/asn1"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// The causes for which Blocks leaves something out.
+var (
+	ErrDamaged   = errors.New("is damaged or cut off: copy it again, from its BEGIN line to its END line")
+	ErrEncrypted = errors.New("is an encrypted private key: decrypt it first, with openssl pkey -in FILE")
+)
+
+// Block is a PEM block. Its type is the usual label of its kind: CERTIFICATE, not TRUSTED CERTIFICATE.
+type Block struct {
+	pem.Block
+	trust []byte // OpenSSL's trust settings, DER; empty if there are none
+}
+
+// remains matches what is left of a block whose BEGIN line is lost or mistyped: a marker with any dash, or a line of base64.
+var remains = regexp.MustCompile(`(?m)\p{Pd}(BEGIN|END) [A-Z]|^[ \t]*[A-Za-z0-9+/]{64}([A-Za-z0-9+/]{12})?[ \t]*\n[ \t]*[A-Za-z0-9+/]*[g-zG-Z]`)
+
+// Blocks returns the PEM blocks in text, which may have any form that PEM accepts. It ignores the text around them, and
+// parameters such as EC PARAMETERS. Unlike encoding/pem, it skips no block silently: it returns the readable blocks, and an
+// error about the first of the others. Errors quote nothing but labels.
+func Blocks(text string) ([]Block, error) {
+	var blocks []Block
+	var first error
+	fail := func(n int, cause error) { first = cmp.Or(first, fmt.Errorf("PEM block %d %w", n, cause)) }
+	for n, part := range strings.Split(string(PEM(text)), pemBegin) {
+		after := []byte(part)
+		if n > 0 {
+			var read *pem.Block
+			if read, after = pem.Decode([]byte(pemBegin + part)); read == nil {
+				fail(n, whyUnreadable(part))
+				continue
+			}
+			if b, err := interpret(read); err != nil {
+				fail(n, err)
+			} else if !strings.HasSuffix(b.Type, " PARAMETERS") {
+				blocks = append(blocks, b)
+			}
+		}
+		if remains.Match(after) {
+			fail(n+1, ErrDamaged)
+		}
+	}
+	if len(blocks) == 0 && first == nil {
+		first = errors.New("there is no PEM block, which starts with a line such as -----BEGIN CERTIFICATE-----")
+	}
+	return blocks, first
+}
+
+func whyUnreadable(part string) error {
+	if strings.Contains(part, "Proc-Type:") { // the headers of an encrypted key do not survive indentation
+		return ErrEncrypted
+	}
+	return ErrDamaged
+}
+
+// interpret gives a block its usual label, and refuses those that need a conversion first.
+func interpret(read *pem.Block) (Block, error) {
+	b := Block{Block: *read}
+	switch {
+	case b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED"):
+		return b, ErrEncrypted
+	case b.Type == "PKCS7" || b.Type == "CMS":
+		return b, errors.New("is PKCS #7: convert it first, with openssl pkcs7 -print_certs -in FILE")
+	case b.Type == "NEW CERTIFICATE REQUEST":
+		b.Type = "CERTIFICATE REQUEST"
+	case b.Type == "X509 CERTIFICATE":
+		b.Type = certificateLabel
+	case b.Type == "TRUSTED CERTIFICATE":
+		var cert asn1.RawValue
+		trust, err := asn1.Unmarshal(b.Bytes, &cert)
+		if err != nil {
+			return b, ErrDamaged
+		}
+		b.Type, b.Bytes, b.trust = certificateLabel, cert.FullBytes, trust
+	}
+	return b, nil
+}
+
+// OneBlock returns the only block in text.
+func OneBlock(text string) (Block, error) {
+	blocks, err := Blocks(text)
+	if err != nil {
+		return Block{}, err
+	}
+	if len(blocks) > 1 {
+		return Block{}, fmt.Errorf("there are %d PEM blocks: give only one", len(blocks))
+	}
+	return blocks[0], nil
+}
