@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net"
 	"net/netip"
-	"net/url"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -193,7 +191,7 @@ func Texts(to *[]string) Setter {
 		case []string:
 			*to = value
 		case string:
-			*to = strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' })
+			*to = strings.FieldsFunc(value, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 		default:
 			return f.Errorf("a list of strings is needed here")
 		}
@@ -257,76 +255,6 @@ func (d *Decoder) TLSVersion(to *uint16) Setter {
 		return err
 	}
 }
-
-// CipherSuites takes the names Go gives to suites it holds safe; TLS 1.3 has its own and ignores these.
-func CipherSuites(to *[]uint16) Setter {
-	return func(f Field) error {
-		var names []string
-		if err := Texts(&names)(f); err != nil {
-			return err
-		}
-		known := map[string]uint16{}
-		for _, suite := range tls.CipherSuites() {
-			known[suite.Name] = suite.ID
-		}
-		for _, name := range names {
-			id, ok := known[name]
-			if !ok {
-				return f.Errorf("%q is not a cipher suite this server offers; remove it, or the whole line for the safe default", name)
-			}
-			*to = append(*to, id)
-		}
-		return nil
-	}
-}
-
-// CheckTemplate refuses go-sockaddr templates, which Vault expands and this server does not.
-func CheckTemplate(s string) error {
-	if strings.Contains(s, "{{") {
-		return fmt.Errorf("the template %q is not expanded: write the address itself, or set it through the environment", s)
-	}
-	return nil
-}
-
-// ParseHostPort checks "host:port"; the host may be empty.
-func ParseHostPort(s string) (string, error) {
-	if err := CheckTemplate(s); err != nil {
-		return "", err
-	}
-	_, port, err := net.SplitHostPort(s)
-	if err != nil {
-		return "", fmt.Errorf("%q is not host:port: write it like 127.0.0.1:8200 or [::]:8200", s)
-	}
-	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return "", fmt.Errorf("the port of %q must be a number from 0 to 65535", s)
-	}
-	return s, nil
-}
-
-func Address(to *string) Setter { return Parsed(to, ParseHostPort) }
-
-// bracketed finds an IPv6 address that has a port behind it and no brackets: so "http://$(POD_IP):8200" comes out in a pod.
-var bracketed = regexp.MustCompile(`^(https?://)([0-9A-Fa-f]*:[0-9A-Fa-f:.]*):([0-9]+)/?$`)
-
-// ParseBaseURL checks a node's own address, which is a scheme, a host and maybe a port.
-func ParseBaseURL(s string) (string, error) {
-	if err := CheckTemplate(s); err != nil {
-		return "", err
-	}
-	s = bracketed.ReplaceAllString(s, "$1[$2]:$3")
-	u, err := url.Parse(s)
-	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return "", errors.New("a full address is needed here, such as https://vault-0.example.com:8200")
-	}
-	if port := u.Port(); port != "" {
-		if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-			return "", errors.New("the port must be a number from 0 to 65535")
-		}
-	}
-	return strings.TrimRight(s, "/"), nil
-}
-
-func BaseURL(to *string) Setter { return Parsed(to, ParseBaseURL) }
 
 // OneOf is a word out of a list.
 func OneOf(to *string, words ...string) Setter {

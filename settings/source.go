@@ -104,7 +104,7 @@ func Parse(file string, text []byte) (*Block, error) {
 	}
 	text = []byte(usertext.Lines(decoded))
 	if strings.HasSuffix(file, ".json") || bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		return parseJSON(file, text)
+		return parseJSON(file, []byte(usertext.DropTrailingCommas(string(text))))
 	}
 	tree, err := parser.ParseDontErrorOnDuplicateKeys(text) // duplicates are found for both languages in decode
 	if err != nil {

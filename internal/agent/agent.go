@@ -36,6 +36,7 @@ type Agent struct {
 	gateway  *gateway.Gateway // nil: no listeners
 	kept     *kept.File       // tokens and leases for the next configuration, and maybe the next process
 
+	metrics *metrics.Registry
 	failed  chan error // what ends the agent
 	running sync.WaitGroup
 }
@@ -47,12 +48,12 @@ func (e exit) Error() string { return fmt.Sprintf("the process ended with code %
 
 // newAgent prepares what c asks for, in place of before, which has ended or is empty. Its sources live as long as ctx. name is that of the program.
 func newAgent(ctx context.Context, name string, c *config.Config, before *Agent, logger hclog.Logger) (*Agent, error) {
-	a := &Agent{config: c, logger: logger, failed: make(chan error, 1)}
+	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
 	if a.kept, err = kept.Open(c.Persist, c.Login(), before.kept, logger.Named("cache")); err != nil {
 		return nil, err
 	}
-	host := gateway.Host{Name: name, Quit: func() { a.fail(nil) }, Metrics: metrics.New(c.Telemetry), Kept: a.kept}
+	host := gateway.Host{Name: name, Quit: func() { a.fail(nil) }, Metrics: a.metrics, Kept: a.kept}
 	if c.Auth != nil {
 		if a.session, err = session.New(c, before.session, host.Metrics, name, logger.Named("auth")); err != nil {
 			return nil, err
@@ -115,6 +116,9 @@ func (a *Agent) run(ctx context.Context) error {
 			}
 		})
 	}
+	a.running.Go(func() {
+		a.metrics.Push(work, func(err error) { a.logger.Warn("metrics are being dropped", "error", err) })
+	})
 	if a.config.Persist != nil {
 		a.running.Go(func() { a.kept.Run(work) })
 		defer a.kept.Save() // when nothing changes any more

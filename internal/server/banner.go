@@ -51,6 +51,9 @@ func Banner(w io.Writer, c *Config, dev bool) {
 
 // String describes l for the banner.
 func (l Listener) String() string {
+	if l.Socket != nil {
+		return fmt.Sprintf("unix (addr: %q, max_request_duration: \"%s\", max_request_size: \"%d\")", l.Address, l.MaxRequestDuration, l.MaxRequestSize)
+	}
 	mode := "enabled"
 	if l.TLS.Disable {
 		mode = "disabled"

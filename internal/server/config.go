@@ -20,13 +20,14 @@ import (
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/settings"
 	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/settings/telemetry"
 )
 
 // Config is everything a server is told before it starts, from files, the environment and flags, complete and checked: no field waits for a default.
 // Keys and defaults are Vault's (developer.hashicorp.com/vault/docs/configuration).
 type Config struct {
-	Listeners   []Listener // one at least; the first one's ClusterAddress is where the cluster port is bound
+	Listeners   []Listener // at least one; see FirstTCP
 	Storage     Storage
 	Seals       []SealStanza
 	APIAddr     string // URL of this node for clients
@@ -46,6 +47,8 @@ type Config struct {
 	DisableMlock    bool
 	DefaultLeaseTTL time.Duration
 	MaxLeaseTTL     time.Duration
+
+	unauthenticated []string // enable_unauthenticated_access
 }
 
 // Storage says where a node keeps its data. All kinds are one engine; "file" and "inmem" are clusters of one.
@@ -83,11 +86,13 @@ type RetryJoin struct {
 
 // Listener is one address that serves clients.
 type Listener struct {
-	Address        string // host:port
-	ClusterAddress string // host:port of the cluster port; by default Address, one port up
+	Address        string         // host:port, or the path of a Unix socket
+	Socket         *socket.Access // nil for TCP
+	ClusterAddress string         // host:port of the cluster port; by default Address, one port up
 	TLS            ListenerTLS
 	HTTP           HTTPTimeouts
 	XForwardedFor  XForwardedFor
+	Proxy          ProxyProtocol
 
 	MaxRequestSize     int64 // bytes; math.MaxInt64 for no limit
 	MaxRequestDuration time.Duration
@@ -105,7 +110,8 @@ type Listener struct {
 	RequireRequestHeader bool // X-Vault-Request: true, which no browser sends by itself
 	JSON                 httpapi.JSONLimits
 
-	at settings.Position
+	explicit []string // ceremonies for which the block has a disable_unauthed_… setting
+	at       settings.Position
 }
 
 // ListenerTLS is how a listener speaks TLS. Versions and suites are crypto/tls's numbers.
@@ -206,7 +212,12 @@ func (d *decoder) finish(c *Config) error {
 	}
 	var errs []error
 	for i := range c.Listeners {
-		errs = append(errs, c.Listeners[i].check())
+		l := &c.Listeners[i]
+		l.allowUnauthenticated(c.unauthenticated)
+		errs = append(errs, l.check(), d.checkProxyProtocol(l.Proxy, l.at))
+	}
+	if _, ok := c.FirstTCP(); !ok && c.Storage.Type == "raft" {
+		errs = append(errs, fmt.Errorf("%s: storage \"raft\" needs a TCP listener for its cluster port: add listener \"tcp\", or use storage \"file\" for a single node", c.Storage.at))
 	}
 	errs = append(errs, c.Storage.check(), checkSeals(c.Seals), c.checkUnseal())
 	c.MaxLeaseTTL = orDefault(c.MaxLeaseTTL, defaultLeaseTTL)
@@ -233,8 +244,11 @@ func orDefault[T comparable](value, fallback T) T {
 }
 
 func (l *Listener) check() error {
-	l.Address = orDefault(l.Address, defaultAddress)
 	l.MaxRequestDuration = orDefault(l.MaxRequestDuration, defaultRequestTime)
+	if l.Socket != nil {
+		return l.checkUnix()
+	}
+	l.Address = orDefault(l.Address, defaultAddress)
 	if l.ClusterAddress == "" {
 		var err error
 		if l.ClusterAddress, err = nextPort(l.Address); err != nil {
@@ -250,7 +264,7 @@ func (l *Listener) check() error {
 	case t.MaxVersion != 0 && t.MaxVersion < t.MinVersion:
 		return fmt.Errorf("%s: listener: tls_max_version is below tls_min_version: no client could connect", l.at)
 	case t.RequireClientCert && t.DisableClientCertPrompt:
-		return fmt.Errorf("%s: listener: tls_disable_client_certs and tls_require_and_verify_client_cert contradict each other: keep one", l.at)
+		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs client certificates, which tls_disable_client_certs turns off: keep one", l.at)
 	case t.RequireClientCert && t.ClientCAFile == "":
 		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs tls_client_ca_file, the CA that client certificates are checked with", l.at)
 	}
@@ -288,17 +302,20 @@ func nextPort(addr string) (string, error) {
 	return net.JoinHostPort(host, strconv.FormatUint(port, 10)), nil
 }
 
-// advertise fills in what this node says of itself: api_addr from the first listener, cluster_addr from api_addr. A node that others
+// advertise fills in what this node says of itself: api_addr from the first TCP listener, cluster_addr from api_addr. A node that others
 // must reach never guesses: a listener on every interface says nothing of where those others find it.
 func (d *decoder) advertise(c *Config) error {
-	l := c.Listeners[0]
+	l, ok := c.FirstTCP()
+	if !ok { // a single node that only local processes can reach
+		return nil
+	}
 	if c.APIAddr == "" {
 		host, port, err := net.SplitHostPort(l.Address)
 		if err != nil {
 			return fmt.Errorf("%s: listener: %w", l.at, err)
 		}
 		if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
-			if host, err = guessHost(c); err != nil {
+			if host, err = guessHost(c, l); err != nil {
 				return err
 			}
 			d.Warnf("api_addr is not set; this node tells clients to come to %s: set api_addr or VAULT_API_ADDR if that is wrong", host)
@@ -332,7 +349,7 @@ func (d *decoder) advertise(c *Config) error {
 }
 
 // guessHost is where a node whose listener is on every interface may be reached.
-func guessHost(c *Config) (string, error) {
+func guessHost(c *Config, l Listener) (string, error) {
 	if c.ClusterAddr != "" {
 		u, err := url.Parse(c.ClusterAddr)
 		if err != nil {
@@ -342,7 +359,7 @@ func guessHost(c *Config) (string, error) {
 	}
 	if c.Storage.Type == "raft" {
 		return "", fmt.Errorf("%s: listener: its address is every interface, so it does not say where other nodes reach this one: "+
-			"set api_addr = \"https://THIS-HOST:8200\" (and cluster_addr, if its port is not one up), or VAULT_API_ADDR", c.Listeners[0].at)
+			"set api_addr = \"https://THIS-HOST:8200\" (and cluster_addr, if its port is not one up), or VAULT_API_ADDR", l.at)
 	}
 	return "127.0.0.1", nil
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
@@ -49,6 +51,9 @@ func (s *running) prepareDev(ctx context.Context, opts Options, stdout io.Writer
 			s.logger.Warn("the root token could not be stored for the CLI", "error", err)
 		}
 	}
+	if err := writeClusterJSON(opts, root); err != nil {
+		return fmt.Errorf("-dev-cluster-json: %w", err)
+	}
 	DevBanner(stdout, opts, share, root)
 	return nil
 }
@@ -60,4 +65,20 @@ func storeToken(token string) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(home, ".vault-token"), []byte(token), 0o600)
+}
+
+// writeClusterJSON describes the development server in the form that the testcluster package of Vault's SDK reads.
+func writeClusterJSON(o Options, rootToken string) error {
+	if o.DevClusterJSON == "" {
+		return nil
+	}
+	ca := ""
+	if o.DevTLS {
+		ca = filepath.Join(o.DevTLSCertDir, devCAFile)
+	}
+	text, err := json.Marshal(map[string]any{"nodes": []map[string]string{{"api_address": o.devURL()}}, "ca_cert_path": ca, "root_token": rootToken})
+	if err != nil {
+		return err
+	}
+	return cluster.WriteFile(o.DevClusterJSON, text)
 }

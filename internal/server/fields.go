@@ -35,6 +35,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"telemetry":                       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/v1/sys/metrics")),
 		"pid_file":                        settings.Text(&c.PIDFile),
 		"disable_mlock":                   settings.Boolean(&c.DisableMlock),
+		"enable_unauthenticated_access":   d.unauthenticatedAccess(c),
 		"max_memory":                      settings.Count(&c.MaxMemory, 256<<20, math.MaxInt64),
 		"audit":                           settings.Labelled("file", func(kind string, body *settings.Block) error { return d.audit(c, kind, body) }),
 		"user_lockout":                    settings.Labelled("all", func(kind string, body *settings.Block) error { return d.userLockout(c, kind, body) }),
@@ -130,8 +131,8 @@ func (d *decoder) retryJoin(s *Storage) settings.Setter {
 }
 
 func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
-	if kind != "tcp" {
-		return fmt.Errorf("%s: listener %q is not supported: use listener \"tcp\"", body.At, kind)
+	if kind != "tcp" && kind != "unix" {
+		return fmt.Errorf("%s: listener %q is not supported: use listener \"tcp\" or \"unix\"", body.At, kind)
 	}
 	l := newListener()
 	l.at = body.At
@@ -143,7 +144,7 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 		"tls_key_file":                             settings.Text(&l.TLS.KeyFile),
 		"tls_min_version":                          d.TLSVersion(&l.TLS.MinVersion),
 		"tls_max_version":                          d.TLSVersion(&l.TLS.MaxVersion),
-		"tls_cipher_suites":                        settings.CipherSuites(&l.TLS.CipherSuites),
+		"tls_cipher_suites":                        d.CipherSuites(&l.TLS.CipherSuites),
 		"tls_client_ca_file":                       settings.Text(&l.TLS.ClientCAFile),
 		"tls_require_and_verify_client_cert":       settings.Boolean(&l.TLS.RequireClientCert),
 		"tls_disable_client_certs":                 settings.Boolean(&l.TLS.DisableClientCertPrompt),
@@ -160,21 +161,23 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 		"max_json_token":                           settings.Count(&l.JSON.Values, 0, math.MaxInt32),
 		"require_request_header":                   settings.Boolean(&l.RequireRequestHeader),
 		"disable_unseal_endpoints":                 settings.Boolean(&l.DisableUnseal),
-		"disable_unauthed_rekey_endpoints":         settings.Not(&l.UnauthenticatedRekey),
-		"disable_unauthed_generate_root_endpoints": settings.Not(&l.UnauthenticatedGenerateRoot),
+		"disable_unauthed_rekey_endpoints":         l.requireToken(rekeyAccess, &l.UnauthenticatedRekey),
+		"disable_unauthed_generate_root_endpoints": l.requireToken(generateRootAccess, &l.UnauthenticatedGenerateRoot),
 		"telemetry":                                d.Nested(d.listenerTelemetry(&l)),
 		"profiling": d.Nested(settings.Setters{"unauthenticated_pprof_access": settings.Boolean(&l.UnauthenticatedPprof),
 			"unauthenticated_in_flight_request_access": settings.Boolean(&l.UnauthenticatedInFlight)}),
 		"inflight_requests_logging": d.Nested(settings.Setters{"unauthenticated_in_flight_requests_access": settings.Boolean(&l.UnauthenticatedInFlight)}),
 	}
 	d.forwardedFor(known, &l.XForwardedFor)
-	for _, name := range []string{"proxy_protocol_behavior", "proxy_protocol_authorized_addrs", "chroot_namespace"} {
-		// Protection that is asked for and not given is worse than a server that does not start.
-		known[name] = settings.Refused("not in this release, and it guards the listener, so it is not passed over: remove it")
-	}
+	d.proxyProtocol(known, &l.Proxy)
+	// Protection that is asked for and not given is worse than a server that does not start.
+	known["chroot_namespace"] = settings.Refused("not in this release, and it guards the listener, so it is not passed over: remove it")
 	d.Ignore(known, notYet, "custom_response_headers", "cors", "redact_addresses", "redact_cluster_name",
 		"redact_version", "disable_replication_status_endpoints", "disable_request_limiter", "agent_api")
 	d.Ignore(known, nothing, "tls_prefer_server_cipher_suites")
+	if kind == "unix" {
+		d.unixSettings(known, &l)
+	}
 	err := d.Decode(body, known)
 	c.Listeners = append(c.Listeners, l)
 	return err

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"slices"
 	"strings"
 )
 
@@ -49,7 +48,7 @@ func (x XForwardedFor) client(r *http.Request) (string, error) {
 		}
 		return r.RemoteAddr, nil
 	}
-	if !slices.ContainsFunc(x.Authorized, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) }) {
+	if !containsAddr(x.Authorized, peer.Addr()) {
 		if x.RejectNotAuthorized {
 			return "", fmt.Errorf("X-Forwarded-For from an address that is not in x_forwarded_for_authorized_addrs")
 		}

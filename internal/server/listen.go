@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -67,14 +68,14 @@ func (c *Certificates) print() (sum [sha256.Size]byte) {
 // without TLS.
 func Listen(l Listener) (net.Listener, *Certificates, error) {
 	if l.TLS.Disable {
-		ln, err := bind(l.Address)
+		ln, err := bind(l)
 		return ln, nil, err
 	}
 	c := &Certificates{files: l.TLS}
 	if err := c.Reload(); err != nil { // before the port is taken: a bad pair leaves nothing to close
 		return nil, nil, err
 	}
-	ln, err := bind(l.Address)
+	ln, err := bind(l)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -91,12 +92,15 @@ func bindable(address string) string {
 	return ":" + port
 }
 
-func bind(address string) (net.Listener, error) {
-	ln, err := new(net.ListenConfig).Listen(context.Background(), "tcp", bindable(address))
+func bind(l Listener) (net.Listener, error) {
+	if l.Socket != nil {
+		return socket.Listen(l.Address, *l.Socket)
+	}
+	ln, err := new(net.ListenConfig).Listen(context.Background(), "tcp", bindable(l.Address))
 	if err != nil {
 		return nil, fmt.Errorf("%w; is another server running there? set another address in listener \"tcp\"", err)
 	}
-	return ln, nil
+	return l.Proxy.wrap(ln, l.HTTP.ReadHeader), nil
 }
 
 // serverTLS reads the files t names.

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // nodeIDFile is the file, inside the storage's path, with the id a node gave itself. It is there from the first start on, as a node
@@ -33,7 +34,11 @@ func ResolveNodeID(s Storage) (string, error) {
 	path := filepath.Join(s.Path, nodeIDFile)
 	stored, err := os.ReadFile(path)
 	if err == nil {
-		id := strings.TrimSpace(string(stored))
+		id, err := usertext.Decode(stored)
+		if err != nil {
+			return "", fmt.Errorf("node id: %s: %w", path, err)
+		}
+		id = strings.TrimSpace(id)
 		if id == "" {
 			return "", fmt.Errorf("node id: %s is empty: write this node's id into it, or set node_id", path)
 		}

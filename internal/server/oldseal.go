@@ -51,6 +51,9 @@ func readOldSeals(path, sealType string) ([]SealStanza, error) {
 	// VAULT_ADDR, VAULT_TOKEN and the other shared variables are for the new cluster here: its token must not reach the transit server.
 	for _, s := range c.Seals {
 		for _, p := range sealParameters[sealType] {
+			if p.shared && s.Params[p.name] == "env://"+p.env {
+				s.Params[p.name] = ""
+			}
 			if p.env != "" && !p.shared && !s.Disabled {
 				s.Params[p.name] = cmp.Or(os.Getenv(p.env), s.Params[p.name])
 			}

@@ -29,6 +29,10 @@ type Options struct {
 	DevTLS           bool
 	DevTLSCertDir    string // where -dev-tls writes its files; Config makes a temporary one when empty
 	DevTLSSANs       []string
+	DevClusterJSON   string // file that describes the development server to test tools
+	PprofDumpDir     string
+
+	ignored []string // warnings about flags that have no effect
 }
 
 const serverUsage = `Usage: strongroom server [options]
@@ -56,9 +60,11 @@ func ParseOptions(args []string, stderr io.Writer) (Options, error) {
 		o.DevListenAddress = addr
 	}
 	flags := o.flags()
+	o.acceptClientFlags(flags)
 	if err := flags.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			fmt.Fprint(stderr, serverUsage)
+			flags = o.flags() // without the client flags
 			flags.SetOutput(stderr)
 			flags.PrintDefaults()
 			return Options{}, err
@@ -76,7 +82,8 @@ func ParseOptions(args []string, stderr io.Writer) (Options, error) {
 		return Options{}, errors.New("no configuration: name a file or directory with -config=PATH, or start a development server with -dev")
 	}
 	if o.Dev {
-		if _, err := settings.ParseHostPort(o.DevListenAddress); err != nil {
+		var err error
+		if o.DevListenAddress, err = settings.ParseHostPort(o.DevListenAddress); err != nil {
 			return Options{}, fmt.Errorf("-dev-listen-address: %w", err)
 		}
 	}
@@ -103,6 +110,13 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.BoolVar(&o.DevTLS, "dev-tls", false, "as -dev, with TLS from a certificate authority made at the start")
 	flags.StringVar(&o.DevTLSCertDir, "dev-tls-cert-dir", "", "`directory` for the certificates of -dev-tls; a temporary one by default")
 	flags.Func("dev-tls-san", "further `name` or IP address the certificate of -dev-tls is for; may be repeated", repeated(&o.DevTLSSANs))
+	flags.StringVar(&o.DevClusterJSON, "dev-cluster-json", "", "write the address, CA file and root token of the development server to this `file`")
+	flags.StringVar(&o.PprofDumpDir, "pprof-dump-dir", "", "write Go's memory and goroutine profiles to this `directory` once the server has started")
+	flags.Bool("exit-on-core-shutdown", false, "accepted for compatibility: the process always exits when its server stops")
+	flags.Func("experiment", "accepted for compatibility: no `name` of an experiment has an effect", func(name string) error {
+		o.ignored = append(o.ignored, fmt.Sprintf("-experiment=%s has no effect: this server has no experiments", name))
+		return nil
+	})
 	for name, why := range refusedFlags() {
 		flags.Bool(name, false, "refused: "+why)
 	}
@@ -112,8 +126,7 @@ func (o *Options) flags() *flag.FlagSet {
 // refusedFlags are flags of Vault's with the reason why this server does not take them.
 func refusedFlags() map[string]string {
 	return map[string]string{
-		"recovery":              "recovery mode is not in this release",
-		"exit-on-core-shutdown": "this release always exits when its server stops, so leave the flag out",
+		"recovery": "recovery mode is not in this release",
 	}
 }
 
@@ -142,7 +155,10 @@ func (o *Options) Config() (c *Config, warnings []string, err error) {
 	if o.DevPluginDir != "" {
 		warnings = append(warnings, "-dev-plugin-dir has no effect: this server runs no plugins from a directory")
 	}
-	return c, warnings, nil
+	if o.DevClusterJSON != "" && !o.Dev {
+		warnings = append(warnings, "-dev-cluster-json has no effect without -dev")
+	}
+	return c, append(warnings, o.ignored...), nil
 }
 
 // devConfig is a listener and memory. Files given besides may set anything else; container images pass a directory, mostly empty, whatever the mode.

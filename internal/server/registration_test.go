@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -63,16 +62,8 @@ func TestScaledAway(t *testing.T) {
 // raftNode is a server of a cluster on loopback, as a pod of the StatefulSet vault, with its URL and its folder.
 func raftNode(t *testing.T, k8s, name, join string) (s *running, url, dir string) {
 	t.Helper()
-	free := func() string {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer ln.Close()
-		return ln.Addr().String()
-	}
 	l := newListener()
-	l.Address, l.ClusterAddress, l.TLS.Disable = free(), free(), true
+	l.Address, l.ClusterAddress, l.TLS.Disable = freeAddress(t), freeAddress(t), true
 	c := &Config{Listeners: []Listener{l}, APIAddr: "http://" + l.Address, ClusterAddr: "https://" + l.ClusterAddress,
 		Storage: Storage{Type: "raft", Path: t.TempDir(), NodeID: name}, DefaultLeaseTTL: time.Hour, MaxLeaseTTL: time.Hour}
 	if join != "" {

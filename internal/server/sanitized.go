@@ -1,13 +1,16 @@
 package server
 
+import (
+	"fmt"
+	"strconv"
+)
+
 // sanitized is c for sys/config/state/sanitized: names, addresses and durations, and of storage, seals and audit devices their kind only, as
 // their options may hold secrets (developer.hashicorp.com/vault/api-docs/system/config-state). Durations are in seconds.
 func (c *Config) sanitized() map[string]any {
 	var listeners, seals, audits []map[string]any
 	for _, l := range c.Listeners {
-		listeners = append(listeners, map[string]any{"type": "tcp", "config": map[string]any{"address": l.Address, "cluster_address": l.ClusterAddress,
-			"tls_disable": l.TLS.Disable, "tls_cert_file": l.TLS.CertFile, "tls_client_ca_file": l.TLS.ClientCAFile, "tls_require_and_verify_client_cert": l.TLS.RequireClientCert,
-			"max_request_size": l.MaxRequestSize, "max_request_duration": int64(l.MaxRequestDuration.Seconds())}})
+		listeners = append(listeners, map[string]any{"type": l.Network(), "config": l.sanitized()})
 	}
 	for _, s := range c.Seals {
 		seals = append(seals, map[string]any{"type": s.Type, "disabled": s.Disabled})
@@ -31,6 +34,20 @@ func (c *Config) sanitized() map[string]any {
 	}
 	if c.Registration != nil {
 		out["service_registration"] = map[string]any{"type": "kubernetes"}
+	}
+	return out
+}
+
+func (l Listener) sanitized() map[string]any {
+	out := map[string]any{"address": l.Address, "cluster_address": l.ClusterAddress,
+		"tls_disable": l.TLS.Disable, "tls_cert_file": l.TLS.CertFile, "tls_client_ca_file": l.TLS.ClientCAFile, "tls_require_and_verify_client_cert": l.TLS.RequireClientCert,
+		"disable_unauthed_rekey_endpoints": !l.UnauthenticatedRekey, "disable_unauthed_generate_root_endpoints": !l.UnauthenticatedGenerateRoot,
+		"max_request_size": l.MaxRequestSize, "max_request_duration": int64(l.MaxRequestDuration.Seconds())}
+	if s := l.Socket; s != nil {
+		out["socket_mode"], out["socket_user"], out["socket_group"] = fmt.Sprintf("%o", uint32(s.Mode)), strconv.Itoa(s.Owner), strconv.Itoa(s.Group)
+	}
+	if l.Proxy.Behavior != "" {
+		out["proxy_protocol_behavior"], out["proxy_protocol_authorized_addrs"] = l.Proxy.Behavior, l.Proxy.Authorized
 	}
 	return out
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -190,16 +189,9 @@ func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	if id == "" || source == "" {
 		return nil, fmt.Errorf("%[1]s_key_id and %[1]s_key are needed: a name for the key, and file://PATH, env://NAME or its base64", name)
 	}
-	text := []byte(source)
-	if path, ok := strings.CutPrefix(source, "file://"); ok {
-		var err error
-		if text, err = os.ReadFile(path); err != nil {
-			return nil, fmt.Errorf("%s_key: %w", name, err)
-		}
-	} else if variable, ok := strings.CutPrefix(source, "env://"); ok {
-		if text = []byte(os.Getenv(variable)); len(text) == 0 {
-			return nil, fmt.Errorf("%s_key: the environment variable %s is not set", name, variable)
-		}
+	text, err := readReference(source)
+	if err != nil {
+		return nil, fmt.Errorf("%s_key: %w", name, err)
 	}
 	defer clear(text)
 	key := decodeKey(text)
@@ -228,6 +220,10 @@ func decodeKey(text []byte) secret.Bytes {
 }
 
 func openTransit(p map[string]string) (seal.Auto, error) {
+	p, err := resolveTransit(p)
+	if err != nil {
+		return nil, err
+	}
 	c := seal.TransitConfig{Address: p["address"], Token: secret.Bytes(p["token"]), KeyName: p["key_name"], MountPath: p["mount_path"], Namespace: p["namespace"], TLS: &tls.Config{MinVersion: tls.VersionTLS12}}
 	for name, to := range map[string]*bool{"disable_renewal": &c.DisableRenewal, "tls_skip_verify": &c.TLS.InsecureSkipVerify} {
 		var err error

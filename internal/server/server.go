@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
+	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/settings/logs"
@@ -77,7 +78,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	defer pushMetrics(s.metrics, logger)()
 	defer s.close()
+	if err := dumpProfiles(opts.PprofDumpDir); err != nil {
+		return fmt.Errorf("-pprof-dump-dir: %w", err)
+	}
 	if err := writePIDFile(config.PIDFile); err != nil {
 		return err
 	}
@@ -103,10 +108,11 @@ type running struct {
 	failed  chan error
 	done    sync.WaitGroup
 
-	pod    *ownPod // nil: no service registration
-	opts   Options
-	config *Config
-	logs   *inspect.Logs
+	pod     *ownPod // nil: no service registration
+	opts    Options
+	config  *Config
+	logs    *inspect.Logs
+	metrics *metrics.Registry
 
 	registration *registration.Registration // of pod
 	told         bool                       // to end, rather than failed
@@ -129,7 +135,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 		return nil, err
 	}
 	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.sanitized()}
-	s := &running{logger: logger, node: node.New(nc), audit: nc.Session.Audit, opts: opts, config: config, logs: logs, failed: make(chan error, len(config.Listeners))}
+	s := &running{logger: logger, node: node.New(nc), audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler
 	if config.UI {
 		pages = ui.New()
@@ -313,7 +319,8 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 		return nc, fmt.Errorf("cluster_addr: %w", err)
 	}
 	nc.Join.NonVoter = c.Storage.NonVoter
-	nc.ClusterBind, nc.ClusterAddr = bindable(c.Listeners[0].ClusterAddress), u.Host
+	first, _ := c.FirstTCP()
+	nc.ClusterBind, nc.ClusterAddr = bindable(first.ClusterAddress), u.Host
 	for _, r := range c.Storage.RetryJoin {
 		t, err := joinTLS(r)
 		if err != nil {

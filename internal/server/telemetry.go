@@ -1,9 +1,12 @@
 package server
 
 import (
+	"context"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	gometrics "github.com/hashicorp/go-metrics/compat" // the package that Raft reports to
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -17,6 +20,17 @@ func measure(o metrics.Options) *metrics.Registry {
 	c.EnableHostname, c.EnableRuntimeMetrics = false, false
 	gometrics.NewGlobal(c, library{r}) // it fails on filters only, and there are none
 	return r
+}
+
+// pushMetrics sends r's metrics to the StatsD sinks until stop is called.
+func pushMetrics(r *metrics.Registry, logger hclog.Logger) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var done sync.WaitGroup
+	done.Go(func() { r.Push(ctx, func(err error) { logger.Warn("metrics are being dropped", "error", err) }) })
+	return func() {
+		cancel()
+		done.Wait()
+	}
 }
 
 // library is a gometrics.MetricSink.

@@ -3,6 +3,7 @@ package telemetry
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,24 +17,36 @@ const (
 )
 
 // Settings are the keys of the telemetry block
-// (https://developer.hashicorp.com/vault/docs/configuration/telemetry). What is
-// measured is for Prometheus to fetch at path; nothing is sent anywhere.
+// (https://developer.hashicorp.com/vault/docs/configuration/telemetry). path is where Prometheus scrapes the metrics.
 func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Setters {
-	unsent := unsent(path)
-	disableHostname, hostLabel := true, false
+	disableHostname, hostLabel, hostChosen := true, false, false
 	host := func() {
 		o.Host, o.HostInName = "", !disableHostname
 		if !disableHostname || hostLabel {
 			o.Host, _ = os.Hostname()
 		}
 		o.HostInName = o.Host != "" && !hostLabel
+		if o.StatsdHost = ""; !hostChosen && len(o.Sinks) > 0 {
+			o.StatsdHost, _ = os.Hostname()
+		}
+	}
+	sink := func(s metrics.Sink) settings.Setter {
+		return func(f settings.Field) error { defer host(); return addSink(o, s, f) }
 	}
 	known := settings.Setters{
 		"metrics_prefix":            settings.Text(&o.Prefix),
 		"prometheus_retention_time": settings.Duration(&o.Retention),
 		"usage_gauge_period":        settings.Duration(&o.UsagePeriod),
-		"disable_hostname":          func(f settings.Field) error { defer host(); return settings.Boolean(&disableHostname)(f) },
-		"enable_hostname_label":     func(f settings.Field) error { defer host(); return settings.Boolean(&hostLabel)(f) },
+		"disable_hostname": func(f settings.Field) error {
+			defer host()
+			hostChosen = true
+			return settings.Boolean(&disableHostname)(f)
+		},
+		"statsd_address":        sink(metrics.Sink{Network: "udp"}),
+		"statsite_address":      sink(metrics.Sink{Network: "tcp"}),
+		"dogstatsd_addr":        sink(metrics.Sink{Network: "udp", Dog: true}),
+		"dogstatsd_tags":        settings.Texts(&o.Tags),
+		"enable_hostname_label": func(f settings.Field) error { defer host(); return settings.Boolean(&hostLabel)(f) },
 		"filter_default": func(f settings.Field) error {
 			show := true
 			err := settings.Boolean(&show)(f)
@@ -51,10 +64,10 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 		},
 	}
 	// Who configures where metrics go waits for them there; what only says how is passed over.
-	for _, name := range []string{"statsite_address", "statsd_address", "dogstatsd_addr", "circonus_api_token", "circonus_submission_url", "stackdriver_project_id"} {
-		known[name] = unsent
+	for _, name := range []string{"circonus_api_token", "circonus_submission_url", "stackdriver_project_id"} {
+		known[name] = unsent(path)
 	}
-	d.Ignore(known, notYet, "dogstatsd_tags", "lease_metrics_epsilon", "num_lease_metrics_buckets",
+	d.Ignore(known, notYet, "lease_metrics_epsilon", "num_lease_metrics_buckets",
 		"add_lease_metrics_namespace_labels", "add_mount_point_rollback_metrics", "stackdriver_location", "stackdriver_namespace", "stackdriver_debug_logs")
 	for _, name := range []string{"api_app", "api_url", "submission_interval", "check_id", "check_force_metric_activation",
 		"check_instance_id", "check_search_tag", "check_tags", "check_display_name", "broker_id", "broker_select_tag"} {
@@ -63,13 +76,29 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 	return d.Ignore(known, nothing, "maximum_gauge_cardinality")
 }
 
-// unsent refuses an address to send metrics to. An empty one asks for nothing.
+// addSink adds s with the address in f. An empty address asks for nothing.
+func addSink(o *metrics.Options, s metrics.Sink, f settings.Field) error {
+	if err := settings.Text(&s.Address)(f); err != nil || s.Address == "" {
+		return err
+	}
+	if path, ok := strings.CutPrefix(s.Address, "unix://"); ok && s.Dog {
+		s.Network, s.Address = "unixgram", path
+	} else if err := settings.Address(&s.Address)(f); err != nil {
+		return err
+	}
+	if !slices.Contains(o.Sinks, s) { // twice would double every count
+		o.Sinks = append(o.Sinks, s)
+	}
+	return nil
+}
+
+// unsent refuses a service that metrics cannot be sent to. An empty value asks for nothing.
 func unsent(path string) settings.Setter {
 	return func(f settings.Field) error {
 		if f.Value == "" {
 			return nil
 		}
-		return f.Errorf("metrics are sent nowhere: remove it, and have Prometheus, or an agent that reads its format, fetch them at %s?format=prometheus (docs/metrics.md)", path)
+		return f.Errorf("this service is not supported: use statsd_address or dogstatsd_addr, or scrape the metrics at %s?format=prometheus (docs/metrics.md)", path)
 	}
 }
 

@@ -220,7 +220,7 @@ func TestErrors(t *testing.T) {
 		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: "disk" is no type of a cache on disk: it is "kubernetes"`,
 		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                          "path is missing: the folder for the cache",
 		"listener \"unix\" { address = \"a\" }\ncache {\npersist \"kubernetes\" {\npath = \"p\"\n}\n}": "persist needs an auto_auth block",
-		auth + "telemetry { statsd_address = \"x:1\" }":                                                "agent.hcl:7:13: statsd_address: metrics are sent nowhere",
+		auth + "telemetry { circonus_api_token = \"x\" }":                                              "agent.hcl:7:13: circonus_api_token: this service is not supported",
 		auth + "template {\ndestination = \"d\"\n}":                                                    "either source or contents is needed",
 		auth + "template {\ncontents = \"x\"\n}":                                                       "destination is missing",
 		auth + file + file:                                                                             "two templates write to d",

@@ -73,7 +73,7 @@ func (d *decoder) listener(f settings.Field) error {
 		return f.Errorf("tls_cert_file and tls_key_file are needed; for plain HTTP, on this machine alone, say tls_disable = true")
 	}
 	if kind == "tcp" {
-		if _, err := settings.ParseHostPort(l.Address); err != nil {
+		if l.Address, err = settings.ParseHostPort(l.Address); err != nil {
 			return f.Errorf("address: %w", err)
 		}
 	}

@@ -123,7 +123,7 @@ func (k *Rekey) Init(recovery bool, req RekeyRequest) (sys.RekeyStatus, error) {
 		return sys.RekeyStatus{}, engine.Invalidf("%v", err)
 	}
 	if r.backup && len(r.pgp) == 0 {
-		return sys.RekeyStatus{}, engine.Invalidf("cannot request a backup of the new keys without providing PGP keys for encryption")
+		return sys.RekeyStatus{}, engine.Invalidf("a backup stores only encrypted key shares: give pgp_keys, one for each share, or leave out backup")
 	}
 	for _, k := range r.pgp {
 		r.fingerprints = append(r.fingerprints, k.Fingerprint())

@@ -232,11 +232,9 @@ func checkSeal(m *member.Member, c *snapshot.Checked) error {
 	sums, err := m.Barrier.Decrypt(snapshot.SealPath, c.Sealed)
 	switch {
 	case errors.Is(err, barrier.ErrCorrupt):
-		keys := "set of unseal keys" // Vault's words: clients look for them
-		if config, ok, err := m.Seal(); err == nil && ok && config.Auto() {
-			keys = "autoseal key"
-		}
-		return engine.Invalidf("could not verify hash file, possibly the snapshot is using a different %s; use the snapshot-force API to bypass this check", keys)
+		// Restore scripts look for the words before the colon.
+		return engine.Invalidf("could not verify hash file: this cluster's keys did not sign the snapshot, so nothing was changed. " +
+			"To restore it anyway, add -force; you then need the seal and key shares of the cluster that took it")
 	case err != nil:
 		return err
 	case !bytes.Equal(sums, c.Sums):

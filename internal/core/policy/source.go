@@ -72,7 +72,7 @@ func read(text string) (node, error) {
 		return node{}, fmt.Errorf("the policy is %d bytes long and the limit is %d; split it into several policies", len(text), maxText)
 	}
 	if strings.HasPrefix(strings.TrimSpace(text), "{") {
-		return readJSON(text)
+		return readJSON(usertext.DropTrailingCommas(text))
 	}
 	return readHCL(text)
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"runtime"
 	"slices"
@@ -25,33 +26,34 @@ type reading struct {
 	gauges []gauge
 }
 
-func (r *Registry) read() reading {
+func (r *Registry) read() reading { return reading{r.allSeries(), r.allGauges(&r.options)} }
+
+// allSeries returns the counters and summaries, sorted.
+func (r *Registry) allSeries() []*series {
 	r.mu.Lock()
-	var out reading
-	for _, s := range r.series {
-		out.series = append(out.series, s)
-	}
-	for _, g := range r.kept {
-		out.gauges = append(out.gauges, g)
-	}
-	sources := slices.Clone(r.gauges)
+	out := slices.Collect(maps.Values(r.series))
 	r.mu.Unlock()
-	emit := func(name string, value float64, labels ...Label) {
-		out.gauges = append(out.gauges, gauge{name, labels, value})
-	}
+	slices.SortFunc(out, func(a, b *series) int { return cmp.Compare(keyOf(a.name, a.labels), keyOf(b.name, b.labels)) })
+	return out
+}
+
+// allGauges reads the gauges, names them as o says, and sorts them.
+func (r *Registry) allGauges(o *Options) []gauge {
+	r.mu.Lock()
+	out, sources := slices.Collect(maps.Values(r.kept)), slices.Clone(r.gauges)
+	r.mu.Unlock()
+	emit := func(name string, value float64, labels ...Label) { out = append(out, gauge{name, labels, value}) }
 	runtimeGauges(emit)
 	for _, read := range sources {
 		read(emit)
 	}
-	out.gauges = slices.DeleteFunc(out.gauges, func(g gauge) bool { return !r.options.wants(g.name) })
-	for i := range out.gauges {
-		g := &out.gauges[i]
-		g.name, g.labels = r.options.gaugeName(g.name, g.labels)
+	out = slices.DeleteFunc(out, func(g gauge) bool { return !o.wants(g.name) })
+	for i := range out {
+		g := &out[i]
+		g.name, g.labels = o.gaugeName(g.name, g.labels)
 	}
-	slices.SortFunc(out.series, func(a, b *series) int { return cmp.Compare(keyOf(a.name, a.labels), keyOf(b.name, b.labels)) })
-	slices.SortFunc(out.gauges, func(a, b gauge) int { return cmp.Compare(keyOf(a.name, a.labels), keyOf(b.name, b.labels)) })
-	out.gauges = slices.CompactFunc(out.gauges, func(a, b gauge) bool { return keyOf(a.name, a.labels) == keyOf(b.name, b.labels) })
-	return out
+	slices.SortFunc(out, func(a, b gauge) int { return cmp.Compare(keyOf(a.name, a.labels), keyOf(b.name, b.labels)) })
+	return slices.CompactFunc(out, func(a, b gauge) bool { return keyOf(a.name, a.labels) == keyOf(b.name, b.labels) })
 }
 
 // runtimeGauges are what Vault tells of the Go runtime.

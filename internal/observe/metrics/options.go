@@ -20,6 +20,11 @@ type Options struct {
 	HideOthers bool
 	// UsagePeriod is how old a gauge may be that takes time to find out; 0: ten minutes.
 	UsagePeriod time.Duration
+
+	Sinks []Sink
+	Tags  []string // added to every metric for DogStatsD
+	// StatsdHost goes into the names of gauges for StatsD if Host is empty. Without it, the nodes of a cluster overwrite each other's gauges.
+	StatsdHost string
 }
 
 const defaultUsagePeriod = 10 * time.Minute

@@ -50,7 +50,7 @@ func TestRekeyAcrossNodes(t *testing.T) {
 	peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 	peers[1].want(400, "no rekey in progress", "PUT", "sys/rekey/update", "", shareBody(old[0], "x"))
 	peers[1].want(400, "threshold cannot be larger", "PUT", "sys/rekey/init", "", `{"secret_shares":1,"secret_threshold":2}`)
-	peers[1].want(400, "without providing PGP keys", "PUT", "sys/rekey/init", "", `{"secret_shares":1,"secret_threshold":1,"backup":true}`)
+	peers[1].want(400, "give pgp_keys", "PUT", "sys/rekey/init", "", `{"secret_shares":1,"secret_threshold":1,"backup":true}`)
 	peers[1].want(400, "recovery rekeying not supported", "GET", "sys/rekey-recovery-key/init", "", "")
 	st := reply[rekeyReply](peers[1], "PUT", "sys/rekey/init", `{"secret_shares":4,"secret_threshold":3}`)
 	if !st.Started || st.Required != 3 || st.Nonce == "" {

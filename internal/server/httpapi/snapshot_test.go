@@ -121,7 +121,7 @@ func TestForeignSnapshot(t *testing.T) {
 	old.stop()
 
 	peers, shares, root := three(t)
-	const refused = "could not verify hash file, possibly the snapshot is using a different set of unseal keys; use the snapshot-force API to bypass this check"
+	const refused = "could not verify hash file: this cluster's keys did not sign the snapshot"
 	for _, p := range peers {
 		p.want(200, "", "POST", "secret/data/k", root, `{"data":{"v":"new cluster"}}`)
 		p.restore(400, refused, "snapshot", root, data)

@@ -1,14 +1,16 @@
 package raftstore
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"strings"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // The file an operator lays into the storage folder to say who the cluster is
@@ -77,10 +79,14 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		Address  string `json:"address"`
 		NonVoter bool   `json:"non_voter"`
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
+	text, err := usertext.Decode(b)
+	if err != nil {
+		return c, err
+	}
+	d := json.NewDecoder(strings.NewReader(usertext.DropTrailingCommas(text)))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&peers); err != nil {
-		return c, fmt.Errorf("it is no list of {\"id\", \"address\", \"non_voter\"}: %w", err)
+		return c, fmt.Errorf("it is not a list of {\"id\", \"address\", \"non_voter\"}: %w", err)
 	}
 	if _, err := d.Token(); err != io.EOF {
 		return c, errors.New("something follows the list")

@@ -205,6 +205,19 @@ func TestExhaustiveCrashesWhileRecovering(t *testing.T) {
 	t.Logf("%d crashes", len(crashes))
 }
 
+func TestPeersFileAsEditorsSaveIt(t *testing.T) {
+	const text = "[\r\n{\"id\":\"n1\",\"address\":\"a:1\",},\r\n]\r\n"
+	wide := []byte{0xff, 0xfe}
+	for _, c := range []byte(text) {
+		wide = append(wide, c, 0)
+	}
+	for _, file := range [][]byte{[]byte(text), []byte("\ufeff" + text), wide} {
+		if c, err := parsePeers(file); err != nil || len(c.Servers) != 1 || c.Servers[0] != (raft.Server{ID: "n1", Address: "a:1"}) {
+			t.Errorf("%q: %+v, %v", file, c, err)
+		}
+	}
+}
+
 func FuzzParsePeers(f *testing.F) {
 	f.Add([]byte(`[{"id":"n1","address":"a:1"},{"id":"n2","address":"b:1","non_voter":true}]`))
 	f.Add([]byte(`[]`))

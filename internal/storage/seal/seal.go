@@ -62,7 +62,7 @@ func (c Config) Validate() error {
 	case c.Threshold > c.Shares:
 		return errors.New("threshold cannot be larger than shares")
 	case c.Shares > 1 && c.Threshold == 1:
-		return errors.New("threshold must be greater than one for multiple shares")
+		return errors.New("with a threshold of 1, each share would be the whole key: raise the threshold, or ask for one share")
 	}
 	return nil
 }

@@ -1,0 +1,119 @@
+package metrics
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// maxSamples limits the lines for one timer in one flush. Above it, lines carry a sample rate.
+const maxSamples = 200
+
+// statsdEncoder turns what a Registry has counted since the last call into StatsD lines. Requests only ever touch the Registry.
+type statsdEncoder struct {
+	registry *Registry
+	sink     Sink
+	counted  map[*Counter]int64
+	timed    map[*Summary]*[ranges]uint64
+}
+
+func newStatsdEncoder(r *Registry, sink Sink) *statsdEncoder {
+	return &statsdEncoder{r, sink, map[*Counter]int64{}, map[*Summary]*[ranges]uint64{}}
+}
+
+// changes returns a line for each counter that has grown, and for each new sample of a timer.
+func (e *statsdEncoder) changes() (lines []string) {
+	for _, s := range e.registry.allSeries() {
+		name := e.registry.options.Prefix + "." + s.name
+		if s.counter == nil {
+			lines = append(lines, e.samples(name, s)...)
+		} else if n := s.counter.Value(); n != e.counted[s.counter] {
+			lines = append(lines, e.line(name, s.labels, strconv.FormatInt(n-e.counted[s.counter], 10)+"|c"))
+			e.counted[s.counter] = n
+		}
+	}
+	return lines
+}
+
+// samples reports each duration as the middle of its range. If there are too many, it picks evenly spaced ranks, which keeps the quantiles.
+func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
+	if e.timed[s.summary] == nil {
+		e.timed[s.summary] = new([ranges]uint64)
+	}
+	before := e.timed[s.summary]
+	now, _, _ := s.summary.totals()
+	var fresh [ranges]uint64
+	var total uint64
+	for i := range now {
+		fresh[i] = uint64(uint32(now[i] - before[i])) // the shards wrap at 32 bits
+		total += fresh[i]
+	}
+	*before = now
+	step, rate := max(1, (total+maxSamples-1)/maxSamples), ""
+	if step > 1 {
+		rate = "|@" + formatValue(math.Floor(1e9/float64(step))/1e9) // rounded down: some receivers truncate 1/rate
+	}
+	next, seen := step/2, uint64(0)
+	for i, n := range fresh {
+		for seen += n; next < seen; next += step {
+			lines = append(lines, e.line(name, s.labels, formatValue(milliseconds(middle(i)))+"|ms"+rate))
+		}
+	}
+	return lines
+}
+
+// gauges returns a line for each gauge.
+func (e *statsdEncoder) gauges() (lines []string) {
+	o := e.registry.options
+	if e.sink.Dog {
+		if o.HostInName { // Datadog's agent adds the host as a tag
+			o.Host = ""
+		}
+	} else if o.Host == "" {
+		o.Host, o.HostInName = o.StatsdHost, true
+	}
+	for _, g := range e.registry.allGauges(&o) {
+		if math.IsNaN(g.value) || math.IsInf(g.value, 0) {
+			continue
+		}
+		if g.value < 0 && !e.sink.Dog { // StatsD reads a sign as a change
+			lines = append(lines, e.line(g.name, g.labels, "0|g"))
+		}
+		lines = append(lines, e.line(g.name, g.labels, formatValue(g.value)+"|g"))
+	}
+	return lines
+}
+
+// line formats one metric. DogStatsD gets labels as tags. StatsD has no tags, so their values extend the name, as in Vault.
+func (e *statsdEncoder) line(name string, labels []Label, value string) string {
+	if !e.sink.Dog {
+		for _, l := range labels {
+			name += "." + l.Value
+		}
+		return escape(name, ":") + ":" + value
+	}
+	tags := slices.Clone(e.registry.options.Tags)
+	for _, l := range labels {
+		tags = append(tags, strings.TrimSuffix(l.Name+":"+l.Value, ":"))
+	}
+	for i := range tags {
+		tags[i] = escape(tags[i], "")
+	}
+	if len(tags) > 0 {
+		value += "|#" + strings.Join(tags, ",")
+	}
+	return escape(name, ":") + ":" + value
+}
+
+// escape replaces the protocol's separators, and those in also. Users choose the names of mounts and quotas, and must not be able to forge lines.
+func escape(s, also string) string {
+	return strings.Map(func(r rune) rune {
+		if r <= ' ' || strings.ContainsRune("|@#,", r) || strings.ContainsRune(also, r) {
+			return '_'
+		}
+		return r
+	}, s)
+}
+
+func formatValue(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }

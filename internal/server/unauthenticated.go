@@ -1,0 +1,43 @@
+package server
+
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/settings"
+)
+
+// The values of enable_unauthenticated_access.
+const (
+	rekeyAccess        = "rekey"
+	generateRootAccess = "generate-root"
+)
+
+// unauthenticatedAccess decodes Vault 2.0's list of the ceremonies that need no token.
+func (d *decoder) unauthenticatedAccess(c *Config) settings.Setter {
+	return func(f settings.Field) error {
+		err := settings.Texts(&c.unauthenticated)(f)
+		for _, name := range c.unauthenticated {
+			if name != rekeyAccess && name != generateRootAccess {
+				d.Warnf("%q in %s at %s has no effect: this server has %q and %q", name, f.Name, f.At, rekeyAccess, generateRootAccess)
+			}
+		}
+		return err
+	}
+}
+
+// requireToken decodes a listener's own switch for one ceremony.
+func (l *Listener) requireToken(ceremony string, open *bool) settings.Setter {
+	return func(f settings.Field) error {
+		l.explicit = append(l.explicit, ceremony)
+		return settings.Not(open)(f)
+	}
+}
+
+// allowUnauthenticated applies enable_unauthenticated_access. A listener's own switch takes precedence.
+func (l *Listener) allowUnauthenticated(ceremonies []string) {
+	for name, open := range map[string]*bool{rekeyAccess: &l.UnauthenticatedRekey, generateRootAccess: &l.UnauthenticatedGenerateRoot} {
+		if slices.Contains(ceremonies, name) && !slices.Contains(l.explicit, name) {
+			*open = true
+		}
+	}
+}

@@ -1,0 +1,58 @@
+package server
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/settings/socket"
+)
+
+const tlsPrefix = "tls_"
+
+// unixSettings turns the keys of a TCP listener into those of a Unix listener, which has neither TLS nor peers with IP addresses.
+func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
+	access := socket.OwnerOnly()
+	l.Socket = &access
+	for name := range known {
+		if strings.HasPrefix(name, tlsPrefix) && name != "tls_disable" && name != "tls_require_and_verify_client_cert" {
+			known[name] = d.Ignored("a Unix socket serves plain HTTP")
+		}
+	}
+	known["address"] = settings.Text(&l.Address)
+	known["cluster_address"] = d.Ignored("the cluster port belongs to the first TCP listener")
+	maps.Copy(known, access.Settings(&d.Decoder))
+}
+
+// checkUnix refuses the guards that a Unix listener cannot enforce.
+func (l *Listener) checkUnix() error {
+	l.TLS.Disable = true
+	switch err := socket.CheckPath(l.Address); {
+	case err != nil:
+		return fmt.Errorf("%s: listener: %w", l.at, err)
+	case l.TLS.RequireClientCert:
+		return fmt.Errorf("%s: listener: a Unix socket has no TLS, so it cannot require client certificates: limit access with socket_mode and socket_group", l.at)
+	case l.Proxy.Behavior != "" || len(l.XForwardedFor.Authorized) > 0:
+		return fmt.Errorf("%s: listener: a proxy on a Unix socket has no address to authorize: move proxy_protocol_behavior and x_forwarded_for_authorized_addrs to a TCP listener", l.at)
+	}
+	return nil
+}
+
+// Network is "tcp" or "unix".
+func (l Listener) Network() string {
+	if l.Socket != nil {
+		return "unix"
+	}
+	return "tcp"
+}
+
+// FirstTCP returns the listener that gives the node its cluster port and its default addresses.
+func (c *Config) FirstTCP() (Listener, bool) {
+	for _, l := range c.Listeners {
+		if l.Socket == nil {
+			return l, true
+		}
+	}
+	return Listener{}, false
+}

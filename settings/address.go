@@ -1,0 +1,88 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/hashicorp/go-sockaddr/template"
+)
+
+// expandHost evaluates the go-sockaddr template in "host:port", if there is one. An IPv6 result gets its brackets.
+// An empty host is an error: a listener would bind every interface instead of the one that the template selects.
+func expandHost(s string) (string, error) {
+	if !strings.Contains(s, "{{") {
+		return s, nil
+	}
+	out, err := template.Parse(s)
+	if err != nil {
+		return "", fmt.Errorf("cannot evaluate the address template: %w", err)
+	}
+	out = strings.TrimSpace(out)
+	scheme, rest, isURL := strings.Cut(out, "://")
+	if scheme += "://"; !isURL {
+		scheme, rest = "", out
+	}
+	host, port := rest, ""
+	if i := strings.LastIndexByte(rest, ':'); i >= 0 && !strings.HasSuffix(s, "}}") {
+		host, port = rest[:i], rest[i:]
+	}
+	switch addr, err := netip.ParseAddr(host); {
+	case strings.Trim(host, "[]/") == "" || host[0] == ':' && err != nil:
+		return "", fmt.Errorf("the template %q matches no address of this machine: check its interface name and filters", s)
+	case strings.ContainsAny(host, " ,"):
+		return "", fmt.Errorf("the template %q matches several addresses (%s): narrow it to one, for example with | limit 1", s, host)
+	case err == nil && addr.Is6():
+		host = "[" + host + "]"
+	}
+	return scheme + host + port, nil
+}
+
+// ParseHostPort expands and checks "host:port". The host may be empty, unless a template produced it.
+func ParseHostPort(s string) (string, error) {
+	s, err := expandHost(s)
+	if err != nil {
+		return "", err
+	}
+	_, port, err := net.SplitHostPort(s)
+	if err != nil {
+		return "", fmt.Errorf("%q is not host:port: write it like 127.0.0.1:8200 or [::]:8200", s)
+	}
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return "", fmt.Errorf("the port of %q must be a number from 0 to 65535", s)
+	}
+	return s, nil
+}
+
+// Address decodes "host:port" with ParseHostPort.
+func Address(to *string) Setter { return Parsed(to, ParseHostPort) }
+
+// bracketed finds an IPv6 address that has a port behind it and no brackets: so "http://$(POD_IP):8200" comes out in a pod.
+var bracketed = regexp.MustCompile(`^(https?://)([0-9A-Fa-f]*:[0-9A-Fa-f:.]*):([0-9]+)/?$`)
+
+// ParseBaseURL expands and checks a node's address, which is a scheme, a host and maybe a port.
+func ParseBaseURL(s string) (string, error) {
+	s, err := expandHost(strings.TrimRight(s, "/"))
+	if err != nil {
+		return "", err
+	}
+	s = bracketed.ReplaceAllString(s, "$1[$2]:$3")
+	u, err := url.Parse(s)
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		return "", errors.New("a full address is needed here, such as https://vault-0.example.com:8200")
+	}
+	if port := u.Port(); port != "" {
+		if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+			return "", errors.New("the port must be a number from 0 to 65535")
+		}
+	}
+	return s, nil
+}
+
+// BaseURL decodes a node's address with ParseBaseURL.
+func BaseURL(to *string) Setter { return Parsed(to, ParseBaseURL) }

@@ -1,0 +1,43 @@
+package settings
+
+import (
+	"crypto/tls"
+	"slices"
+	"strings"
+)
+
+// CipherSuites decodes the names of cipher suites that Go considers secure. TLS 1.3 has its own suites and ignores these.
+func CipherSuites(to *[]uint16) Setter { return new(Decoder).CipherSuites(to) }
+
+// CipherSuites also takes lists written for older versions of Go. It leaves out the suites that Go now considers insecure, with a warning.
+func (d *Decoder) CipherSuites(to *[]uint16) Setter {
+	return func(f Field) error {
+		var names, weak []string
+		if err := Texts(&names)(f); err != nil {
+			return err
+		}
+		for _, name := range names {
+			name = strings.TrimSpace(name)
+			named := func(s *tls.CipherSuite) bool {
+				// Before Go 1.14, the ChaCha20 suites had no hash in their names.
+				return s.Name == name || strings.HasSuffix(name, "_CHACHA20_POLY1305") && s.Name == name+"_SHA256"
+			}
+			switch i := slices.IndexFunc(tls.CipherSuites(), named); {
+			case i >= 0:
+				*to = append(*to, tls.CipherSuites()[i].ID)
+			case slices.ContainsFunc(tls.InsecureCipherSuites(), named):
+				weak = append(weak, name)
+			case name != "":
+				return f.Errorf("%q is not a cipher suite this server offers; remove it, or the whole line for the safe default", name)
+			}
+		}
+		switch {
+		case len(weak) == 0:
+		case len(*to) == 0: // an empty list would mean every default suite
+			return f.Errorf("all of these cipher suites are insecure: add one such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, or remove the line for the safe default")
+		default:
+			d.Warnf("%s at %s lists insecure cipher suites, which are not offered: remove %s", f.Name, f.At, strings.Join(weak, ", "))
+		}
+		return nil
+	}
+}
