@@ -16,7 +16,7 @@ var ErrEmpty = errors.New("is empty (of a folder, *.hcl and *.json files are rea
 func Load(paths []string, take func(*Block) error) error {
 	written := false
 	for _, path := range paths {
-		files, err := files(path)
+		files, err := Files(path)
 		if err != nil {
 			return err
 		}
@@ -41,8 +41,8 @@ func Load(paths []string, take func(*Block) error) error {
 	return nil
 }
 
-// files are path itself, or the configuration files in it when it is a directory.
-func files(path string) ([]string, error) {
+// Files are path itself, or the configuration files in it when it is a directory.
+func Files(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)

@@ -110,7 +110,7 @@ func Parse(file string, text []byte) (*Block, error) {
 	if err != nil {
 		at := Position{File: file}
 		if where := new(parser.PosError); errors.As(err, &where) {
-			at.Line, at.Column, err = where.Pos.Line, where.Pos.Column, usertext.Explain(where.Err, decoded, where.Pos.Line)
+			at.Line, at.Column, err = where.Pos.Line, where.Pos.Column, usertext.Explain(withoutValues(where.Err), decoded, where.Pos.Line)
 		}
 		return nil, fmt.Errorf("%s: not valid HCL: %w", at, err)
 	}
@@ -119,6 +119,17 @@ func Parse(file string, text []byte) (*Block, error) {
 		return nil, fmt.Errorf("%s: not valid HCL: no settings in it", file)
 	}
 	return hclBlock(file, Position{File: file}, list)
+}
+
+// withoutValues replaces the errors in which HCL's parser quotes the file. A token with missing quotes would end up in the log.
+func withoutValues(err error) error {
+	switch text := err.Error(); {
+	case strings.HasPrefix(text, "Unknown token"):
+		return errors.New("a value is needed here: put strings in double quotes")
+	case strings.HasPrefix(text, "key '"):
+		return errors.New("= or { is missing before this place")
+	}
+	return err
 }
 
 func hclBlock(file string, at Position, list *ast.ObjectList) (*Block, error) {

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/injector"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/server/diagnose"
 	"github.com/strongroom/strongroom/operator/plugin"
 )
 
@@ -39,8 +40,9 @@ func help(t *testing.T, command ...string) string {
 		"csi-provider": func(ctx context.Context, args []string) int {
 			return csi.Provider(ctx, args, csi.Process{Stdout: &out, Stderr: &out})
 		},
-		"server": func(ctx context.Context, args []string) int { return server.Main(ctx, args, &out, &out) },
-		"tls":    func(ctx context.Context, args []string) int { return tlssecret.Main(ctx, args, &out, &out) },
+		"server":   func(ctx context.Context, args []string) int { return server.Main(ctx, args, &out, &out) },
+		"diagnose": func(ctx context.Context, args []string) int { return diagnose.Main(ctx, args, &out, &out) },
+		"tls":      func(ctx context.Context, args []string) int { return tlssecret.Main(ctx, args, &out, &out) },
 		"kubectl": func(ctx context.Context, args []string) int {
 			return plugin.Main(ctx, args, plugin.IO{Stdin: &out, Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
 		},

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/server/diagnose"
 )
 
 func main() {
@@ -29,6 +30,7 @@ func main() {
 		os.Exit(programs["kubectl"](ctx, os.Args[1:]))
 	}
 	programs["server"] = func(ctx context.Context, args []string) int { return server.Main(ctx, args, os.Stdout, os.Stderr) }
+	programs["diagnose"] = func(ctx context.Context, args []string) int { return diagnose.Main(ctx, args, os.Stdout, os.Stderr) }
 	programs["tls"] = func(ctx context.Context, args []string) int { return tlssecret.Main(ctx, args, os.Stdout, os.Stderr) }
 	process := cli.ProcessIO()
 	process.UnwrapOldSeal = server.UnwrapOldSeal

@@ -16,9 +16,13 @@ func operatorGroup() *command {
 		sub: []*command{
 			operatorInitCommand(), keyStatusCommand(), membersCommand(), raftGroup(), sealCommand(), stepDownCommand(),
 			unsealCommand(), rekeyCommand(), rotateCommand(), generateRootCommand(),
-			absent("diagnose"), exportCommand(), importCommand(), absent("migrate"), absent("usage"), absent("utilization"),
+			diagnoseCommand(), exportCommand(), importCommand(), absent("migrate"), absent("usage"), absent("utilization"),
 		},
 	}
+}
+
+func diagnoseCommand() *command {
+	return &command{name: "diagnose", synopsis: "Check a server's configuration, machine and peers", program: true}
 }
 
 func sealCommand() *command {

@@ -81,7 +81,7 @@ Success! Finished moving auth method auth/a/ to auth/b/, with migration ID m1
 }
 
 func TestAbsentCommands(t *testing.T) {
-	for _, command := range []string{"pki health-check", "transform", "operator usage", "operator migrate", "operator diagnose"} {
+	for _, command := range []string{"pki health-check", "transform", "operator usage", "operator migrate"} {
 		got := newTerminal(t, nil).run(strings.Fields(command)...)
 		if got.code != 1 || got.stdout != "" || !strings.Contains(got.stderr, "is a Vault command that this release does not have yet") {
 			t.Errorf("%s: %+v", command, got)

@@ -29,7 +29,7 @@ func (c *Certificates) Reload() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.seen = c.print()
-	config, err := serverTLS(c.files)
+	config, err := ServerTLS(c.files)
 	if err == nil {
 		c.current.Store(config)
 	}
@@ -103,8 +103,8 @@ func bind(l Listener) (net.Listener, error) {
 	return l.Proxy.wrap(ln, l.HTTP.ReadHeader), nil
 }
 
-// serverTLS reads the files t names.
-func serverTLS(t ListenerTLS) (*tls.Config, error) {
+// ServerTLS reads the files t names.
+func ServerTLS(t ListenerTLS) (*tls.Config, error) {
 	pair, err := usertext.KeyPair(t.CertFile, t.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("tls_cert_file %s with tls_key_file %s: %w", t.CertFile, t.KeyFile, err)

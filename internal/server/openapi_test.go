@@ -57,7 +57,7 @@ func session(t *testing.T, config *Config) (ask func(op engine.Operation, path, 
 		t.Fatal(err)
 	}
 	s, err := active.Open(t.Context(), active.Config{Store: store, Types: builtin(), Node: idle{}, Logger: hclog.NewNullLogger(),
-		Limits: mount.Limits{Default: time.Hour, Max: time.Hour}, Inspect: sys.Inspect{Config: config.sanitized()}})
+		Limits: mount.Limits{Default: time.Hour, Max: time.Hour}, Inspect: sys.Inspect{Config: config.Sanitized()}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,7 @@ func (s *running) reconfigure() {
 
 // differs names what is not the same in c and next, besides audit devices and the log's level.
 func (c *Config) differs(next *Config) []string {
-	old, now := c.sanitized(), next.sanitized()
+	old, now := c.Sanitized(), next.Sanitized()
 	old["telemetry"], now["telemetry"] = c.Telemetry, next.Telemetry
 	maps.DeleteFunc(old, func(name string, value any) bool {
 		return name == "audit" || name == "log_level" || fmt.Sprint(value) == fmt.Sprint(now[name]) // which prints maps in the order of their keys

@@ -5,9 +5,9 @@ import (
 	"strconv"
 )
 
-// sanitized is c for sys/config/state/sanitized: names, addresses and durations, and of storage, seals and audit devices their kind only, as
+// Sanitized is c for sys/config/state/sanitized: names, addresses and durations, and of storage, seals and audit devices their kind only, as
 // their options may hold secrets (developer.hashicorp.com/vault/api-docs/system/config-state). Durations are in seconds.
-func (c *Config) sanitized() map[string]any {
+func (c *Config) Sanitized() map[string]any {
 	var listeners, seals, audits []map[string]any
 	for _, l := range c.Listeners {
 		listeners = append(listeners, map[string]any{"type": l.Network(), "config": l.sanitized()})

@@ -30,6 +30,9 @@ type SealStanza struct {
 // String leaves the parameters out.
 func (s SealStanza) String() string { return fmt.Sprintf("seal %q", s.Type) }
 
+// File is the configuration file that has the stanza.
+func (s SealStanza) File() string { return s.at.File }
+
 // parameter is one key of a seal, with the environment variable that gives it too. A variable of the seal's own goes before the
 // stanza, as Vault documents; one that the CLI shares only fills a gap, since VAULT_ADDR and VAULT_CACERT in a server's environment usually
 // tell the CLI there how to reach that very server.
@@ -131,8 +134,8 @@ func checkSeals(seals []SealStanza) error {
 	return nil
 }
 
-// openSeals gives o the seals that unseal without people. They are not asked anything yet.
-func openSeals(o *unseal.Options, seals []SealStanza) error {
+// OpenSeals gives o the seals that unseal without people. They are not asked anything yet.
+func OpenSeals(o *unseal.Options, seals []SealStanza) error {
 	for _, s := range seals {
 		if s.Type == peerSeal {
 			if s.Disabled {

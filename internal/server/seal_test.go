@@ -137,7 +137,7 @@ func TestSealErrors(t *testing.T) {
 		write(t, map[string]string{"v.hcl": sealBase + c.text})
 		config, _, err := LoadConfig("v.hcl")
 		if err == nil {
-			err = openSeals(&unseal.Options{}, config.Seals)
+			err = OpenSeals(&unseal.Options{}, config.Seals)
 		}
 		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "v.hcl:") {
 			t.Errorf("%s: %v", name, err)

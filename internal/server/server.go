@@ -134,7 +134,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	if nc.Session.Audit, err = openAudit(config, opts, nc.NodeID, logger); err != nil {
 		return nil, err
 	}
-	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.sanitized()}
+	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.Sanitized()}
 	s := &running{logger: logger, node: node.New(nc), audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler
 	if config.UI {
@@ -300,7 +300,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 		Session: active.Config{Types: builtin(), Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
 			Version: Version, BuildDate: BuildDate},
 	}
-	if err := openSeals(&nc.Unseal, c.Seals); err != nil {
+	if err := OpenSeals(&nc.Unseal, c.Seals); err != nil {
 		return nc, err
 	}
 	nc.Raft.TrailingLogs = c.Storage.TrailingLogs
@@ -322,7 +322,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 	first, _ := c.FirstTCP()
 	nc.ClusterBind, nc.ClusterAddr = bindable(first.ClusterAddress), u.Host
 	for _, r := range c.Storage.RetryJoin {
-		t, err := joinTLS(r)
+		t, err := JoinTLS(r)
 		if err != nil {
 			return nc, fmt.Errorf("retry_join %s: %w", r.LeaderAPIAddr, err)
 		}
@@ -340,8 +340,8 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 	return nc, nil
 }
 
-// joinTLS is how a node trusts the API of the one it asks to be let in.
-func joinTLS(r RetryJoin) (*tls.Config, error) {
+// JoinTLS is how a node trusts the API of the one it asks to be let in.
+func JoinTLS(r RetryJoin) (*tls.Config, error) {
 	pem := func(text, file string) ([]byte, error) {
 		if text != "" || file == "" {
 			return usertext.PEM(text), nil

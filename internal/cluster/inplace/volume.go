@@ -76,6 +76,14 @@ func Open(root string) (*Volume, error) {
 	return v, nil
 }
 
+// DataDir returns the directory below root that has this server's data. Unlike Open, it does not open or lock Vault's files.
+func DataDir(root string) string {
+	if sub := filepath.Join(root, subdirectory); !exists(member.Files{Dir: root}.Identity()) && exists(filepath.Join(sub, nodeIDFile)) {
+		return sub
+	}
+	return root
+}
+
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package diagnose
+
+import "errors"
+
+func clockSynchronized() (bool, error) { return false, errors.ErrUnsupported }

@@ -1,0 +1,117 @@
+package diagnose
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+)
+
+// maxSkew is the difference between two nodes' clocks that gets a warning.
+const maxSkew = 2 * time.Second
+
+// checkPeers asks the nodes of retry_join. The list of members is in the database, which only the server may open.
+func checkPeers(ctx context.Context, c *server.Config) []result {
+	if c.Storage.Type != "raft" {
+		return []result{skipped("Cluster", "storage %q has a single node", c.Storage.Type)}
+	}
+	joins := c.Storage.RetryJoin
+	peers, clusters := make([]result, len(joins)), make([]string, len(joins))
+	var probes sync.WaitGroup
+	for i, j := range joins {
+		probes.Go(func() { peers[i], clusters[i] = checkPeer(ctx, c, j) })
+	}
+	probes.Wait()
+	out := append(checkClusterAddress(ctx, c), peers...)
+	if len(joins) == 0 {
+		out = append(out, skipped("retry_join", "the configuration names no other node"))
+	}
+	if ids := slices.Compact(slices.DeleteFunc(clusters, func(id string) bool { return id == "" })); len(ids) > 1 {
+		out = append(out, failure("Cluster", "the nodes of retry_join belong to different clusters").
+			advise("Correct the addresses. Initialize one node only; the others join it."))
+	}
+	return out
+}
+
+func checkClusterAddress(ctx context.Context, c *server.Config) []result {
+	const name = "cluster_addr"
+	l, _ := c.FirstTCP()
+	if err := checkLocal(ctx, l.ClusterAddress); err != nil {
+		return []result{failure("cluster_address", "cannot listen on %s: %v", l.ClusterAddress, err).advise("Set it to an address of this machine, or to 0.0.0.0.")}
+	}
+	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked it, and those of retry_join
+	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
+	remote := slices.ContainsFunc(c.Storage.RetryJoin, func(j server.RetryJoin) bool {
+		peer, _ := url.Parse(j.LeaderAPIAddr)
+		return !isLoopback(peer.Hostname())
+	})
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	switch ips, err := net.DefaultResolver.LookupIP(ctx, "ip", u.Hostname()); {
+	case err != nil:
+		return []result{warning(name, "%v", err).advise("The other nodes must be able to resolve this name.")}
+	case ips[0].IsUnspecified(), remote && (isLoopback(u.Hostname()) || isLoopback(boundHost)):
+		return []result{failure(name, "other machines cannot reach %s, bound at %s", u.Host, l.ClusterAddress).advise("Use an address of this machine on their network, in cluster_addr and cluster_address.")}
+	case u.Port() != boundPort:
+		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).advise("Use the same port in both, unless it is forwarded.")}
+	}
+	return []result{success(name, "other nodes connect to %s", u.Host)}
+}
+
+// checkPeer also returns the ID of the peer's cluster, if it tells.
+func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (result, string) {
+	name := j.LeaderAPIAddr
+	config, err := server.JoinTLS(j)
+	switch {
+	case err != nil:
+		return failure("retry_join "+name, "%v", err).advise("Correct the PEM files of this retry_join block."), ""
+	case name == "":
+		return skipped("auto_join", "only the server searches for pods"), ""
+	}
+	state, err := readState(ctx, name, config)
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
+		return failure(name, "%v", err).advise("Set leader_ca_cert_file to the CA of that node, and leader_tls_servername to a name in its certificate."), ""
+	}
+	if err != nil { // it may not be started yet
+		return warning(name, "%v", err).advise("Start that node, or check the address, its scheme and the firewall."), ""
+	}
+	checks := []result{success("State", "%s", state)}
+	if skew := state.skew.Abs(); skew >= maxSkew {
+		checks = append(checks, warning("Clock", "it differs from this one by %s", skew.Round(time.Second)).advise(clockAdvice))
+	}
+	if own := sealType(c); state.Initialized && !state.Migration && state.SealType != own {
+		checks = append(checks, warning("Seal", "its seal is %q, but this node's is %q", state.SealType, own).advise("Give all nodes the same seal block, unless you are migrating it."))
+	}
+	return section(name, append(checks, checkLeader(ctx, state)...)...), state.ClusterID
+}
+
+// checkLeader connects to the cluster port of the leader that a peer names.
+func checkLeader(ctx context.Context, peer nodeState) []result {
+	u, err := url.Parse(peer.LeaderCluster)
+	switch {
+	case !peer.Initialized || peer.Sealed:
+		return nil
+	case err != nil || u.Host == "":
+		return []result{warning("Leader", "that node knows of none").advise("Start and unseal a majority of the nodes.")}
+	}
+	if err := dial(ctx, u.Host); err != nil {
+		return []result{failure("Leader", "its cluster port is unreachable: %v", err).advise("Open the port between all nodes, and check the leader's cluster_addr.")}
+	}
+	return []result{success("Leader", "its cluster port %s is reachable", u.Host)}
+}
+
+func sealType(c *server.Config) string {
+	for _, s := range c.Seals {
+		if !s.Disabled && s.Type != "peer" {
+			return s.Type
+		}
+	}
+	return seal.Shamir
+}

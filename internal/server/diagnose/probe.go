@@ -1,0 +1,89 @@
+package diagnose
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"time"
+)
+
+// probeTimeout limits each connection and request.
+const probeTimeout = 5 * time.Second
+
+func dial(ctx context.Context, address string) error {
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// nodeState is what a server tells anyone about itself.
+type nodeState struct {
+	Initialized   bool   `json:"initialized"`
+	Sealed        bool   `json:"sealed"`
+	SealType      string `json:"type"`
+	Migration     bool   `json:"migration"`
+	ClusterID     string `json:"cluster_id"`
+	LeaderCluster string `json:"leader_cluster_address"`
+
+	skew time.Duration // how far its clock is ahead, at least
+}
+
+func (s nodeState) String() string {
+	switch {
+	case !s.Initialized:
+		return "not initialized"
+	case s.Sealed:
+		return "sealed"
+	}
+	return "unsealed"
+}
+
+// readState asks the server at the URL base, without a token.
+func readState(ctx context.Context, base string, config *tls.Config) (nodeState, error) {
+	var s nodeState
+	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}
+	sent := time.Now()
+	header, err := getJSON(ctx, transport, base+"/v1/sys/seal-status", &s)
+	if err != nil {
+		return s, err
+	}
+	if s.SealType == "" {
+		return s, errors.New("the response is not a seal status")
+	}
+	if date, err := http.ParseTime(header.Get("Date")); err == nil { // rounded down to seconds, at some time during the request
+		s.skew = max(time.Until(date), 0) + min(date.Add(time.Second).Sub(sent), 0)
+	}
+	if s.Initialized && !s.Sealed {
+		_, err = getJSON(ctx, transport, base+"/v1/sys/leader", &s)
+	}
+	return s, err
+}
+
+func getJSON(ctx context.Context, transport http.RoundTripper, url string, out any) (http.Header, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("X-Vault-Request", "true")
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s responds with status %d", url, resp.StatusCode)
+	}
+	if json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(out) != nil {
+		return nil, fmt.Errorf("%s does not respond with the expected JSON", url)
+	}
+	return resp.Header, nil
+}

@@ -1,0 +1,121 @@
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/shirou/gopsutil/v4/disk"
+	"golang.org/x/sys/unix"
+
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/storage/foreign"
+)
+
+func checkStorage(ctx context.Context, c *server.Config) []result {
+	s := c.Storage
+	if s.Type == "inmem" {
+		return []result{warning("Type", "storage \"inmem\" loses all data when the server stops").advise("Use storage \"raft\" for data that you need.")}
+	}
+	existing := nearestExisting(s.Path)
+	if info, err := os.Stat(existing); err != nil || !info.IsDir() {
+		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct path in the storage block, or its permissions.")}
+	}
+	dir := inplace.DataDir(s.Path)
+	out := []result{checkWritable("Directory", existing)}
+	out = append(out, checkMode(s.Path, 0o002, "change", "o-rwx")...)
+	out = append(out, checkOwners(dir)...)
+	if usage, err := disk.UsageWithContext(ctx, existing); err != nil {
+		out = append(out, skipped("Disk", "cannot measure it: %v", err))
+	} else {
+		out = append(out, checkDisk(usage)...)
+	}
+	return append(out, checkMember(s, member.Files{Dir: dir})...)
+}
+
+// checkOwners finds data that the server's user cannot open, which is what one start as root leaves behind.
+func checkOwners(dir string) (out []result) {
+	owner := -1
+	filepath.WalkDir(dir+"/", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.Name() == "lost+found" {
+			return fs.SkipDir
+		}
+		info, err := entry.Info()
+		if err != nil { // a running server has deleted it
+			return nil
+		}
+		uid := int(info.Sys().(*syscall.Stat_t).Uid)
+		if owner < 0 {
+			owner = uid
+		}
+		switch err := unix.Access(path, unix.R_OK|unix.W_OK); {
+		case errors.Is(err, fs.ErrPermission):
+			out = append(out, failure("Owner", "this user cannot read and write %s", path).advise("Run diagnose as the server's user. If you did, run: chown -R USER %s", dir))
+		case os.Geteuid() == 0 && owner != 0 && uid != owner:
+			out = append(out, warning("Owner", "%s does not belong to the owner of its directory", path).advise("Run: chown -R %d %s", owner, dir))
+		default:
+			return nil
+		}
+		return fs.SkipAll
+	})
+	if os.Geteuid() == 0 && owner > 0 {
+		out = append(out, warning("User", "the data belongs to user %d, but these checks ran as root, who may open every file", owner).
+			advise("Run diagnose as the server's user."))
+	}
+	return out
+}
+
+// Free space below which the disk is a warning, and a failure.
+const (
+	lowDisk  = 1 << 30
+	fullDisk = 64 << 20
+)
+
+func checkDisk(u *disk.UsageStat) []result {
+	const name, advice = "Disk", "Free some space or enlarge the volume: the server cannot write on a full disk."
+	space := success(name, "%d MiB free, %.0f%% used", u.Free>>20, u.UsedPercent)
+	switch {
+	case u.Free < fullDisk:
+		space = failure(name, "only %s", space.Message).advise(advice)
+	case u.InodesTotal > 0 && u.InodesFree < 100:
+		space = failure(name, "only %d inodes are free", u.InodesFree).advise("Delete files that you do not need from this file system.")
+	case u.Free < lowDisk && u.UsedPercent > 50, u.UsedPercent > 95:
+		space = warning(name, "only %s", space.Message).advise(advice)
+	}
+	switch u.Fstype {
+	case "tmpfs", "ramfs":
+		return []result{space, warning("File system", "%s loses the data at a reboot", u.Fstype).advise("Put the storage directory on a disk.")}
+	case "nfs", "cifs", "smb":
+		return []result{space, warning("File system", "%s may lose writes and locks that Raft relies on", u.Fstype).advise("Use a local disk or a block volume.")}
+	}
+	return []result{space}
+}
+
+// checkMember reads the node's identity, which says whose data the directory has.
+func checkMember(s server.Storage, files member.Files) (out []result) {
+	const name = "Data"
+	switch id, err := cluster.LoadIdentity(files.Identity()); {
+	case errors.Is(err, fs.ErrNotExist) && foreign.Detect(s.Path) != "":
+		out = append(out, warning(name, "%s has files of Vault that were not imported", s.Path).advise("Follow docs/take-over-in-place.md, or choose another path."))
+	case errors.Is(err, fs.ErrNotExist):
+		out = append(out, success(name, "none yet: this node will be initialized or join a cluster"))
+	case err != nil:
+		out = append(out, failure(name, "%v", err).advise("Restore %s or its permissions. To join the cluster as a new node, %s.", files.Identity(), member.RejoinSteps))
+	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
+		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Set node_id back, or use another path."))
+	default:
+		out = append(out, success(name, "it belongs to node %q", id.NodeID))
+	}
+	peers := filepath.Join(files.Raft(), "peers.json")
+	if _, err := os.Stat(peers); err == nil {
+		out = append(out, warning("Recovery", "%s will replace the list of members at the next start", peers).advise("Delete it, unless you are recovering from a lost quorum."))
+	}
+	return out
+}

@@ -1,0 +1,64 @@
+package diagnose
+
+import (
+	"context"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/server"
+)
+
+// minOpenFiles leaves room for a few thousand connections beside the database's files.
+const minOpenFiles = 4096
+
+func checkSystem(context.Context, *server.Config) (out []result) {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err == nil { // Go has raised the soft limit, as it does for the server
+		out = append(out, checkOpenFiles(limit.Cur))
+	}
+	swaps, err := os.ReadFile("/proc/swaps")
+	if err != nil {
+		return append(out, skipped("Swap", "this system does not list its swap devices"))
+	}
+	return append(out, checkSwap(string(swaps)))
+}
+
+func checkOpenFiles(limit uint64) result {
+	if limit < minOpenFiles {
+		return warning("Open files", "the limit is %d, and each connection needs one", limit).advise("Raise it, for example with LimitNOFILE=65536 in the systemd unit.")
+	}
+	return success("Open files", "the limit is %d", limit)
+}
+
+// checkSwap reads the table of /proc/swaps.
+func checkSwap(table string) result {
+	var devices []string
+	for line := range strings.Lines(table) {
+		if device, _, _ := strings.Cut(line, " "); strings.HasPrefix(device, "/") && !strings.HasPrefix(device, "/dev/zram") {
+			devices = append(devices, device)
+		}
+	}
+	if devices != nil {
+		return warning("Swap", "keys in memory can be written to %s", strings.Join(devices, ", ")).advise("Turn swap off, unless it is encrypted.")
+	}
+	return success("Swap", "no disk is used for swap")
+}
+
+const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on every node. Tokens, leases and certificates expire by the clock."
+
+// checkClock needs no time server. The checks of the peers compare their clocks with this one.
+func checkClock(context.Context, *server.Config) []result {
+	const name = "Synchronization"
+	if built, err := time.Parse(time.RFC3339, server.BuildDate); err == nil && time.Until(built) > 24*time.Hour {
+		return []result{failure("Date", "it is %s here, before this binary was built", time.Now().Format(time.DateOnly)).advise(clockAdvice)}
+	}
+	switch synchronized, err := clockSynchronized(); {
+	case err != nil:
+		return []result{skipped(name, "cannot ask the kernel: %v", err)}
+	case !synchronized:
+		return []result{warning(name, "the kernel reports that the clock is not synchronized").advise(clockAdvice)}
+	}
+	return []result{success(name, "the kernel reports that the clock is synchronized")}
+}

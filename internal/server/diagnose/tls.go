@@ -1,0 +1,66 @@
+package diagnose
+
+import (
+	"crypto/x509"
+	"net"
+	"net/url"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/server"
+)
+
+// checkTLS checks a TCP listener's certificates. api is the address that the node advertises.
+func checkTLS(l server.Listener, api *url.URL) (out []result) {
+	const name = "TLS"
+	host, port, _ := net.SplitHostPort(l.Address)
+	advertised := api.Port() == port && (!isLoopback(host) || isLoopback(api.Hostname()))
+	if advertised && (api.Scheme == "http") != l.TLS.Disable {
+		out = append(out, warning("api_addr", "%s has this listener's port, but not its scheme", api).advise("Make api_addr agree with tls_disable, unless a proxy is in between."))
+	}
+	switch {
+	case l.TLS.Disable && isLoopback(host):
+		return append(out, success(name, "disabled, but only this machine can connect"))
+	case l.TLS.Disable:
+		return append(out, warning(name, "disabled: tokens and secrets cross the network in clear text").advise("Set tls_cert_file and tls_key_file, and remove tls_disable."))
+	}
+	config, err := server.ServerTLS(l.TLS)
+	if err != nil {
+		return append(out, failure(name, "%v", err).advise("Check that the server's user can read these PEM files, and that the key is unencrypted and belongs to the first certificate."))
+	}
+	var chain []*x509.Certificate
+	for i, der := range config.Certificates[0].Certificate {
+		cert, err := x509.ParseCertificate(der)
+		if err != nil {
+			return append(out, failure(name, "certificate %d of %s is damaged: %v", i+1, l.TLS.CertFile, err).advise("Replace the file."))
+		}
+		chain = append(chain, cert)
+	}
+	out = append(out, checkChain(chain, time.Now())...)
+	if err := chain[0].VerifyHostname(api.Hostname()); advertised && err != nil {
+		out = append(out, warning("Names", "clients of api_addr will reject the certificate: %v", err).advise("Add %s to its subject alternative names, or change api_addr.", api.Hostname()))
+	}
+	return append(out, checkPrivate(l.TLS.KeyFile)...)
+}
+
+// checkChain checks the dates and the order of a chain, which starts with the server's certificate.
+func checkChain(chain []*x509.Certificate, now time.Time) (out []result) {
+	for i, cert := range chain {
+		name, end := "Certificate "+cert.Subject.String(), cert.NotAfter.UTC().Format(time.RFC3339)
+		// Short-lived certificates are always close to expiry, so they only get a warning once their renewal is overdue.
+		notice := min(30*24*time.Hour, cert.NotAfter.Sub(cert.NotBefore)/5)
+		switch {
+		case now.Before(cert.NotBefore):
+			out = append(out, failure(name, "not valid before %s", cert.NotBefore.UTC().Format(time.RFC3339)).advise("Check the clocks of this machine and of the CA."))
+		case now.After(cert.NotAfter):
+			out = append(out, failure(name, "expired at %s", end).advise("Replace it. A running server loads the new files by itself."))
+		case cert.NotAfter.Sub(now) < notice:
+			out = append(out, warning(name, "expires at %s", end).advise("Renew it. A running server loads the new files by itself."))
+		default:
+			out = append(out, success(name, "valid until %s", end))
+		}
+		if i > 0 && chain[i-1].CheckSignatureFrom(cert) != nil {
+			out = append(out, warning(name, "did not sign the certificate before it").advise("Order tls_cert_file: the server's certificate, then its issuer, and so on."))
+		}
+	}
+	return out
+}
