@@ -15,6 +15,9 @@ func Object(text string) (map[string]any, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, errors.New("it is empty, but must be an object such as {\"key\": \"value\"}")
 	}
+	if err := CheckUnicode([]byte(text)); err != nil {
+		return nil, err
+	}
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	var object map[string]any

@@ -186,6 +186,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	if err == nil {
 		err = h.config.JSON.check(x.body)
 	}
+	if err == nil {
+		err = checkUnicode(x.body)
+	}
 	if err != nil {
 		h.respondError(w, x.id, err)
 		return

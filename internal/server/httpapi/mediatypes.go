@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // oidcForms are the paths to which OpenID Connect sends forms: a login at another provider, and this server's own provider.
@@ -38,6 +39,14 @@ func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
 	}
 	x.r.Header.Set("Content-Type", "application/json") // for the leader, if this node forwards the request
 	return json.Marshal(fields)
+}
+
+// checkUnicode refuses a body that the JSON decoder would change silently, which would store another secret than was sent.
+func checkUnicode(body []byte) error {
+	if err := usertext.CheckUnicode(body); err != nil {
+		return engine.Invalidf("the body cannot be read as JSON: %v", err)
+	}
+	return nil
 }
 
 // looksLikeForm reports whether body starts with name=value. "curl -d" labels every body as a form, JSON too. Broken JSON or a

@@ -1,0 +1,59 @@
+package usertext
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Exact returns content as a string with the same bytes, a byte-order mark included. It refuses content that a JSON
+// string cannot carry unchanged, which is anything but UTF-8.
+func Exact(content []byte) (string, error) {
+	switch {
+	case utf8.Valid(content):
+		return string(content), nil
+	case utf16Order(content) != nil:
+		return "", errors.New("it is UTF-16: save the file as UTF-8")
+	}
+	return "", notUTF8(content)
+}
+
+// CheckUnicode refuses JSON that encoding/json would change without an error. That package decodes invalid UTF-8, and an
+// escaped surrogate without its partner, as U+FFFD. The error names the line and never the content.
+func CheckUnicode(json []byte) error {
+	if !utf8.Valid(json) {
+		_, err := Exact(json)
+		return err
+	}
+	for rest := json; ; {
+		at := bytes.IndexByte(rest, '\\')
+		if at < 0 {
+			return nil
+		}
+		rest = rest[at:]
+		first := escapedUnit(rest)
+		switch {
+		case !utf16.IsSurrogate(first):
+			rest = rest[min(2, len(rest)):]
+		case utf16.DecodeRune(first, escapedUnit(rest[escapeLength:])) != utf8.RuneError:
+			rest = rest[2*escapeLength:]
+		default:
+			return fmt.Errorf(`line %d has a \u escape that is half of a surrogate pair: write the whole character, or encode binary data as base64`,
+				line(string(json[:len(json)-len(rest)])))
+		}
+	}
+}
+
+const escapeLength = len(`\ud800`)
+
+// escapedUnit returns the UTF-16 code unit of the \u escape that starts text, or 0 if there is none.
+func escapedUnit(text []byte) rune {
+	if len(text) < escapeLength || text[0] != '\\' || text[1] != 'u' {
+		return 0
+	}
+	unit, _ := strconv.ParseUint(string(text[2:escapeLength]), 16, 16) // the JSON parser reports bad digits
+	return rune(unit)
+}
