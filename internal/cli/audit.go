@@ -11,8 +11,8 @@ import (
 
 func auditGroup() *command {
 	return &command{
-		name: "audit", synopsis: "Interact with audit devices",
-		help: "Audit devices keep a record of every request and every answer, with hashes in the place of secrets.",
+		name: "audit", synopsis: "Manage audit devices",
+		help: "An audit device records every request and response, with secrets replaced by hashes.",
 		sub:  []*command{auditDisableCommand(), auditEnableCommand(), auditListCommand()},
 	}
 }
@@ -65,7 +65,7 @@ func auditDisableCommand() *command {
 			if err := client.Sys().DisableAuditWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError("Error disabling audit device", err)
 			}
-			c.printf("Success! Disabled audit device (if it was enabled) at: %s", path)
+			c.printf("Success! No audit device is enabled any more at: %s", path)
 			return nil
 		}),
 	}
@@ -82,10 +82,11 @@ func auditListCommand() *command {
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				devices, err := client.Sys().ListAuditWithContext(ctx)
 				if err != nil {
-					return apiError("Error listing audits", err)
+					return apiError("Error listing audit devices", err)
 				}
 				if len(devices) == 0 && c.isTable() {
-					return answerf("No audit devices are enabled.")
+					c.println("No audit devices are enabled.")
+					return silent(exitAPI)
 				}
 				return c.print(devices, func() string { return auditTable(devices, detailed) })
 			}).action()

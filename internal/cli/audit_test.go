@@ -23,7 +23,7 @@ func TestAudit(t *testing.T) {
 		{[]string{"audit", "enable", "-path=/a/b/", "-description=d", "-local", "socket"}, 2, "",
 			"Error enabling audit device: Error making API request.\n\nURL: PUT " + server.url + "/v1/sys/audit/a/b\nCode: 400. Errors:\n\n* cannot enable audit device via API\n"},
 		{[]string{"audit", "enable", "file", "file_path"}, 1, "", "Failed to parse options: missing = in KV pair: \"file_path\"\n"},
-		{[]string{"audit", "disable", "a/b"}, 0, "Success! Disabled audit device (if it was enabled) at: a/b/\n", ""},
+		{[]string{"audit", "disable", "a/b"}, 0, "Success! No audit device is enabled any more at: a/b/\n", ""},
 		{[]string{"audit", "list"}, 0, "Path     Type      Description\n----     ----      -----------\nfile/    file      n/a\nnet/     socket    for the SIEM\n", ""},
 		{[]string{"audit", "list", "-detailed"}, 0, "Path     Type      Description     Replication    Options\n----     ----      -----------     -----------    -------\n" +
 			"file/    file      n/a             replicated     file_path=/l mode=0600\nnet/     socket    for the SIEM    local          n/a\n", ""},
@@ -41,7 +41,7 @@ func TestAudit(t *testing.T) {
 		t.Errorf("asked %q", got)
 	}
 	none := newTerminal(t, serve(t, map[string]answer{"GET sys/audit": ok(`{"data":{}}`)}))
-	if got := none.run("audit", "list"); got.code != 2 || got.stderr != "No audit devices are enabled.\n" {
+	if got := none.run("audit", "list"); got.code != 2 || got.stdout != "No audit devices are enabled.\n" {
 		t.Errorf("an empty list: exit %d, %q, %q", got.code, got.stdout, got.stderr)
 	}
 	if got := none.run("audit", "list", "-format=json"); got.code != 0 || got.stdout != "{}\n" {

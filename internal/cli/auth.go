@@ -11,8 +11,8 @@ import (
 
 func authGroup() *command {
 	return &command{
-		name: "auth", synopsis: "Interact with auth methods",
-		help: "Auth methods are the ways to prove who one is and get a token, each under a path of its own.",
+		name: "auth", synopsis: "Manage auth methods",
+		help: "An auth method checks credentials and issues a token. Each is mounted at its own path below auth/.",
 		sub: []*command{
 			authDisableCommand(), authEnableCommand(), authHelpCommand(), authListCommand(), authMoveCommand(), authTuneCommand(),
 		},
@@ -26,7 +26,7 @@ func authMountPath(path string) string {
 
 func authEnableCommand() *command {
 	return &command{
-		name: "enable", synopsis: "Enable a new auth method",
+		name: "enable", synopsis: "Mount an auth method",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
 Enables an auth method at a path below auth/, its type unless -path says otherwise.
@@ -59,20 +59,20 @@ Enables an auth method at a path below auth/, its type unless -path says otherwi
 }
 
 func (m *mountFlags) declareTokenType(f *flag.FlagSet) {
-	f.StringVar(&m.tokenType, "token-type", "", "Type of the tokens it makes: default-service, default-batch, service or batch.")
+	f.StringVar(&m.tokenType, "token-type", "", "Type of the tokens it issues: default-service, default-batch, service or batch.")
 }
 
 func authDisableCommand() *command {
 	return &command{
-		name: "disable", synopsis: "Disable an auth method",
+		name: "disable", synopsis: "Remove an auth method and revoke its tokens",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
-		help: "Disables the auth method at a path and revokes every token it made.",
+		help: "Disables the auth method at a path, deletes its roles and revokes every token it issued.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := authMountPath(c.args[0])
 			if err := client.Sys().DisableAuthWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling auth method at %s", path), err)
 			}
-			c.printf("Success! Disabled the auth method (if it existed) at: %s", path)
+			c.printf("Success! No auth method is enabled any more at: %s", path)
 			return nil
 		}),
 	}
@@ -80,7 +80,7 @@ func authDisableCommand() *command {
 
 func authListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List enabled auth methods",
+		name: "list", synopsis: "List the mounted auth methods",
 		usage: "[options]", output: formatted,
 		help: "Lists the auth methods and where they are. A TTL of \"system\" is the server's default.",
 		setup: func(f *flag.FlagSet) action {
@@ -89,7 +89,7 @@ func authListCommand() *command {
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				methods, err := client.Sys().ListAuthWithContext(ctx)
 				if err != nil {
-					return apiError("Error listing enabled authentications", err)
+					return apiError("Error listing auth methods", err)
 				}
 				heads, cells := row("Path", "Type", "Accessor", "Description", "Version"), authRow
 				if detailed {
@@ -115,7 +115,7 @@ func authDetails(path string, m *api.MountOutput) string {
 
 func authTuneCommand() *command {
 	return &command{
-		name: "tune", synopsis: "Tune an auth method configuration",
+		name: "tune", synopsis: "Change an auth method's settings",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
 Changes the settings of the auth method at a path. What is not named stays as it is.
@@ -144,7 +144,7 @@ Changes the settings of the auth method at a path. What is not named stays as it
 
 func authMoveCommand() *command {
 	return &command{
-		name: "move", synopsis: "Move an auth method to a new path",
+		name: "move", synopsis: "Change an auth method's path",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
 Moves an auth method with its roles and settings to a new path. The tokens it issued are revoked, because they

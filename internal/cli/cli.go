@@ -18,7 +18,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/hashicorp/vault/api"
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/internal/storage/foreign"
@@ -204,19 +203,10 @@ func apiError(attempt string, err error) error {
 // silent ends the command with code and no further text.
 func silent(code int) error { return &failure{code: code} }
 
-// report prints err and returns the exit code. -output-curl-string and -output-policy arrive here as
-// errors of the client, because the request was described instead of sent.
+// report prints err and returns the exit code.
 func report(sys IO, err error) int {
 	if err == nil {
 		return exitOK
-	}
-	var curl *api.OutputStringError
-	var policy *api.OutputPolicyError
-	switch {
-	case errors.As(err, &curl):
-		return describe(sys, curl.CurlString)
-	case errors.As(err, &policy):
-		return describe(sys, policy.HCLString)
 	}
 	code := exitAPI
 	var failed *failure
@@ -238,7 +228,7 @@ func hint(err error) string {
 	text := err.Error()
 	switch {
 	case errors.As(err, &authority):
-		return "\n\nThe server's certificate is not signed by an authority this machine knows: name its CA with -ca-cert or VAULT_CACERT."
+		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: name its CA with -ca-cert or VAULT_CACERT."
 	case strings.Contains(text, "server gave HTTP response to HTTPS client"):
 		return "\n\nThe server speaks plain HTTP: give its address as http://, with -address or VAULT_ADDR."
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -251,16 +241,6 @@ func hint(err error) string {
 		return "\n\nNo host has that name: correct -address or VAULT_ADDR."
 	}
 	return ""
-}
-
-func describe(sys IO, text func() (string, error)) int {
-	line, err := text()
-	if err != nil {
-		sys.complain(ansiRed, fmt.Sprintf("Error describing the request: %v", err))
-		return exitUsage
-	}
-	fmt.Fprintln(sys.Stdout, line)
-	return exitOK
 }
 
 const (

@@ -38,7 +38,7 @@ type action func(ctx context.Context, c *call) error
 type output int
 
 const (
-	local     output = iota // no flags: nothing is sent
+	local     output = iota // nothing is sent, so the HTTP flags have no effect
 	plain                   // the HTTP flags
 	formatted               // and -format
 	fielded                 // and -field
@@ -50,7 +50,9 @@ type call struct {
 	args  []string
 	flags *flag.FlagSet
 
-	anonymous bool // a client was made, and there was no token for it
+	anonymous  bool         // a client was created without a token
+	laterRules []policyRule // see alsoNeeds
+	upload     string       // the file that is the request's body, for -output-curl-string
 }
 
 // given tells whether one of the flags stood on the command line, rather than having its default.
@@ -172,10 +174,12 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		return report(sys, usagef("%w", err))
 	}
 	if late := lateFlags(flags, flags.Args()); len(late) > 0 && !c.verbatim {
-		sys.complain(ansiYellow, fmt.Sprintf("Command flags must be provided before positional arguments. "+
-			"The following arguments will not be parsed as flags: [%s]", strings.Join(late, ",")))
+		sys.complain(ansiYellow, fmt.Sprintf("WARNING! Flags go before the first argument. These are read as arguments: %s", strings.Join(late, " ")))
 	}
-	if err := c.checkArgs(flags.NArg()); err != nil {
+	if err := checkRefused(flags); err != nil {
+		return report(sys, err)
+	}
+	if err := c.checkArgs(flags.NArg(), path); err != nil {
 		return report(sys, err)
 	}
 	if c.verbatim {
@@ -188,7 +192,7 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		return report(sys, err)
 	}
 	carried := &call{screen: screen{sys, opts}, args: flags.Args(), flags: flags}
-	err := body(ctx, carried)
+	err := carried.describe(ctx, body(ctx, carried))
 	var refused *api.ResponseError
 	if carried.anonymous && errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden {
 		err = anonymous{err}
@@ -196,18 +200,13 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 	return report(sys, err)
 }
 
-func (c *command) checkArgs(n int) error {
+func (c *command) checkArgs(n int, path string) error {
+	usage := strings.TrimSpace(path + " " + c.usage)
 	switch {
-	case n < c.min && c.max == c.min:
-		return usagef("Not enough arguments (expected %d, got %d)", c.min, n)
-	case n < c.min && c.max < 0:
-		return usagef("Not enough arguments (expected %d+, got %d)", c.min, n)
 	case n < c.min:
-		return usagef("Not enough arguments (expected %d-%d, got %d)", c.min, c.max, n)
-	case c.max >= 0 && n > c.max && c.max == c.min:
-		return usagef("Too many arguments (expected %d, got %d)", c.max, n)
+		return usagef("An argument is missing. Usage: %s", usage)
 	case c.max >= 0 && n > c.max:
-		return usagef("Too many arguments (expected %d-%d, got %d)", c.min, c.max, n)
+		return usagef("Too many arguments. Usage: %s", usage)
 	}
 	return nil
 }
@@ -247,7 +246,7 @@ func lateFlags(flags *flag.FlagSet, args []string) []string {
 		name = strings.TrimPrefix(name, "-")
 		name, _, _ = strings.Cut(name, "=")
 		if isFlag && flags.Lookup(name) != nil {
-			late = append(late, arg)
+			late = append(late, "-"+name) // without its value, which may be a secret
 		}
 	}
 	return late
@@ -272,7 +271,8 @@ func helpFlags(b *strings.Builder, title string, flags *flag.FlagSet, include fu
 			title = ""
 		}
 		kind, usage := flag.UnquoteUsage(f)
-		if _, ok := f.Value.(*ttl); ok {
+		switch f.Value.(type) {
+		case *ttl, *leaseTTL:
 			kind = "duration"
 		}
 		if kind != "" {

@@ -39,7 +39,7 @@ index.json says so. An interrupt ends it early, and what is there is kept.
 			f.Var(&d.interval, "interval", "Time between samples, and length of profiles. The default is 30s.")
 			f.Var(&d.metricsInterval, "metrics-interval", "Time between samples of the metrics. The default is 10s.")
 			f.StringVar(&d.logFormat, "log-format", "standard", "`Format` of the log: standard or json.")
-			f.StringVar(&d.output, "output", "", "Folder or file for the result. The default is vault-debug- and the time.")
+			f.StringVar(&d.output, "output", "", "Directory or file for the result. The default is vault-debug- and the time.")
 			f.Var(&d.targets, "target", "What to collect: "+strings.Join(debugTargets(), ", ")+". May be given more than once; the default is all.")
 			return request(d.run).action()
 		},
@@ -98,7 +98,7 @@ func (d *debugRun) run(ctx context.Context, c *call, client *api.Client) error {
 	d.output = strings.TrimSuffix(strings.TrimSuffix(d.output, ".gz"), ".tar")
 	health, err := client.Sys().HealthWithContext(ctx)
 	if err != nil {
-		return apiError("Error during validation: unable to reach the server", err)
+		return apiError("Error reaching the server", err)
 	}
 	if d.dir, err = filepath.Abs(d.output); err != nil {
 		return usagef("Error finding the output: %w", err)
@@ -106,10 +106,10 @@ func (d *debugRun) run(ctx context.Context, c *call, client *api.Client) error {
 	if err := os.Mkdir(d.dir, 0o700); err != nil {
 		return usagef("Error making the output directory: %w; name another with -output", err)
 	}
-	c.printf("==> Starting debug capture...\n         Vault Address: %s\n        Server Version: %s\n              Duration: %s\n              Interval: %s\n      Metrics Interval: %s\n               Targets: %s\n                Output: %s\n",
+	c.printf("==> Collecting diagnostics. Ctrl-C stops early and keeps what is there.\n        Server Address: %s\n        Server Version: %s\n              Duration: %s\n              Interval: %s\n      Metrics Interval: %s\n               Targets: %s\n                Output: %s\n",
 		client.Address(), health.Version, d.duration.Duration, d.interval.Duration, d.metricsInterval.Duration, strings.Join(d.targets, ", "), d.shown())
 	d.capture(ctx)
-	c.println("Finished capturing information, bundling files...")
+	c.println("Writing the bundle.")
 	if err := d.write(began, health.Version); err != nil {
 		return usagef("Error writing what was collected: %w", err)
 	}

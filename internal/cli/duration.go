@@ -27,7 +27,7 @@ func parseTTL(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no duration: write one such as \"30m\", or a number of seconds", text)
+		return 0, fmt.Errorf("%q is not a duration: write one such as \"30m\", or a number of seconds", text)
 	}
 	return d, nil
 }

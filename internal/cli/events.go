@@ -16,7 +16,7 @@ import (
 func eventsGroup() *command {
 	return &command{
 		name: "events", synopsis: "Follow what changes",
-		help: "The server tells of changes as they happen.",
+		help: "The server publishes an event for each change.",
 		sub:  []*command{eventsSubscribeCommand()},
 	}
 }
@@ -26,14 +26,13 @@ func eventsSubscribeCommand() *command {
 		name: "subscribe", synopsis: "Print events as they happen",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Prints every event of a type, one line of JSON each, until it is interrupted. In TYPE, "*" stands for any text.
+Prints every event of a type, one line of JSON each, until it is interrupted. In TYPE, "*" is a wildcard.
 
   $ {cmd} 'kv-v2/data-*'
   $ {cmd} -filter='data_path == secret/data/app' 'kv*'
 
-It takes a policy that lets the token read sys/events/subscribe/TYPE, and subscribe to the paths that the events
-are about. It ends with an error if events were missed, as when another node becomes active: then look at what the
-events are about, and subscribe again.`,
+The token needs read on sys/events/subscribe/TYPE, and subscribe on the paths of the events. The command exits
+with an error if it missed events, such as after a failover. Then read the data again, and resubscribe.`,
 		setup: func(f *flag.FlagSet) action {
 			var timeout ttl
 			var namespaces list

@@ -52,7 +52,7 @@ func TestEventsSubscribe(t *testing.T) {
 		{[]string{"denied"}, 2, "", "Error subscribing to events: Error making API request.\n\nURL: GET " + s.URL +
 			"/v1/sys/events/subscribe/denied?json=true\nCode: 403. Errors:\n\n* 1 error occurred:\n\t* permission denied\n\n\n",
 			"GET /v1/sys/events/subscribe/denied?json=true hvs.x "},
-		{[]string{}, 1, "", "Not enough arguments (expected 1, got 0)\n", ""},
+		{[]string{}, 1, "", "An argument is missing. Usage: vault events subscribe [options] TYPE\n", ""},
 	} {
 		asked = nil
 		got := term.run(append([]string{"events", "subscribe"}, tc.args...)...)

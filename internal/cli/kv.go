@@ -14,7 +14,7 @@ import (
 
 func kvGroup() *command {
 	return &command{
-		name: "kv", synopsis: "Interact with the key-value storage",
+		name: "kv", synopsis: "Store and read key/value secrets",
 		help: `
 Keeps secrets as keys and values. Version 2 keeps old versions too. A secret is named by -mount and its key, or by
 both in one path:
@@ -53,7 +53,7 @@ func (t kvTarget) requireV2(what string) error {
 	if t.v2 {
 		return nil
 	}
-	return usagef("%s not supported on KV Version 1 (\"vault kv enable-versioning %s\" turns versions on)", what, cleanPath(t.mount))
+	return usagef("%s needs KV version 2, but %s is version 1. To upgrade it, run \"vault kv enable-versioning %[2]s\"", what, cleanPath(t.mount))
 }
 
 // resolveKV asks the server which engine the argument lies in, and splits it there.
@@ -169,9 +169,9 @@ func (r kvRequest) on(mount *string) action {
 
 func kvEnableVersioningCommand() *command {
 	return &command{
-		name: "enable-versioning", synopsis: "Turn on versioning",
-		usage: "[options] MOUNT", min: 1, max: 1, output: plain,
-		help: "Makes the version 1 engine at a path a version 2 engine, which keeps old versions. There is no way back.",
+		name: "enable-versioning", synopsis: "Upgrade an engine to version 2",
+		usage: "[options] MOUNT", min: 1, max: 1, output: formatted,
+		help: "Upgrades a version 1 engine to version 2, which keeps old versions. This cannot be undone.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
 			change := api.TuneMountConfigInput{Options: &map[string]string{"version": "2"}}
@@ -186,7 +186,7 @@ func kvEnableVersioningCommand() *command {
 
 func kvListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List data or secrets",
+		name: "list", synopsis: "List the secrets in a folder",
 		usage: "[options] PATH", max: 1, output: formatted,
 		help: `
 Lists the keys below a path. A key with a slash at its end has more below it. Values are not shown.
@@ -202,7 +202,7 @@ Lists the keys below a path. A key with a slash at its end has more below it. Va
 				if len(c.args) > 0 {
 					arg = c.args[0]
 				} else if mount == "" {
-					return usagef("Not enough arguments (expected 1, got 0)")
+					return usagef("Name a path to list, such as secret/, or pass -mount")
 				}
 				target, err := resolveKV(ctx, c, client, mount, arg)
 				if err != nil {
@@ -221,7 +221,7 @@ Lists the keys below a path. A key with a slash at its end has more below it. Va
 
 func kvGetCommand() *command {
 	return &command{
-		name: "get", synopsis: "Retrieve data",
+		name: "get", synopsis: "Print a secret",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
 Prints a secret. -field prints one value alone, -version an older one.

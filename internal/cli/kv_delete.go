@@ -13,8 +13,8 @@ func versionsFlag(f *flag.FlagSet, texts *list, usage string) {
 
 func kvDeleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete versions in the KV store",
-		usage: "[options] KEY", min: 1, max: 1, output: plain,
+		name: "delete", synopsis: "Delete a secret, or some of its versions",
+		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
 Deletes a secret. In version 2 it deletes the current version, or those of -versions; "{program} kv undelete"
 brings them back.
@@ -50,14 +50,14 @@ brings them back.
 }
 
 func kvUndeleteCommand() *command {
-	return versionsCommand("undelete", "Undelete versions in the KV store", "Undelete", "Versions to bring back.", `
+	return versionsCommand("undelete", "Restore deleted versions", "Undelete", "Versions to bring back.", `
 Brings back versions that were deleted, but not those that were destroyed. Version 2 only.
 
     $ {cmd} -mount=secret -versions=3 app`)
 }
 
 func kvDestroyCommand() *command {
-	return versionsCommand("destroy", "Permanently remove one or more versions", "Destroy", "Versions to destroy.", `
+	return versionsCommand("destroy", "Erase versions for good", "Destroy", "Versions to destroy.", `
 Removes versions for good: not even "{program} kv undelete" brings them back. Version 2 only.
 
     $ {cmd} -mount=secret -versions=11 app`)
@@ -79,7 +79,7 @@ func versionsCommand(name, synopsis, what, usage, help string) *command {
 					return err
 				}
 				if len(numbers) == 0 {
-					return usagef("No versions provided, use the \"-versions\" flag to specify the version to %s.", name)
+					return usagef("Name the versions to %s, such as -versions=1,2. \"vault kv metadata get\" lists them.", name)
 				}
 				if err := target.requireV2(what); err != nil {
 					return err

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"flag"
 	"slices"
 	"strconv"
@@ -12,15 +13,15 @@ import (
 
 func kvMetadataGroup() *command {
 	return &command{
-		name: "metadata", synopsis: "Interact with the metadata of secrets",
-		help: "What version 2 knows of a secret besides its values: versions, limits, and notes of your own.",
+		name: "metadata", synopsis: "Manage a secret's settings and history",
+		help: "Version 2 keeps metadata for each secret: its versions, its limits, and custom key/value pairs.",
 		sub:  []*command{kvMetadataDeleteCommand(), kvMetadataGetCommand(), kvMetadataPatchCommand(), kvMetadataPutCommand()},
 	}
 }
 
 func kvMetadataGetCommand() *command {
 	return &command{
-		name: "get", synopsis: "Retrieve key metadata",
+		name: "get", synopsis: "Print a secret's settings and versions",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: "Prints the metadata of a secret and of each of its versions.",
 		setup: func(f *flag.FlagSet) action {
@@ -66,6 +67,12 @@ func metadataText(path string, secret *api.Secret) string {
 	sections := []kvSection{{"Metadata", general}}
 	for _, number := range numbers {
 		if version, ok := all[number].(map[string]any); ok {
+			for name, value := range version {
+				if author, ok := value.(map[string]any); ok { // created_by and deleted_by
+					text, _ := json.Marshal(author) // it was decoded from JSON
+					version[name] = string(text)
+				}
+			}
 			sections = append(sections, kvSection{"Version " + number, version})
 		}
 	}
@@ -85,7 +92,7 @@ func (m *metadataFlags) declare(f *flag.FlagSet) {
 	f.IntVar(&m.maxVersions, "max-versions", 0, "How many versions to keep. 0 is what the engine keeps.")
 	f.BoolVar(&m.casRequired, "cas-required", false, "Refuse writes that do not give -cas.")
 	f.Var(&m.deleteAfter, "delete-version-after", "How long after it is written a version is deleted by itself.")
-	f.Var(&m.custom, "custom-metadata", "Note to keep with the secret, as `key=value`. May be given more than once. It is not secret.")
+	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. It is not secret.")
 }
 
 // body holds the settings that were given, and nothing else.
@@ -116,10 +123,10 @@ func (m *metadataFlags) body(c *call) map[string]any {
 
 func kvMetadataPutCommand() *command {
 	return &command{
-		name: "put", synopsis: "Set or update key settings",
+		name: "put", synopsis: "Set a secret's settings",
 		usage: "[options] KEY", min: 1, max: 1, output: formatted,
 		help: `
-Sets the settings of a secret, which need not exist yet. Its notes (-custom-metadata) are replaced.
+Sets the settings of a secret, which need not exist yet. -custom-metadata replaces all custom metadata.
 
     $ {cmd} -mount=secret -max-versions=5 app`,
 		setup: metadataSetup(false),
@@ -128,10 +135,10 @@ Sets the settings of a secret, which need not exist yet. Its notes (-custom-meta
 
 func kvMetadataPatchCommand() *command {
 	return &command{
-		name: "patch", synopsis: "Patch key settings",
+		name: "patch", synopsis: "Change some of a secret's settings",
 		usage: "[options] KEY", min: 1, max: 1, output: formatted,
 		help: `
-Changes the given settings and notes of a secret and keeps the others.
+Changes the given settings and custom metadata of a secret, and keeps the rest.
 
     $ {cmd} -mount=secret -custom-metadata=owner=ada app`,
 		setup: metadataSetup(true),
@@ -145,7 +152,7 @@ func metadataSetup(patch bool) func(*flag.FlagSet) action {
 		mountFlag(f, &mount)
 		m.declare(f)
 		if patch {
-			f.Var(&m.removeCustom, "remove-custom-metadata", "`Key` of a note to remove. May be given more than once.")
+			f.Var(&m.removeCustom, "remove-custom-metadata", "`Key` of the custom metadata to remove. May be given more than once.")
 		}
 		return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 			if err := target.requireV2("Metadata"); err != nil {
@@ -167,9 +174,9 @@ func metadataSetup(patch bool) func(*flag.FlagSet) action {
 
 func kvMetadataDeleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete all versions and metadata of a key",
+		name: "delete", synopsis: "Erase a secret with its whole history",
 		usage: "[options] KEY", min: 1, max: 1, output: plain,
-		help: "Deletes a secret whole: all its versions, its settings and its notes. There is no way back.",
+		help: "Erases all versions, settings and custom metadata of a secret. This cannot be undone.",
 		setup: func(f *flag.FlagSet) action {
 			var mount string
 			mountFlag(f, &mount)

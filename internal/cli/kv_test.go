@@ -176,7 +176,7 @@ func TestKVPut(t *testing.T) {
 		args:    []string{"kv", "put", "secret/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Must supply data\n",
+		stderr:  "No data to store: add key=value, key=@file or @file.json after the path\n",
 		sent:    []string{},
 	}, {
 		name:    "kv put with a cas that is passed",
@@ -204,7 +204,7 @@ func TestKVPatch(t *testing.T) {
 			"PUT secret/data/app":   ok(newVersion),
 		}),
 		stdout: text,
-		stderr: "Data was written to secret/data/app but we recommend that you add the \"patch\" capability to your ACL policy in order to use HTTP PATCH in the future.\n",
+		stderr: "WARNING! This token lacks the \"patch\" capability on secret/data/app, so the whole secret was read and written back. Grant the capability, or pass -method=rw to skip this warning.\n",
 		sent: []string{
 			`PATCH secret/data/app {"data":{"password":"new","user":null},"options":{}}`,
 			`GET secret/data/app`,
@@ -227,7 +227,7 @@ func TestKVPatch(t *testing.T) {
 		args:    []string{"kv", "patch", "old/app", "a=b"},
 		answers: kvAnswers(nil),
 		code:    2,
-		stderr:  "KV engine mount must be version 2 for patch support\n",
+		stderr:  "Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"\n",
 	}})
 }
 
@@ -256,7 +256,7 @@ func TestKVVersions(t *testing.T) {
 		args:    []string{"kv", "destroy", "secret/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "No versions provided, use the \"-versions\" flag to specify the version to destroy.\n",
+		stderr:  "Name the versions to destroy, such as -versions=1,2. \"vault kv metadata get\" lists them.\n",
 	}, {
 		args:    []string{"kv", "undelete", "-versions=latest", "secret/app"},
 		answers: kvAnswers(nil),
@@ -266,7 +266,7 @@ func TestKVVersions(t *testing.T) {
 		args:    []string{"kv", "undelete", "-versions=1", "old/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Undelete not supported on KV Version 1 (\"vault kv enable-versioning old\" turns versions on)\n",
+		stderr:  "Undelete needs KV version 2, but old is version 1. To upgrade it, run \"vault kv enable-versioning old\"\n",
 	}, {
 		args: []string{"kv", "rollback", "-version=1", "secret/app"},
 		answers: kvAnswers(map[string]answer{
@@ -322,7 +322,7 @@ func TestKVList(t *testing.T) {
 	}, {
 		args:   []string{"kv", "list"},
 		code:   1,
-		stderr: "Not enough arguments (expected 1, got 0)\n",
+		stderr: "Name a path to list, such as secret/, or pass -mount\n",
 	}})
 }
 
@@ -378,7 +378,7 @@ destroyed        false
 		args:    []string{"kv", "metadata", "get", "old/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Metadata not supported on KV Version 1 (\"vault kv enable-versioning old\" turns versions on)\n",
+		stderr:  "Metadata needs KV version 2, but old is version 1. To upgrade it, run \"vault kv enable-versioning old\"\n",
 	}})
 }
 

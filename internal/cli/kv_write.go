@@ -14,11 +14,12 @@ import (
 
 func kvPutCommand() *command {
 	return &command{
-		name: "put", synopsis: "Set or update data",
+		name: "put", synopsis: "Store a secret",
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
-Stores a secret in place of the one that was there; version 2 keeps that as an older version. Data is written
-as for "{program} write": key=value, key=@file, key=-, @file.json, or "-" for JSON on stdin.
+Replaces a secret with the given values. Version 2 keeps the previous ones as an older version. Data is key=value,
+key=@file, key=- for stdin, @file.json, or "-" for JSON on stdin. A file is stored byte for byte. One that is not
+UTF-8 is refused: encode it as base64 first.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json`,
@@ -31,6 +32,11 @@ as for "{program} write": key=value, key=@file, key=-, @file.json, or "-" for JS
 				data, err := kvData(c)
 				if err != nil {
 					return err
+				}
+				if cas >= 0 { // ignoring it would overwrite the secret that it should protect
+					if err := target.requireV2("-cas"); err != nil {
+						return err
+					}
 				}
 				path := target.path("data")
 				if target.v2 {
@@ -54,9 +60,9 @@ func casFlag(f *flag.FlagSet, cas *int) {
 // kvData is the data after the key.
 func kvData(c *call) (map[string]any, error) {
 	if len(c.args) < 2 {
-		return nil, usagef("Must supply data")
+		return nil, usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
-	return c.data(1)
+	return c.secretData()
 }
 
 // versioned is the body of a write to a version 2 engine. A negative cas is none.
@@ -81,7 +87,7 @@ func printKVWritten(c *call, secret *api.Secret, path string) error {
 
 func kvPatchCommand() *command {
 	return &command{
-		name: "patch", synopsis: "Set or update data without overwriting",
+		name: "patch", synopsis: "Change some values of a secret",
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
 Changes the given values of a secret and keeps the others. The result is a new version. Version 2 only.
@@ -108,17 +114,17 @@ type kvPatch struct {
 
 func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 	if !target.v2 {
-		return answerf("KV engine mount must be version 2 for patch support")
+		return answerf("Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"")
 	}
 	if p.method != "" && p.method != "patch" && p.method != "rw" {
-		return usagef("Unsupported method provided to -method flag: %s (valid: patch, rw)", p.method)
+		return usagef("-method must be patch or rw, not %q", p.method)
 	}
-	data, err := c.data(1)
+	data, err := c.secretData()
 	if err != nil {
 		return err
 	}
 	if len(data) == 0 && len(p.remove) == 0 {
-		return usagef("Must supply data")
+		return usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
 	path := target.path("data")
 	secret, err := p.send(ctx, c, client, path, data)
@@ -133,6 +139,7 @@ func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target k
 
 func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
 	if p.method == "rw" {
+		c.alsoNeeds(path, "update")
 		return p.readThenWrite(ctx, client, path, data)
 	}
 	patch := maps.Clone(data)
@@ -151,8 +158,8 @@ func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path st
 		return nil, err
 	}
 	if isStatus(refused, http.StatusForbidden) && secret != nil {
-		c.complain(ansiYellow, fmt.Sprintf("Data was written to %s but we recommend that you add the \"patch\" capability "+
-			"to your ACL policy in order to use HTTP PATCH in the future.", path))
+		c.complain(ansiYellow, fmt.Sprintf("WARNING! This token lacks the \"patch\" capability on %s, so the whole secret was read and written back. "+
+			"Grant the capability, or pass -method=rw to skip this warning.", path))
 	}
 	return secret, nil
 }
@@ -198,7 +205,7 @@ func readVersion(ctx context.Context, client *api.Client, path string, n int) (d
 
 func kvRollbackCommand() *command {
 	return &command{
-		name: "rollback", synopsis: "Roll back to a previous version of data",
+		name: "rollback", synopsis: "Make an older version the current one",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
 Stores an older version again as the newest one. Version 2 only.
@@ -211,7 +218,7 @@ Stores an older version again as the newest one. Version 2 only.
 			f.IntVar(&version, "version", 0, "Version to store again.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				if version < 1 {
-					return usagef("Version flag must be specified: -version=N, with N from 1")
+					return usagef("Name the version to restore, such as -version=2. \"vault kv metadata get\" lists them.")
 				}
 				if err := target.requireV2("Rollback"); err != nil {
 					return err
@@ -223,16 +230,17 @@ Stores an older version again as the newest one. Version 2 only.
 }
 
 func rollbackKV(ctx context.Context, c *call, client *api.Client, path string, version int) error {
+	c.alsoNeeds(path, "update")
 	_, current, err := readVersion(ctx, client, path, 0)
 	if err != nil {
-		return apiError("Error doing pre-read at "+path, err)
+		return apiError("Error reading "+path, err)
 	}
 	if current == 0 {
 		return answerf("No value found at %s", path)
 	}
 	old, found, err := readVersion(ctx, client, path, version)
 	if err != nil {
-		return apiError("Error doing pre-read at "+path, err)
+		return apiError("Error reading "+path, err)
 	}
 	switch {
 	case found == 0:

@@ -1,45 +1,52 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// parseKV turns the data arguments of write, kv put and their kin into the body of a request:
+// kvParser turns the data arguments of write, kv put and similar commands into a request body:
 //
-//	key=value      a string; the same key again makes a list
-//	key=@file      the text in a file, in UTF-8 or UTF-16, without a byte-order mark
-//	key=-          the same of stdin
+//	key=value      a string; repeating the key creates a list
+//	key=@file      the contents of a file
+//	key=-          the contents of stdin
 //	key=\@value    the string "@value"
 //	@file          a JSON object in a file
 //	-              a JSON object on stdin
 //
-// Numbers in JSON keep the digits they were written with. Stdin can be named once. Later arguments add to
-// what earlier ones said. It also returns the arguments whose file or stdin has nothing in it.
-func parseKV(stdin io.Reader, args []string) (data map[string]any, empty []string, err error) {
-	p := kvParser{stdin: stdin, data: map[string]any{}}
-	for _, arg := range args {
-		if err := p.add(arg); err != nil {
-			return nil, nil, err
-		}
-	}
-	return p.data, p.empty, nil
-}
-
+// Numbers in JSON keep their digits. Stdin can be named once. Later arguments add to earlier ones.
 type kvParser struct {
 	stdin io.Reader // nil once it has been read
-	data  map[string]any
-	empty []string
+	// isSecret reports whether the server stores the values as a secret, so that a file must keep its bytes.
+	// It may send a request, so it is called only for a file that would otherwise be converted.
+	isSecret func() bool
+	data     map[string]any
+	warnings []string
 }
 
-func (p *kvParser) add(arg string) error {
+func (p *kvParser) parse(args []string) (map[string]any, error) {
+	p.data = map[string]any{}
+	for i, arg := range args {
+		if err := p.add(i+1, arg); err != nil {
+			return nil, err
+		}
+	}
+	return p.data, nil
+}
+
+func (p *kvParser) add(position int, arg string) error {
 	switch {
 	case arg == "":
 		return nil
@@ -62,7 +69,7 @@ func (p *kvParser) add(arg string) error {
 	}
 	key, value, ok := strings.Cut(arg, "=")
 	if !ok || key == "" {
-		return fmt.Errorf("invalid key/value pair %q: format must be key=value", arg)
+		return fmt.Errorf("data argument %d is not key=value: quote a value that has spaces", position) // the argument may be a secret
 	}
 	value, err := p.value(key, value)
 	if err != nil {
@@ -92,20 +99,34 @@ func (p *kvParser) value(key, text string) (string, error) {
 	return text, nil
 }
 
-// decoded is the text of the file that an argument names. JSON cannot carry other bytes unchanged.
+// decoded returns the value for the file that arg names. A secret keeps the file's bytes, or is refused. A setting, such
+// as a certificate or a policy, is converted to plain UTF-8 with a warning.
 func (p *kvParser) decoded(arg string, content []byte) (string, error) {
 	text, err := usertext.Decode(content)
-	if err != nil {
+	switch {
+	case err != nil:
 		return "", notText(arg, err)
+	case text == string(content):
+	case p.isSecret():
+		if text, err = usertext.Exact(content); err != nil {
+			return "", notText(arg, err)
+		}
+		if strings.HasPrefix(text, "\ufeff") {
+			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To leave it out, save the file without one.")
+		}
+	default:
+		p.warn(arg, "it is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.")
 	}
 	if text == "" {
-		p.empty = append(p.empty, arg)
+		p.warn(arg, "there is nothing in it, so the value is empty.")
 	}
 	return text, nil
 }
 
+func (p *kvParser) warn(arg, text string) { p.warnings = append(p.warnings, arg+": "+text) }
+
 func notText(what string, err error) error {
-	return fmt.Errorf("%s: %w. Bytes that are no text are sent as base64: NAME=\"$(base64 -w0 FILE)\"", what, err)
+	return fmt.Errorf("%s: %w. To keep the exact bytes, encode them: NAME=\"$(base64 -w0 FILE)\"", what, err)
 }
 
 func (p *kvParser) set(key, value string) {
@@ -146,14 +167,47 @@ func (p *kvParser) addJSON(source string, text []byte) error {
 	return nil
 }
 
-// data parses the arguments after the first n as the body of a request.
+// data parses the arguments after the first n as settings or parameters.
 func (c *call) data(n int) (map[string]any, error) {
-	data, empty, err := parseKV(c.Stdin, c.args[n:])
-	if err != nil {
-		return nil, usagef("Failed to parse K=V data: %w", err)
+	return c.parseData(n, func() bool { return false })
+}
+
+// secretData parses the arguments after the first as the values of a secret.
+func (c *call) secretData() (map[string]any, error) {
+	return c.parseData(1, func() bool { return true })
+}
+
+// dataFor parses the arguments after the first as the body of a write to path, which may or may not hold a secret.
+func (c *call) dataFor(ctx context.Context, client *api.Client, path string) (map[string]any, error) {
+	return c.parseData(1, sync.OnceValue(func() bool { return storesSecrets(ctx, client, path) }))
+}
+
+// storesSecrets reports whether the server returns what is written to path unchanged. If the mount's type is unknown it
+// says yes, so that nothing is converted by mistake.
+func storesSecrets(ctx context.Context, client *api.Client, path string) bool {
+	if first, _, _ := strings.Cut(path, "/"); first == "sys" || first == "auth" {
+		return path == "sys/wrapping/wrap"
 	}
-	for _, arg := range empty {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! %s: there is nothing in it, so the value is empty.", arg))
+	return slices.Contains([]string{"", "kv", "generic", "cubbyhole", "ns_cubbyhole"}, mountType(ctx, client, path))
+}
+
+// mountType returns the type of the engine that serves path, or "" if the server does not say.
+func mountType(ctx context.Context, client *api.Client, path string) string {
+	mount, err := preflight(ctx, client, path)
+	if err != nil || mount == nil {
+		return ""
+	}
+	return textField(mount, "type")
+}
+
+func (c *call) parseData(n int, isSecret func() bool) (map[string]any, error) {
+	parser := kvParser{stdin: c.Stdin, isSecret: isSecret}
+	data, err := parser.parse(c.args[n:])
+	if err != nil {
+		return nil, usagef("Cannot read the data: %w", err)
+	}
+	for _, warning := range parser.warnings {
+		c.complain(ansiYellow, "WARNING! "+warning)
 	}
 	return data, nil
 }

@@ -11,21 +11,21 @@ import (
 
 func leaseGroup() *command {
 	return &command{
-		name: "lease", synopsis: "Interact with leases",
-		help: "Leases are the time that secrets and tokens were lent for.",
+		name: "lease", synopsis: "Look up, renew and revoke leases",
+		help: "A lease sets how long a generated secret stays valid. The server revokes the secret when its lease expires.",
 		sub:  []*command{leaseLookupCommand(), leaseRenewCommand(), leaseRevokeCommand()},
 	}
 }
 
 func leaseLookupCommand() *command {
 	return &command{
-		name: "lookup", synopsis: "Look up a lease",
+		name: "lookup", synopsis: "Print a lease's expiry",
 		usage: "[options] ID", min: 1, max: 1, output: formatted,
-		help: "Prints when a lease was issued, when it ends and whether it can be renewed.",
+		help: "Prints when a lease was issued, when it expires, and whether it is renewable.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Sys().LookupWithContext(ctx, strings.TrimSpace(c.args[0]))
 			if err != nil {
-				return apiError(fmt.Sprintf("Error looking up lease id %s", c.args[0]), err)
+				return apiError(fmt.Sprintf("Error looking up the lease %s", c.args[0]), err)
 			}
 			return c.printSecret(secret)
 		}),
@@ -34,12 +34,12 @@ func leaseLookupCommand() *command {
 
 func leaseRenewCommand() *command {
 	return &command{
-		name: "renew", synopsis: "Renew the lease of a secret",
+		name: "renew", synopsis: "Extend a lease",
 		usage: "[options] ID", min: 1, max: 1, output: formatted,
-		help: "Renews a lease, so that the secret stays good for longer.",
+		help: "Extends a lease, up to its maximum TTL. The secret itself does not change.",
 		setup: func(f *flag.FlagSet) action {
 			var increment ttl
-			f.Var(&increment, "increment", "How much longer to ask for. The server may grant less. The short form is -i.")
+			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				id := strings.TrimSpace(c.args[0])
@@ -55,35 +55,36 @@ func leaseRenewCommand() *command {
 
 func leaseRevokeCommand() *command {
 	return &command{
-		name: "revoke", synopsis: "Revoke leases and secrets",
+		name: "revoke", synopsis: "Revoke a lease, or all under a prefix",
 		usage: "[options] ID", min: 1, max: 1, output: plain,
 		help: `
-Revokes a lease: the secret ceases to be good. -prefix takes the argument as the beginning of many leases.`,
+Revokes a lease and the secret that it covers. With -prefix, ID is a path, and all leases under it are revoked.
+
+    $ {cmd} -prefix database/creds/app`,
 		setup: func(f *flag.FlagSet) action {
 			var opts api.RevokeOptions
 			f.BoolVar(&opts.Prefix, "prefix", false, "Revoke all leases that begin with ID.")
-			f.BoolVar(&opts.Force, "force", false, "With -prefix: forget the leases even if the secrets cannot be revoked. The short form is -f.")
+			f.BoolVar(&opts.Force, "force", false, "With -prefix: drop the leases even if the secrets cannot be revoked. The short form is -f.")
 			f.BoolVar(&opts.Force, "f", false, "")
 			f.BoolVar(&opts.Sync, "sync", false, "Wait until they are revoked.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				opts.LeaseID = strings.TrimSpace(c.args[0])
 				if opts.Force && !opts.Prefix {
-					return usagef("Specifying -force requires also specifying -prefix")
+					return usagef("-force works on a prefix only: add -prefix")
 				}
 				if opts.Force {
-					c.complain(ansiYellow, "Warning! Force-removing leases can cause Vault to become out of sync with "+
-						"secret engines!")
+					c.complain(ansiYellow, "WARNING! -force drops a lease even if its credential cannot be revoked. Check for leftovers, such as database users, and remove them yourself.")
 				}
 				if err := client.Sys().RevokeWithOptionsWithContext(ctx, &opts); err != nil {
 					return apiError(fmt.Sprintf("Error revoking lease %s", opts.LeaseID), err)
 				}
 				switch {
 				case opts.Force:
-					c.printf("Success! Force revoked any leases with prefix: %s", opts.LeaseID)
+					c.printf("Success! Dropped all leases under: %s", opts.LeaseID)
 				case !opts.Sync:
-					c.println("All revocation operations queued successfully!")
+					c.println("Success! The server accepted the revocation. To wait for it to finish, pass -sync.")
 				case opts.Prefix:
-					c.printf("Success! Revoked any leases with prefix: %s", opts.LeaseID)
+					c.printf("Success! Revoked all leases under: %s", opts.LeaseID)
 				default:
 					c.printf("Success! Revoked lease: %s", opts.LeaseID)
 				}

@@ -13,14 +13,17 @@ import (
 
 func readCommand() *command {
 	return &command{
-		name: "read", synopsis: "Read data and retrieve secrets",
+		name: "read", synopsis: "Read a path of the API",
 		usage: "[options] PATH [key=value...]", min: 1, max: -1, output: fielded,
 		help: `
-Reads from any path of the server: a secret, credentials made on demand, the configuration of an engine. The
-arguments after the path are sent as query parameters.
+Reads any path: a secret, generated credentials, or an engine's configuration. Arguments after the path become
+query parameters.
 
     $ {cmd} auth/kubernetes/role/my-role`,
-		setup: func(*flag.FlagSet) action { return runRead },
+		setup: func(f *flag.FlagSet) action {
+			snapshotIDFlag(f)
+			return runRead
+		},
 	}
 }
 
@@ -83,36 +86,41 @@ func (c *call) query(n int) (map[string][]string, error) {
 
 func writeCommand() *command {
 	return &command{
-		name: "write", synopsis: "Write data, configuration, and secrets",
+		name: "write", synopsis: "Write to a path of the API",
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
-Writes to any path of the server. Data is key=value; "key=@file" takes a file's contents, "key=-" stdin's,
-"@file" and "-" a whole JSON object. A key given twice is a list. "\@" begins a value with an @.
+Writes to any path. Data is key=value. "key=@file" takes a file's contents, and "key=-" takes stdin's. "@file" and
+"-" take a whole JSON object. A repeated key becomes a list. "\@" starts a value with a literal @.
 
     $ {cmd} auth/kubernetes/role/my-role bound_service_account_names=app policies=app ttl=1h`,
 		setup: func(f *flag.FlagSet) action {
 			var force bool
 			f.BoolVar(&force, "force", false, "Write even with no data, which some paths take as a request to act. The short form is -f.")
 			f.BoolVar(&force, "f", false, "")
-			return func(ctx context.Context, c *call) error { return runWrite(ctx, c, force) }
+			return func(ctx context.Context, c *call) error {
+				return runWrite(ctx, c, force, (*api.Logical).WriteWithContext)
+			}
 		},
 	}
 }
 
-func runWrite(ctx context.Context, c *call, force bool) error {
+// writeMethod is a PUT or a PATCH of the client library.
+type writeMethod func(l *api.Logical, ctx context.Context, path string, data map[string]any) (*api.Secret, error)
+
+func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error {
 	path := cleanPath(c.args[0])
 	if len(c.args) == 1 && !force {
-		return usagef("Must supply data or use -force")
-	}
-	data, err := c.data(1)
-	if err != nil {
-		return err
+		return usagef("No data to send: add key=value arguments, or pass -force to send an empty request")
 	}
 	client, err := c.client()
 	if err != nil {
 		return err
 	}
-	secret, err := client.Logical().WriteWithContext(ctx, path, data)
+	data, err := c.dataFor(ctx, client, path)
+	if err != nil {
+		return err
+	}
+	secret, err := send(client.Logical(), ctx, path, data)
 	if err != nil {
 		return apiError("Error writing data to "+path, err)
 	}
@@ -126,7 +134,7 @@ func runWrite(ctx context.Context, c *call, force bool) error {
 func printWritten(c *call, secret *api.Secret, path string) error {
 	if secret == nil {
 		if c.options.field != "" {
-			return usagef("Field %q not present: the server answered with no data", c.options.field)
+			return usagef("The write succeeded, but its response is empty and has no field %q: leave out -field", c.options.field)
 		}
 		c.success("Data written to: %s", path)
 		return nil
@@ -141,7 +149,7 @@ func printWritten(c *call, secret *api.Secret, path string) error {
 
 func patchCommand() *command {
 	return &command{
-		name: "patch", synopsis: "Patch data, configuration, and secrets",
+		name: "patch", synopsis: "Change some fields at a path of the API",
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
 Changes the given keys of what a path holds and keeps the rest (JSON merge patch). Data is written as for
@@ -153,23 +161,7 @@ Changes the given keys of what a path holds and keeps the rest (JSON merge patch
 			f.BoolVar(&force, "force", false, "Send the patch even with no data. The short form is -f.")
 			f.BoolVar(&force, "f", false, "")
 			return func(ctx context.Context, c *call) error {
-				path := cleanPath(c.args[0])
-				if len(c.args) == 1 && !force {
-					return usagef("Must supply data or use -force")
-				}
-				data, err := c.data(1)
-				if err != nil {
-					return err
-				}
-				client, err := c.client()
-				if err != nil {
-					return err
-				}
-				secret, err := client.Logical().JSONMergePatch(ctx, path, data)
-				if err != nil {
-					return apiError("Error writing data to "+path, err)
-				}
-				return printWritten(c, secret, path)
+				return runWrite(ctx, c, force, (*api.Logical).JSONMergePatch)
 			}
 		},
 	}
@@ -177,10 +169,10 @@ Changes the given keys of what a path holds and keeps the rest (JSON merge patch
 
 func deleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete secrets and configuration",
+		name: "delete", synopsis: "Delete a path of the API",
 		usage: "[options] PATH [key=value...]", min: 1, max: -1, output: fielded,
 		help: `
-Deletes what is at a path; what that means is up to the engine there. It is no error if nothing was there.
+Deletes the data at a path. It also succeeds if nothing was there.
 
     $ {cmd} auth/kubernetes/role/my-role`,
 		setup: func(*flag.FlagSet) action {
@@ -218,7 +210,7 @@ func printDeleted(c *call, secret *api.Secret, path string) error {
 
 func listCommand() *command {
 	return &command{
-		name: "list", synopsis: "List data or secrets",
+		name: "list", synopsis: "List the keys below a path",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
 Lists the keys below a path. A key with a slash at its end has more below it.
@@ -227,11 +219,19 @@ Lists the keys below a path. A key with a slash at its end has more below it.
 		setup: func(f *flag.FlagSet) action {
 			var p page
 			p.declare(f)
+			snapshotIDFlag(f)
+			detailed := f.Bool("detailed", false, "Also print what the server reports about each key (VAULT_DETAILED).")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				if !c.given("detailed") {
+					*detailed, _ = parseBool(c.env("VAULT_DETAILED"))
+				}
 				path := cleanPath(c.args[0])
 				secret, err := p.list(ctx, client, path)
 				if err != nil {
 					return apiError("Error listing "+path, err)
+				}
+				if *detailed {
+					return c.printKeyInfo(secret, path)
 				}
 				return c.printKeys(secret, path)
 			}).action()
@@ -241,10 +241,10 @@ Lists the keys below a path. A key with a slash at its end has more below it.
 
 func scanCommand() *command {
 	return &command{
-		name: "scan", synopsis: "List data or secrets recursively",
+		name: "scan", synopsis: "List the keys below a path recursively",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Lists the keys below a path and in all folders below it, as far as the engine can. It takes the capability scan.
+Lists the keys below a path and in all its folders, if the engine supports it. It needs the scan capability.
 
     $ {cmd} secret/metadata/apps`,
 		setup: func(f *flag.FlagSet) action {
@@ -253,7 +253,7 @@ Lists the keys below a path and in all folders below it, as far as the engine ca
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				path := cleanPath(c.args[0])
 				if c.options.policy { // the client library knows of no such capability
-					c.printf("path %q {\n  capabilities = [\"scan\"]\n}", path)
+					c.println(policyRule{path, []string{"scan"}}.String())
 					return nil
 				}
 				secret, err := p.read(ctx, client, path, "scan")

@@ -60,7 +60,7 @@ lease_renewable    true
 password           p
 username           u
 `,
-		stderr: `WARNING! The following warnings were returned from Vault:
+		stderr: `WARNING! The server says:
 
   * the first warning
 
@@ -112,20 +112,20 @@ func TestWrite(t *testing.T) {
 		args:    []string{"write", "x", "a=b"},
 		answers: map[string]answer{"PUT x": ok(`{"warnings":["be careful"]}`)},
 		stdout:  "Success! Data written to: x\n",
-		stderr:  "WARNING! The following warnings were returned from Vault:\n\n  * be careful\n\n",
+		stderr:  "WARNING! The server says:\n\n  * be careful\n\n",
 	}, {
 		args:   []string{"write", "x"},
 		code:   1,
-		stderr: "Must supply data or use -force\n",
+		stderr: "No data to send: add key=value arguments, or pass -force to send an empty request\n",
 	}, {
 		args:   []string{"write", "x", "novalue"},
 		code:   1,
-		stderr: "Failed to parse K=V data: invalid key/value pair \"novalue\": format must be key=value\n",
+		stderr: "Cannot read the data: data argument 1 is not key=value: quote a value that has spaces\n",
 	}, {
 		args:    []string{"write", "-field=a", "x", "b=c"},
 		answers: map[string]answer{"PUT x": noContent},
 		code:    1,
-		stderr:  "Field \"a\" not present: the server answered with no data\n",
+		stderr:  "The write succeeded, but its response is empty and has no field \"a\": leave out -field\n",
 	}, {
 		args:    []string{"patch", "pki/roles/r", "a=b"},
 		answers: map[string]answer{"PATCH pki/roles/r": ok(`{"data":{"a":"b"}}`)},

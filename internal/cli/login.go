@@ -11,17 +11,18 @@ import (
 
 func loginCommand() *command {
 	return &command{
-		name: "login", synopsis: "Authenticate locally",
+		name: "login", synopsis: "Log in and save the token",
 		usage: "[options] [AUTH K=V...]", max: -1, output: fielded,
 		help: `
-Authenticates and keeps the token in ~/.vault-token for the commands that follow. By default the proof is a
-token: as the argument, from stdin ("-"), or typed.
+Logs in, and saves the token in ~/.vault-token for later commands. The default method takes an existing token: as
+the argument, from stdin ("-"), or at a prompt.
 
     $ {cmd}
     Token (will be hidden):
 
-Other methods are named by -method and take key=value. userpass and ldap ask for a missing password; oidc opens
-a browser, and awaits its answer at localhost:8250 (or port=NUMBER; skip_browser=true only shows the link).
+-method selects another auth method, which takes key=value arguments. userpass and ldap prompt for a missing
+password. oidc opens a browser and listens for its redirect on localhost:8250. "{program} auth help TYPE" lists
+a method's arguments.
 
     $ {cmd} -method=userpass username=ada
     $ {cmd} -method=cert -client-cert=cert.pem -client-key=key.pem name=web
@@ -31,9 +32,9 @@ a browser, and awaits its answer at localhost:8250 (or port=NUMBER; skip_browser
 			var l login
 			f.StringVar(&l.method, "method", "token", "Type of auth method, such as \"userpass\" or \"kubernetes\".")
 			f.StringVar(&l.path, "path", "", "Path where the method is enabled, if that is not its type.")
-			f.BoolVar(&l.noStore, "no-store", false, "Do not keep the token; print it only.")
-			f.BoolVar(&l.noPrint, "no-print", false, "Do not print the token; keep it only.")
-			f.BoolVar(&l.tokenOnly, "token-only", false, "Print the token alone, and do not keep it.")
+			f.BoolVar(&l.noStore, "no-store", false, "Print the token without saving it.")
+			f.BoolVar(&l.noPrint, "no-print", false, "Save the token without printing it.")
+			f.BoolVar(&l.tokenOnly, "token-only", false, "Print only the token, and do not save it.")
 			return func(ctx context.Context, c *call) error { return l.run(ctx, c) }
 		},
 	}
@@ -54,7 +55,7 @@ func (l *login) run(ctx context.Context, c *call) error {
 		c.options.field = "token"
 	}
 	if l.noStore && l.noPrint {
-		return usagef("Can't use -no-print together with -no-store or -token-only: the token would be lost")
+		return usagef("The token would be neither saved nor printed: leave out -no-print, or -no-store and -token-only")
 	}
 	client, err := c.bareClient()
 	if err != nil {
@@ -88,7 +89,7 @@ func (l *login) authenticate(ctx context.Context, c *call, client *api.Client) (
 		return nil, apiError("Error authenticating", err)
 	}
 	if secret == nil {
-		return nil, answerf("Vault returned an empty secret")
+		return nil, answerf("The server sent no token: check that -method and -path name the same auth method")
 	}
 	return secret, nil
 }
@@ -115,7 +116,7 @@ func (l *login) withToken(ctx context.Context, c *call, client *api.Client) (*ap
 func (l *login) givenToken(ctx context.Context, c *call) (string, error) {
 	switch {
 	case len(c.args) > 1:
-		return "", usagef("Too many arguments (expected 0-1, got %d)", len(c.args))
+		return "", usagef("Too many arguments for a token login: pass one token, or name an auth method with -method")
 	case len(c.args) == 1 && strings.HasPrefix(c.args[0], "token="):
 		data, err := c.data(0)
 		if err != nil {
@@ -181,7 +182,7 @@ func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*a
 			username = c.env("USER") // a directory usually knows people by their login name
 		}
 		if username == "" {
-			return nil, usagef("'username' must be specified: add username=NAME")
+			return nil, usagef("The user name is missing: add username=NAME")
 		}
 		delete(data, "username")
 		if password := c.env("VAULT_LDAP_PASSWORD"); l.method == "ldap" && password != "" && data["password"] == nil {
@@ -209,14 +210,14 @@ func (l *login) unwrap(ctx context.Context, client *api.Client, secret *api.Secr
 		return nil, apiError("Error unwrapping the token", err)
 	}
 	if secret == nil {
-		return nil, answerf("Vault returned an empty secret")
+		return nil, answerf("The server sent no token: check that -method and -path name the same auth method")
 	}
 	return secret, nil
 }
 
 func (l *login) finish(c *call, secret *api.Secret) error {
 	if secret.Auth == nil && secret.WrapInfo == nil {
-		return answerf("Vault returned no auth info: the path auth/%s/login gave no token", l.path)
+		return answerf("The response from auth/%s/login has no token: check -method and -path", l.path)
 	}
 	if l.tokenOnly && secret.WrapInfo != nil {
 		c.options.field = "wrapping_token"
@@ -228,14 +229,11 @@ func (l *login) finish(c *call, secret *api.Secret) error {
 			return err
 		}
 		if err := keeper.write(secret.Auth.ClientToken); err != nil {
-			return usagef("Error storing token: %w\n\nAuthentication was successful, but the token was not persisted. "+
-				"The resulting token\nis not shown; log in again with -no-store to see it.", err)
+			return usagef("The login worked, but its token cannot be saved: %w\n\nFix that and log in again, or add -no-store to print a token instead.", err)
 		}
 		stored = true
 		if c.env(api.EnvVaultToken) != "" {
-			c.complain(ansiYellow, "WARNING! The VAULT_TOKEN environment variable is set! The value of this\n"+
-				"variable will take precedence; if this is unwanted please unset VAULT_TOKEN or\n"+
-				"update its value accordingly.\n")
+			c.complain(ansiYellow, "WARNING! Commands will keep using VAULT_TOKEN, not this login. To switch, run \"unset VAULT_TOKEN\".\n")
 		}
 	}
 	if l.noPrint {
@@ -249,11 +247,7 @@ func (l *login) finish(c *call, secret *api.Secret) error {
 
 func loginText(stored bool) string {
 	if stored {
-		return "Success! You are now authenticated. The token information displayed below\n" +
-			"is already stored in the token helper. You do NOT need to run \"vault login\"\n" +
-			"again. Future Vault requests will automatically use this token.\n"
+		return "Success! You are now authenticated.\nThe token below is saved. Later commands use it until it expires.\n"
 	}
-	return "Success! You are now authenticated. The token was not stored in token helper.\n" +
-		"Set the VAULT_TOKEN environment variable or pass the token below with each\n" +
-		"request to Vault.\n"
+	return "Success! You are now authenticated.\nThe token below was not saved. To use it, export it as VAULT_TOKEN.\n"
 }

@@ -14,9 +14,7 @@ const (
 	methodLogin = `{"auth":{"client_token":"hvs.new","accessor":"acc-2","policies":["app","default"],"token_policies":["app","default"],` +
 		`"metadata":{"role":"app","username":"ada"},"lease_duration":86400,"renewable":true}}`
 
-	stored = "Success! You are now authenticated. The token information displayed below\n" +
-		"is already stored in the token helper. You do NOT need to run \"vault login\"\n" +
-		"again. Future Vault requests will automatically use this token.\n\n"
+	stored     = "Success! You are now authenticated.\nThe token below is saved. Later commands use it until it expires.\n\n"
 	tokenTable = `Key                  Value
 ---                  -----
 token                hvs.t
@@ -63,8 +61,7 @@ func TestLogin(t *testing.T) {
 		{name: "pipe", stdin: "hvs.t\n", stdout: stored + tokenTable, sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "prompt", password: &typed, stdout: stored + tokenTable, stderr: "Token (will be hidden): \n", sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "no-store", args: []string{"-no-store", "hvs.t"}, sent: "GET auth/token/lookup-self",
-			stdout: "Success! You are now authenticated. The token was not stored in token helper.\n" +
-				"Set the VAULT_TOKEN environment variable or pass the token below with each\nrequest to Vault.\n\n" + tokenTable},
+			stdout: "Success! You are now authenticated.\nThe token below was not saved. To use it, export it as VAULT_TOKEN.\n\n" + tokenTable},
 		{name: "no-print", args: []string{"-no-print", "hvs.t"}, sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "token-only", args: []string{"-token-only", "-method=kubernetes", "role=app", "jwt=j"}, stdout: "hvs.new",
 			answers: map[string]answer{"PUT auth/kubernetes/login": ok(methodLogin)}, sent: `PUT auth/kubernetes/login {"jwt":"j","role":"app"}`},
@@ -80,7 +77,7 @@ func TestLogin(t *testing.T) {
 			answers: map[string]answer{"PUT auth/ldap/login/grace": ok(methodLogin)}, sent: `PUT auth/ldap/login/grace {"password":"p"}`, kept: "hvs.new"},
 		{name: "ldap takes the password of the environment", args: []string{"-method=ldap", "username=ada"}, env: "VAULT_LDAP_PASSWORD=e", stdout: stored + methodTable,
 			answers: map[string]answer{"PUT auth/ldap/login/ada": ok(methodLogin)}, sent: `PUT auth/ldap/login/ada {"password":"e"}`, kept: "hvs.new"},
-		{name: "userpass without a name", args: []string{"-method=userpass", "password=p"}, code: 1, stderr: "'username' must be specified: add username=NAME\n"},
+		{name: "userpass without a name", args: []string{"-method=userpass", "password=p"}, code: 1, stderr: "The user name is missing: add username=NAME\n"},
 		{name: "wrong token", args: []string{"wrong"}, answers: map[string]answer{"GET auth/token/lookup-self": {403, `{"errors":["permission denied"]}`}},
 			code: 2, sent: "GET auth/token/lookup-self",
 			stderr: "Error authenticating: error looking up token: Error making API request.\n\nURL: GET {url}/v1/auth/token/lookup-self\nCode: 403. Errors:\n\n* permission denied\n"},
@@ -88,8 +85,8 @@ func TestLogin(t *testing.T) {
 			answers: map[string]answer{"PUT auth/kubernetes/login": {403, `{"errors":["namespace not authorized"]}`}},
 			stderr:  "Error authenticating: Error making API request.\n\nURL: PUT {url}/v1/auth/kubernetes/login\nCode: 403. Errors:\n\n* namespace not authorized\n"},
 		{name: "nothing left of the token", args: []string{"-no-print", "-no-store", "hvs.t"}, code: 1,
-			stderr: "Can't use -no-print together with -no-store or -token-only: the token would be lost\n"},
-		{name: "too many", args: []string{"a", "b"}, code: 1, stderr: "Too many arguments (expected 0-1, got 2)\n"},
+			stderr: "The token would be neither saved nor printed: leave out -no-print, or -no-store and -token-only\n"},
+		{name: "too many", args: []string{"a", "b"}, code: 1, stderr: "Too many arguments for a token login: pass one token, or name an auth method with -method\n"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			answers := tc.answers
@@ -129,7 +126,7 @@ func TestLoginJSON(t *testing.T) {
 	if !strings.HasPrefix(got.stdout, "{\n  \"request_id\": \"r1\",") || !strings.Contains(got.stdout, "\"client_token\": \"hvs.t\"") {
 		t.Errorf("%+v", got)
 	}
-	if !strings.HasPrefix(got.stderr, "WARNING! The VAULT_TOKEN environment variable is set! The value of this\n") {
+	if !strings.HasPrefix(got.stderr, "WARNING! Commands will keep using VAULT_TOKEN, not this login.") {
 		t.Errorf("no warning that VAULT_TOKEN wins: %q", got.stderr)
 	}
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,7 +30,7 @@ func (c *call) secondFactor(ctx context.Context, client *api.Client, secret *api
 		return nil, apiError("Error validating the second factor", err)
 	}
 	if validated == nil {
-		return nil, answerf("Vault returned an empty secret")
+		return nil, answerf("The server accepted the second factor but sent no token: log in again")
 	}
 	return validated, nil
 }
@@ -42,11 +43,11 @@ func (c *call) promptFactor(ctx context.Context, client *api.Client, request str
 	if !method.UsesPasscode {
 		return "", nil
 	}
-	fmt.Fprintf(c.Stderr, "Enter the passphrase for methodID %q of type %q: ", method.ID, method.Type)
+	fmt.Fprintf(c.Stderr, "Code for the %s method %s (will be hidden): ", method.Type, cmp.Or(method.Name, method.ID))
 	typed, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
 	if err != nil {
-		return "", usagef("Error reading the passphrase: %w", err)
+		return "", usagef("Error reading the code: %w", err)
 	}
 	return strings.TrimSpace(string(typed)), nil
 }

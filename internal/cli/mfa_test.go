@@ -18,7 +18,7 @@ func TestSecondFactor(t *testing.T) {
 		delete(term.env, "VAULT_TOKEN")
 		term.password = &typed
 		got := term.run(args...)
-		if got.code != 0 || got.stderr != "Enter the passphrase for methodID \"m-1\" of type \"totp\": \n" || !strings.Contains(got.stdout, "hvs.new") {
+		if got.code != 0 || got.stderr != "Code for the totp method app (will be hidden): \n" || !strings.Contains(got.stdout, "hvs.new") {
 			t.Errorf("%v: %+v", args, got)
 		}
 		if sent := server.lines(); len(sent) != 2 || sent[1] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["123456"]},"mfa_request_id":"r-1"}` {

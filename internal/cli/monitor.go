@@ -9,7 +9,7 @@ import (
 
 func monitorCommand() *command {
 	return &command{
-		name: "monitor", synopsis: "Stream log messages from a server",
+		name: "monitor", synopsis: "Follow a server's log",
 		usage: "[options]", output: plain,
 		help: `
 Prints what the server writes to its log from now on, until you interrupt it. The level is this command's own: the

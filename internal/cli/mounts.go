@@ -12,7 +12,7 @@ import (
 type mountFlags struct {
 	description, path, listing, tokenType, pluginName, pluginVersion, identityKey string
 
-	defaultTTL, maxTTL                                     ttl
+	defaultTTL, maxTTL                                     leaseTTL
 	requestKeys, responseKeys, passthrough, allowedHeaders list
 	managedKeys, delegated                                 list
 	options                                                pairs
@@ -24,8 +24,8 @@ type mountFlags struct {
 // declareTune declares what can be changed later, and so what tune takes.
 func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.StringVar(&m.description, "description", "", "What the "+what+" is for, in words.")
-	f.Var(&m.defaultTTL, "default-lease-ttl", "How long leases and tokens of this "+what+" last unless asked otherwise. Unset is the server's default.")
-	f.Var(&m.maxTTL, "max-lease-ttl", "How long leases and tokens of this "+what+" can last at most. Unset is the server's maximum.")
+	f.Var(&m.defaultTTL, "default-lease-ttl", "Default TTL of the leases and tokens of this "+what+". \"system\" uses the server's default.")
+	f.Var(&m.maxTTL, "max-lease-ttl", "Maximum TTL of the leases and tokens of this "+what+". \"system\" uses the server's maximum.")
 	f.Var(&m.requestKeys, "audit-non-hmac-request-keys", "Request `key` that audit devices record as it is. May be given more than once.")
 	f.Var(&m.responseKeys, "audit-non-hmac-response-keys", "Response `key` that audit devices record as it is. May be given more than once.")
 	f.StringVar(&m.listing, "listing-visibility", "", "Whether the "+what+" is shown to those who are not logged in: \"unauth\" or \"hidden\".")

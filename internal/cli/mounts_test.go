@@ -64,7 +64,7 @@ secret/       kv           kv_2           system         7200       false       
 	}, {
 		args:    []string{"secrets", "disable", "secret/"},
 		answers: map[string]answer{"DELETE sys/mounts/secret": noContent},
-		stdout:  "Success! Disabled the secrets engine (if it existed) at: secret/\n",
+		stdout:  "Success! No secrets engine is enabled any more at: secret/\n",
 	}, {
 		args:    []string{"secrets", "tune", "-default-lease-ttl=72h", "-description=", "db"},
 		answers: map[string]answer{"POST sys/mounts/db/tune": noContent},
@@ -76,8 +76,8 @@ secret/       kv           kv_2           system         7200       false       
 			"POST sys/remount":          ok(`{"data":{"migration_id":"m1"}}`),
 			"GET sys/remount/status/m1": ok(`{"data":{"migration_id":"m1","migration_info":{"status":"success"}}}`),
 		},
-		stdout: "Started moving secrets engine db/ to db-prod/, with migration ID m1\n" +
-			"Success! Finished moving secrets engine db/ to db-prod/, with migration ID m1\n",
+		stdout: "Moving secrets engine db/ to db-prod/ (migration ID m1)\n" +
+			"Success! Moved secrets engine db/ to db-prod/. Update the policies that name the old path.\n",
 		sent: []string{`POST sys/remount {"from":"db/","to":"db-prod/"}`, "GET sys/remount/status/m1"},
 	}, {
 		name: "secrets move fails",
@@ -87,8 +87,8 @@ secret/       kv           kv_2           system         7200       false       
 			"GET sys/remount/status/m1": ok(`{"data":{"migration_id":"m1","migration_info":{"status":"failure"}}}`),
 		},
 		code:   2,
-		stdout: "Started moving secrets engine db/ to db-prod/, with migration ID m1\n",
-		stderr: "Failure! Error encountered moving secrets engine db/ to db-prod/, with migration ID m1: the server could not move it; its log says why\n",
+		stdout: "Moving secrets engine db/ to db-prod/ (migration ID m1)\n",
+		stderr: "Error moving secrets engine db/ to db-prod/ (migration ID m1): the server could not move it; its log says why\n",
 	}})
 }
 
@@ -122,7 +122,7 @@ token/         token         auth_token_1         system         system     defa
 	}, {
 		args:    []string{"auth", "disable", "auth/kubernetes"},
 		answers: map[string]answer{"DELETE sys/auth/kubernetes": noContent},
-		stdout:  "Success! Disabled the auth method (if it existed) at: kubernetes/\n",
+		stdout:  "Success! No auth method is enabled any more at: kubernetes/\n",
 	}, {
 		args:    []string{"auth", "tune", "-token-type=default-batch", "-listing-visibility=unauth", "kubernetes/"},
 		answers: map[string]answer{"POST sys/mounts/auth/kubernetes/tune": noContent},
@@ -209,20 +209,20 @@ type                 service
 	}, {
 		args:    []string{"token", "revoke", "-self"},
 		answers: map[string]answer{"PUT auth/token/revoke-self": noContent},
-		stdout:  "Success! Revoked token (if it existed)\n",
+		stdout:  "Success! Revoked the token, unless it was already gone.\n",
 	}, {
 		args:    []string{"token", "revoke", "-mode=orphan", "hvs.x"},
 		answers: map[string]answer{"PUT auth/token/revoke-orphan": noContent},
-		stdout:  "Success! Revoked token (if it existed)\n",
+		stdout:  "Success! Revoked the token, unless it was already gone.\n",
 		sent:    []string{`PUT auth/token/revoke-orphan {"token":"hvs.x"}`},
 	}, {
 		args:    []string{"token", "revoke", "-accessor", "acc"},
 		answers: map[string]answer{"POST auth/token/revoke-accessor": noContent},
-		stdout:  "Success! Revoked token (if it existed)\n",
+		stdout:  "Success! Revoked the token, unless it was already gone.\n",
 	}, {
 		args:   []string{"token", "revoke"},
 		code:   1,
-		stderr: "Not enough arguments (expected 1 or -self, got 0)\n",
+		stderr: "Name the token to revoke, or pass -self to revoke the one in use\n",
 	}, {
 		args:   []string{"token", "revoke", "-mode=all", "x"},
 		code:   1,
@@ -251,20 +251,20 @@ func TestLease(t *testing.T) {
 	}, {
 		args:    []string{"lease", "revoke", "db/creds/app/1"},
 		answers: map[string]answer{"PUT sys/leases/revoke/db/creds/app/1": noContent},
-		stdout:  "All revocation operations queued successfully!\n",
+		stdout:  "Success! The server accepted the revocation. To wait for it to finish, pass -sync.\n",
 	}, {
 		args:    []string{"lease", "revoke", "-sync", "-prefix", "db/"},
 		answers: map[string]answer{"PUT sys/leases/revoke-prefix/db": noContent},
-		stdout:  "Success! Revoked any leases with prefix: db/\n",
+		stdout:  "Success! Revoked all leases under: db/\n",
 		sent:    []string{`PUT sys/leases/revoke-prefix/db {"sync":true}`},
 	}, {
 		args:    []string{"lease", "revoke", "-force", "-prefix", "db/"},
 		answers: map[string]answer{"PUT sys/leases/revoke-force/db": noContent},
-		stdout:  "Success! Force revoked any leases with prefix: db/\n",
-		stderr:  "Warning! Force-removing leases can cause Vault to become out of sync with secret engines!\n",
+		stdout:  "Success! Dropped all leases under: db/\n",
+		stderr:  "WARNING! -force drops a lease even if its credential cannot be revoked. Check for leftovers, such as database users, and remove them yourself.\n",
 	}, {
 		args:   []string{"lease", "revoke", "-f", "db/"},
 		code:   1,
-		stderr: "Specifying -force requires also specifying -prefix\n",
+		stderr: "-force works on a prefix only: add -prefix\n",
 	}})
 }

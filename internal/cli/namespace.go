@@ -10,10 +10,10 @@ import (
 
 func namespaceGroup() *command {
 	return &command{
-		name: "namespace", synopsis: "Interact with namespaces",
+		name: "namespace", synopsis: "Manage namespaces",
 		help: `
-A namespace is a server within the server: with mounts, policies, identities and tokens of its own.
-These commands are about the namespaces below that of -namespace (VAULT_NAMESPACE).`,
+A namespace has its own mounts, policies, identities and tokens. These commands manage the children of the
+namespace that -namespace (VAULT_NAMESPACE) names.`,
 		sub: []*command{
 			namespaceCreateCommand(), namespaceDeleteCommand(), namespaceListCommand(), namespaceLockCommand(), namespaceLookupCommand(),
 			namespacePatchCommand(), namespaceUnlockCommand(),
@@ -25,7 +25,7 @@ func childPath(c *call) string { return "sys/namespaces/" + cleanPath(c.args[0])
 
 func namespaceCreateCommand() *command {
 	return &command{
-		name: "create", synopsis: "Create a new namespace",
+		name: "create", synopsis: "Create a child namespace",
 		usage: "[options] PATH", min: 1, max: 1, output: fielded,
 		help: `
 Creates a namespace directly below the current one.
@@ -34,7 +34,7 @@ Creates a namespace directly below the current one.
     $ {cmd} -namespace=team-a training`,
 		setup: func(f *flag.FlagSet) action {
 			var custom pairs
-			f.Var(&custom, "custom-metadata", "Note to keep with the namespace, as `key=value`. May be given more than once.")
+			f.Var(&custom, "custom-metadata", "Custom metadata of the namespace, as `key=value`. May be given more than once.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				body := map[string]any{"custom_metadata": map[string]string(custom)}
 				secret, err := client.Logical().WriteWithContext(ctx, childPath(c), body)
@@ -49,16 +49,16 @@ Creates a namespace directly below the current one.
 
 func namespacePatchCommand() *command {
 	return &command{
-		name: "patch", synopsis: "Patch an existing namespace",
+		name: "patch", synopsis: "Change a namespace's custom metadata",
 		usage: "[options] PATH", min: 1, max: 1, output: fielded,
 		help: `
-Changes the given notes of a namespace and keeps the others.
+Changes the given custom metadata of a namespace, and keeps the rest.
 
     $ {cmd} -custom-metadata=owner=ada -remove-custom-metadata=phone team-a`,
 		setup: func(f *flag.FlagSet) action {
 			var m metadataFlags
-			f.Var(&m.custom, "custom-metadata", "Note to keep with the namespace, as `key=value`. May be given more than once.")
-			f.Var(&m.removeCustom, "remove-custom-metadata", "`Key` of a note to remove. May be given more than once.")
+			f.Var(&m.custom, "custom-metadata", "Custom metadata of the namespace, as `key=value`. May be given more than once.")
+			f.Var(&m.removeCustom, "remove-custom-metadata", "`Key` of the custom metadata to remove. May be given more than once.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				secret, err := client.Logical().JSONMergePatch(ctx, childPath(c), m.body(c))
 				if err != nil {
@@ -75,9 +75,9 @@ Changes the given notes of a namespace and keeps the others.
 
 func namespaceLookupCommand() *command {
 	return &command{
-		name: "lookup", synopsis: "Look up an existing namespace",
+		name: "lookup", synopsis: "Print a namespace's details",
 		usage: "[options] PATH", min: 1, max: 1, output: fielded,
-		help: "Prints the ID, the path and the notes of a namespace.",
+		help: "Prints the ID, path and custom metadata of a namespace.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().ReadWithContext(ctx, childPath(c))
 			if err != nil {
@@ -93,11 +93,11 @@ func namespaceLookupCommand() *command {
 
 func namespaceDeleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete an existing namespace",
+		name: "delete", synopsis: "Delete a namespace and its data",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
-Deletes a namespace with all that it holds: it is closed at once, its tokens and leases end, and its data
-is deleted in the background. A namespace with others below it is not deleted.`,
+Deletes a namespace. It stops serving at once, its tokens and leases are revoked, and its data is deleted in
+the background. Delete its child namespaces first.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().DeleteWithContext(ctx, childPath(c))
 			if err != nil {
@@ -119,7 +119,7 @@ func namespaceListCommand() *command {
 		help: "Lists the namespaces directly below the current one.",
 		setup: func(f *flag.FlagSet) action {
 			var detailed bool
-			f.BoolVar(&detailed, "detailed", false, "Print their IDs and notes too.")
+			f.BoolVar(&detailed, "detailed", false, "Also print their IDs and custom metadata.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				secret, err := client.Logical().ListWithContext(ctx, "sys/namespaces")
 				if err != nil {
@@ -153,11 +153,11 @@ func lockPath(c *call, do string) string {
 
 func namespaceLockCommand() *command {
 	return &command{
-		name: "lock", synopsis: "Lock the API for a namespace",
+		name: "lock", synopsis: "Block all requests to a namespace",
 		usage: "[options] [PATH]", max: 1, output: fielded,
 		help: `
-Locks the API of the current namespace, or of one below it, and of all below that: nothing is answered
-there but being unlocked. Prints the key that unlocks it; keep it.`,
+Blocks all requests to the current namespace, or to the child PATH, and to every namespace below it. Save the
+key that it prints: unlocking needs it.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().WriteWithContext(ctx, lockPath(c, "lock"), nil)
 			if err != nil {
@@ -170,8 +170,8 @@ there but being unlocked. Prints the key that unlocks it; keep it.`,
 
 func namespaceUnlockCommand() *command {
 	return &command{
-		name: "unlock", synopsis: "Unlock the API for a namespace",
-		usage: "[options] [PATH]", max: 1, output: plain,
+		name: "unlock", synopsis: "Let a locked namespace serve again",
+		usage: "[options] [PATH]", max: 1, output: formatted,
 		help: "Unlocks the API of the current namespace, or of one below it.",
 		setup: func(f *flag.FlagSet) action {
 			var key string

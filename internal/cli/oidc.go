@@ -86,7 +86,7 @@ func (l *login) withOIDC(ctx context.Context, c *call, client *api.Client) (*api
 	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(o.listen, o.port))
 	if err != nil {
-		return nil, usagef("the browser's answer cannot be awaited: %w; free the port, or add port=NUMBER", err)
+		return nil, usagef("Cannot listen for the browser's redirect: %w. Free the port, or add port=NUMBER", err)
 	}
 	defer listener.Close()
 	_, port, err := net.SplitHostPort(listener.Addr().String())
@@ -119,7 +119,7 @@ func (f *oidcLogin) begin(ctx context.Context, role, redirect string) (where str
 		}
 	}
 	if where == "" {
-		return "", 0, answerf("Unable to authorize role %q with redirect_uri %q. Check Vault logs for more information: the role's allowed_redirect_uris must hold it", role, redirect)
+		return "", 0, answerf("The server does not allow the redirect to %s for role %q: add that address to the role's allowed_redirect_uris", redirect, role)
 	}
 	u, err := url.Parse(where)
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") {
@@ -132,12 +132,17 @@ func (f *oidcLogin) begin(ctx context.Context, role, redirect string) (where str
 // open shows where to log in, and goes there.
 func (f *oidcLogin) open(ctx context.Context, c *call, where string, byHand bool) {
 	if byHand {
-		fmt.Fprintf(c.Stderr, "Complete the login via your OIDC provider. Open the following link in your browser:\n\n    %s\n\n\n", where)
+		fmt.Fprintf(c.Stderr, "To log in, open this link in a browser within five minutes:\n\n    %s\n\n", where)
 		return
 	}
-	fmt.Fprintf(c.Stderr, "Complete the login via your OIDC provider. Launching browser to:\n\n    %s\n\n\n", where)
-	if err := browse(ctx, where); err != nil {
-		fmt.Fprintf(c.Stderr, "Error attempting to automatically open browser: '%s'.\nPlease visit the authorization URL manually.\n", err)
+	c.openBrowser(ctx, "Log in at your identity provider within five minutes.", where)
+}
+
+// openBrowser prints why the page is needed, and opens it.
+func (c *call) openBrowser(ctx context.Context, why, page string) {
+	fmt.Fprintf(c.Stderr, "%s Opening a browser at:\n\n    %s\n\n", why, page)
+	if err := browse(ctx, page); err != nil {
+		fmt.Fprintf(c.Stderr, "No browser started (%s). Open the link above yourself; this command keeps waiting.\n", err)
 	}
 }
 
@@ -171,7 +176,7 @@ func (f *oidcLogin) await(ctx context.Context, listener net.Listener) (*api.Secr
 	case <-ctx.Done():
 		server.Close()
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return nil, answerf("Timed out waiting for response from provider")
+			return nil, answerf("The login in the browser did not finish within five minutes: run the command again")
 		}
 		return nil, ctx.Err()
 	}
@@ -189,7 +194,7 @@ func (f *oidcLogin) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	if f.state == "" || q.Get("state") != f.state {
 		w.WriteHeader(http.StatusBadRequest)
-		io.WriteString(w, "This is not the answer to the login that is under way.\n")
+		io.WriteString(w, "This page belongs to a different login. Use the link that the terminal shows.\n")
 		return
 	}
 	data := map[string][]string{"client_nonce": {f.clientNonce}}
@@ -200,13 +205,13 @@ func (f *oidcLogin) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	secret, err := f.client.Logical().ReadWithDataWithContext(r.Context(), f.path+"callback", data)
 	if err == nil && secret == nil {
-		err = answerf("Vault returned an empty secret")
+		err = answerf("The server sent no token: check that -method and -path name the same auth method")
 	}
 	if err != nil {
 		w.WriteHeader(http.StatusBadRequest)
 		io.WriteString(w, "The login failed: the terminal says why. You can close this window.\n")
 	} else {
-		io.WriteString(w, "Signed in via your OIDC provider. You can now close this window and start using Vault.\n")
+		io.WriteString(w, "You are logged in. Close this tab and return to the terminal.\n")
 	}
 	select {
 	case f.done <- oidcResult{secret, err}:

@@ -50,7 +50,7 @@ func (f *oidcLogin) poll(ctx context.Context, interval time.Duration) (*api.Secr
 		select {
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return nil, answerf("Timed out waiting for response from provider")
+				return nil, answerf("The login in the browser did not finish within five minutes: run the command again")
 			}
 			return nil, ctx.Err()
 		case <-time.After(interval):

@@ -64,8 +64,8 @@ func TestLoginOIDC(t *testing.T) {
 		want   string // in stdout or stderr
 		page   string // the last
 	}{
-		"good":      {[]url.Values{{"state": {"s1"}, "code": {"good"}}}, 0, methodTable, "Signed in"},
-		"forged":    {[]url.Values{{"state": {"x"}, "code": {"evil"}}, {"code": {"evil"}}, {"state": {"s1"}, "code": {"good"}}}, 0, methodTable, "Signed in"},
+		"good":      {[]url.Values{{"state": {"s1"}, "code": {"good"}}}, 0, methodTable, "You are logged in"},
+		"forged":    {[]url.Values{{"state": {"x"}, "code": {"evil"}}, {"code": {"evil"}}, {"state": {"s1"}, "code": {"good"}}}, 0, methodTable, "You are logged in"},
 		"refused":   {[]url.Values{{"state": {"s1"}, "code": {"<b>bad"}}}, 2, "Vault login failed.", "The login failed"},
 		"no access": {[]url.Values{{"state": {"s1"}, "error": {"access_denied"}}}, 2, "Vault login failed.", "The login failed"},
 	} {
@@ -95,7 +95,7 @@ func TestLoginOIDC(t *testing.T) {
 }
 
 func TestLoginOIDCRefuses(t *testing.T) {
-	for want, answerURL := range map[string]string{"Unable to authorize role": "", "no web page": "file:///etc/passwd?state=s1"} {
+	for want, answerURL := range map[string]string{"does not allow the redirect": "", "no web page": "file:///etc/passwd?state=s1"} {
 		address, _, _ := browserServer(t, answerURL, nil)
 		term := newTerminal(t, nil)
 		term.env["VAULT_ADDR"] = address

@@ -11,8 +11,8 @@ import (
 
 func operatorGroup() *command {
 	return &command{
-		name: "operator", synopsis: "Perform operator-specific tasks",
-		help: "Sets a server up and keeps it running: initialise, unseal, seal, and look after the cluster.",
+		name: "operator", synopsis: "Set up and maintain a cluster",
+		help: "Initializes, unseals and seals servers, rotates their keys, and manages the cluster.",
 		sub: []*command{
 			operatorInitCommand(), keyStatusCommand(), membersCommand(), raftGroup(), sealCommand(), stepDownCommand(),
 			unsealCommand(), rekeyCommand(), rotateCommand(), generateRootCommand(),
@@ -30,8 +30,8 @@ func sealCommand() *command {
 		name: "seal", synopsis: "Seal the server",
 		usage: "[options]", output: plain,
 		help: `
-Seals the server: it forgets the root key and answers nothing but status until it is unsealed again. Use it
-when someone may have broken in. It needs a token with root, or sudo on sys/seal.`,
+Seals the server: it discards the root key, and serves only its status until it is unsealed again. Use this if
+you suspect a break-in. It needs a root token, or sudo on sys/seal.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			if err := client.Sys().SealWithContext(ctx); err != nil {
 				return apiError("Error sealing", err)
@@ -103,10 +103,10 @@ func listPeersCommand() *command {
 		name: "list-peers", synopsis: "List the nodes of the Raft cluster",
 		usage: "[options]", output: formatted,
 		help: "Lists the nodes that keep the data, which of them leads, and which have a vote.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().ReadWithContext(ctx, "sys/storage/raft/configuration")
 			if err != nil {
-				return apiError("Error reading the raft cluster configuration", err)
+				return apiError("Error listing the nodes", err)
 			}
 			if secret == nil {
 				return answerf("No raft cluster configuration found")
@@ -148,7 +148,7 @@ func raftPeers(data map[string]any) ([]raftPeer, error) {
 		err = json.Unmarshal(text, &answer)
 	}
 	if err != nil {
-		return nil, apiError("Error reading the raft cluster configuration", fmt.Errorf("unexpected answer: %w", err))
+		return nil, apiError("Error listing the nodes", fmt.Errorf("unexpected answer: %w", err))
 	}
 	return answer.Config.Servers, nil
 }

@@ -19,12 +19,12 @@ type generateRoot struct {
 
 func generateRootCommand() *command {
 	return &command{
-		name: "generate-root", synopsis: "Generate a new root token",
+		name: "generate-root", synopsis: "Create a root token from unseal keys",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Makes a new root token, with the consent of as many holders of unseal keys (or recovery keys) as unseal the
-server. One of them begins it, and keeps the one-time password it prints; each then gives a key; the token comes
-out encoded with that password. No token is needed.
+Creates a root token. One person starts with -init, and keeps the one-time password that it prints. Then a
+threshold of holders each enter an unseal key, or a recovery key. The last one sees the token, encoded with that
+password. By default each person needs a token with sudo on sys/generate-root/*.
 
     $ {cmd} -init
     $ {cmd}
@@ -34,12 +34,14 @@ out encoded with that password. No token is needed.
 			var g generateRoot
 			f.BoolVar(&g.start, "init", false, "Begin the generation of a root token.")
 			f.BoolVar(&g.status, "status", false, "Print how many keys have been given, and do nothing else.")
-			f.BoolVar(&g.cancel, "cancel", false, "Forget the keys given so far and end the generation.")
+			f.BoolVar(&g.cancel, "cancel", false, "Cancel the attempt and discard the keys entered so far.")
 			f.BoolVar(&g.makeOTP, "generate-otp", false, "Print a one-time password that -init takes.")
 			f.StringVar(&g.encoded, "decode", "", "Decode this encoded `token`, with -otp; \"-\" reads it from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
 			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with the PGP public key that the token is encrypted for, instead of -otp.")
 			f.StringVar(&g.nonce, "nonce", "", "Nonce of the generation, as -init printed it. It is looked up if it is missing.")
+			refuseBool(f, "dr-token", "there is no DR replication. Leave the flag out to generate a root token")
+			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
 			return request(g.run).action()
 		},
 	}
@@ -54,14 +56,14 @@ func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) err
 		return g.decode(c)
 	case g.cancel:
 		if err := sys.GenerateRootCancelWithContext(ctx); err != nil {
-			return apiError("Error canceling root token generation", err)
+			return apiError("Error canceling the attempt", err)
 		}
-		c.println("Success! Root token generation canceled (if it was started)")
+		c.println("Success! No root token is being generated now.")
 		return nil
 	case g.status:
 		st, err := sys.GenerateRootStatusWithContext(ctx)
 		if err != nil {
-			return apiError("Error getting root generation status", err)
+			return apiError("Error reading the progress", err)
 		}
 		return printRoot(c, st)
 	case g.start:
@@ -74,7 +76,7 @@ func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) err
 func (g *generateRoot) printOTP(ctx context.Context, c *call, client *api.Client) error {
 	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
 	if err != nil {
-		return apiError("Error getting root generation status", err)
+		return apiError("Error reading the progress", err)
 	}
 	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	otp := make([]byte, st.OTPLength)
@@ -90,7 +92,7 @@ func (g *generateRoot) printOTP(ctx context.Context, c *call, client *api.Client
 
 func (g *generateRoot) decode(c *call) error {
 	if g.otp == "" {
-		return usagef("Missing otp: use -otp to supply the password of -init")
+		return usagef("-decode needs -otp: pass the one-time password that -init printed")
 	}
 	encoded := g.encoded
 	if encoded == "-" {
@@ -101,7 +103,7 @@ func (g *generateRoot) decode(c *call) error {
 	}
 	raw, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if err != nil {
-		return usagef("Error decoding base64'd token: %w", err)
+		return usagef("The encoded token is not base64 (%w): copy the whole value of \"Encoded Token\"", err)
 	}
 	if len(raw) != len(g.otp) {
 		return usagef("Error decoding the token: it has %d characters and the otp %d, which must be the same", len(raw), len(g.otp))
@@ -122,7 +124,7 @@ func (g *generateRoot) begin(ctx context.Context, c *call, client *api.Client) e
 	}
 	st, err := client.Sys().GenerateRootInitWithContext(ctx, g.otp, key)
 	if err != nil {
-		return apiError("Error initializing root generation", err)
+		return apiError("Error starting the attempt", err)
 	}
 	return printRoot(c, st)
 }
@@ -130,12 +132,12 @@ func (g *generateRoot) begin(ctx context.Context, c *call, client *api.Client) e
 func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client) error {
 	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
 	if err != nil && !described(err) {
-		return apiError("Error getting root generation status", err)
+		return apiError("Error reading the progress", err)
 	}
 	nonce := g.nonce
 	if nonce == "" && err == nil {
 		if !st.Started {
-			return usagef("No root generation is in progress. Start a root generation by running \"vault operator generate-root -init\"")
+			return usagef("There is no attempt to add a key to: start one with -init. A failover or a restart cancels an attempt.")
 		}
 		nonce = st.Nonce
 		if c.isTable() {
@@ -147,7 +149,7 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		return err
 	}
 	if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, share, nonce); err != nil {
-		return apiError("Error posting unseal key", err)
+		return apiError("Error submitting the key", err)
 	}
 	return printRoot(c, st)
 }

@@ -16,29 +16,33 @@ import (
 
 func operatorInitCommand() *command {
 	return &command{
-		name: "init", synopsis: "Initialize a server",
+		name: "init", synopsis: "Set up a new cluster and print its keys",
 		usage: "[options]", output: formatted,
 		help: `
-Prepares the storage of a new server and prints, this once, the unseal keys and the initial root token. Keep
-the keys with different people: any threshold of them opens the server.
+Initializes a new server, and prints its unseal keys and its first root token. They are shown only once. Give each
+key to a different person: any -key-threshold of them unseal the server.
 
     $ {cmd} -key-shares=5 -key-threshold=3
 
--status tells by its exit code whether that has been done: 0 yes, 1 error, 2 no.`,
+-status only checks. It exits with 0 if the server is initialized, 2 if it is not, and 1 on an error.`,
 		setup: func(f *flag.FlagSet) action {
 			request := api.InitRequest{}
 			var keys, recoveryKeys list
 			var status bool
-			f.IntVar(&request.SecretShares, "key-shares", 5, "Number of unseal keys to make. The short form is -n.")
+			f.IntVar(&request.SecretShares, "key-shares", 5, "Number of unseal keys to generate. The short form is -n.")
 			f.IntVar(&request.SecretShares, "n", 5, "")
-			f.IntVar(&request.SecretThreshold, "key-threshold", 3, "Number of unseal keys that open the server. The short form is -t.")
+			f.IntVar(&request.SecretThreshold, "key-threshold", 3, "Number of keys needed to unseal. The short form is -t.")
 			f.IntVar(&request.SecretThreshold, "t", 3, "")
-			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one a share, that the unseal keys are encrypted for.")
+			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, that the unseal keys are encrypted for.")
 			f.StringVar(&request.RootTokenPGPKey, "root-token-pgp-key", "", "`File` with the PGP public key that the root token is encrypted for.")
-			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "Number of recovery keys to make, where the server unseals itself.")
-			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys that count as consent.")
+			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "Number of recovery keys to generate, with an auto seal.")
+			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation.")
 			f.Var(&recoveryKeys, "recovery-pgp-keys", "As -pgp-keys, for the recovery keys.")
 			f.BoolVar(&status, "status", false, "Print whether the server is initialized, and do nothing else.")
+			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it
+			const noConsul = "servers are not looked up in Consul. Name the server with -address"
+			refuseBool(f, "consul-auto", noConsul)
+			refuseString(f, "consul-service", noConsul)
 			return func(ctx context.Context, c *call) error {
 				client, err := c.client()
 				if err != nil {
@@ -76,7 +80,7 @@ func fitToSeal(ctx context.Context, c *call, client *api.Client, request *api.In
 	}
 	status, err := client.Sys().SealStatusWithContext(ctx)
 	if err != nil {
-		return apiError("Error making API request for the seal status", err)
+		return apiError("Error checking seal status", err)
 	}
 	if status.RecoverySeal {
 		if !c.given("key-shares", "n") {
@@ -145,7 +149,7 @@ func initializeServer(ctx context.Context, c *call, client *api.Client, request 
 		RecoveryThreshold: request.RecoveryThreshold,
 		RootToken:         answer.RootToken,
 	}
-	return c.print(result, func() string { return result.text(len(request.PGPKeys) > 0) })
+	return c.print(result, func() string { return result.text() + encryptedNote(request) })
 }
 
 func nonNil(texts []string) []string {
@@ -155,8 +159,8 @@ func nonNil(texts []string) []string {
 	return texts
 }
 
-// text is what a person sees, once. Scripts find the keys by the words before them.
-func (r *initResult) text(encrypted bool) string {
+// text is printed once. Scripts grep for the labels, often without an anchor, so the prose must not repeat them.
+func (r *initResult) text() string {
 	var b strings.Builder
 	for i, key := range r.UnsealKeysB64 {
 		fmt.Fprintf(&b, "Unseal Key %d: %s\n", i+1, key)
@@ -164,25 +168,48 @@ func (r *initResult) text(encrypted bool) string {
 	for i, key := range r.RecoveryKeysB64 {
 		fmt.Fprintf(&b, "Recovery Key %d: %s\n", i+1, key)
 	}
-	fmt.Fprintf(&b, "\nInitial Root Token: %s\n", r.RootToken)
+	fmt.Fprintf(&b, "\nInitial Root Token: %s\n\n", r.RootToken)
 	if len(r.UnsealKeysB64) == 0 {
-		fmt.Fprintf(&b, "\nSuccess! Vault is initialized\n\nRecovery key initialized with %d key shares and a key threshold of %d. Please\n"+
-			"securely distribute the key shares printed above.", r.RecoveryShares, r.RecoveryThreshold)
-		return b.String()
-	}
-	fmt.Fprintf(&b, "\nVault initialized with %d key shares and a key threshold of %d. Please securely\n"+
-		"distribute the key shares printed above. When the Vault is re-sealed,\n"+
-		"restarted, or stopped, you must supply at least %d of these keys to unseal it\n"+
-		"before it can start servicing requests.\n\n"+
-		"Vault does not store the generated root key. Without at least %d keys to\n"+
-		"reconstruct the root key, Vault will remain permanently sealed!\n\n"+
-		"It is possible to generate new unseal keys, provided you have a quorum of\n"+
-		"existing unseal keys shares. See \"vault operator rekey\" for more information.",
-		r.UnsealShares, r.UnsealThreshold, r.UnsealThreshold, r.UnsealThreshold)
-	if encrypted {
-		b.WriteString("\n\nThe unseal keys above are encrypted with the PGP keys that were given: their holders decrypt them.")
+		fmt.Fprintf(&b, recoveryAdvice, r.RecoveryThreshold, r.RecoveryShares)
+	} else {
+		fmt.Fprintf(&b, unsealAdvice, r.UnsealThreshold, r.UnsealShares)
 	}
 	return b.String()
+}
+
+const unsealAdvice = `Save these now: they are shown only once. Give each share to a different person.
+
+The server is sealed, and is sealed again after every restart. Unsealing takes
+%[1]d of the %[2]d shares. With fewer than %[1]d left, nobody can ever decrypt the data.
+
+Next, run "vault operator unseal" with one share at a time, then "vault login".
+To replace the shares later, run "vault operator rekey".`
+
+const recoveryAdvice = `Success! Vault is initialized
+
+Save these now: they are shown only once. Give each share to a different person.
+
+The server unseals itself with its auto seal. The shares cannot decrypt the
+data, so never delete the seal's key. It takes %d of the %d shares to approve
+"vault operator generate-root", a rekey or a change of seal.
+
+Next, run "vault login".`
+
+const decryptCommand = "echo VALUE | base64 -d | gpg -dq"
+
+// encryptedNote says which of the printed values must be decrypted before use.
+func encryptedNote(request *api.InitRequest) string {
+	var what []string
+	if len(request.PGPKeys)+len(request.RecoveryPGPKeys) > 0 {
+		what = append(what, "the shares")
+	}
+	if request.RootTokenPGPKey != "" {
+		what = append(what, "the token")
+	}
+	if len(what) == 0 {
+		return ""
+	}
+	return "\n\nPGP protects " + strings.Join(what, " and ") + ". To decrypt a value, its holder runs:\n\n    " + decryptCommand
 }
 
 func pgpKeys(files []string) ([]string, error) {

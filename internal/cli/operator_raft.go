@@ -13,8 +13,8 @@ import (
 
 func raftGroup() *command {
 	return &command{
-		name: "raft", synopsis: "Look after the Raft storage",
-		help: "Looks after the nodes that keep the data between them.",
+		name: "raft", synopsis: "Manage the Raft cluster",
+		help: "Manages the nodes that replicate the data, and their snapshots.",
 		sub: []*command{
 			autopilotGroup(), joinCommand(), listPeersCommand(), removePeerCommand(), rotateCACommand(), snapshotGroup(),
 		},
@@ -65,7 +65,7 @@ func joinAction(request *api.RaftJoinRequest) action {
 		}
 		answer, err := client.Sys().RaftJoinWithContext(ctx, request)
 		if err != nil {
-			return apiError("Error joining the node to the Raft cluster", err)
+			return apiError("Error joining the cluster", err)
 		}
 		return c.print(answer, func() string { return table([]string{row("Key", "Value"), row("Joined", answer.Joined)}) })
 	}
@@ -86,18 +86,18 @@ func pemArg(text string) (string, error) {
 
 func removePeerCommand() *command {
 	return &command{
-		name: "remove-peer", synopsis: "Remove a node from the Raft cluster",
-		usage: "[options] SERVER_ID", min: 1, max: 1, output: plain,
+		name: "remove-peer", synopsis: "Remove a node for good",
+		usage: "[options] SERVER_ID", min: 1, max: 1, output: formatted,
 		help: `
 Removes a node, running or dead, and shuts it out. It can join again as a new node, once its data is deleted.
 That is the subdirectory "strongroom" of its storage directory if that exists, or else the whole directory.
 
     $ {cmd} vault-2`,
 		setup: func(f *flag.FlagSet) action {
-			f.String("dr-token", "", "Ignored: it is for DR secondaries of Vault Enterprise.")
+			drTokenFlag(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if _, err := client.Logical().WriteWithContext(ctx, "sys/storage/raft/remove-peer", map[string]any{"server_id": c.args[0]}); err != nil {
-					return apiError("Error removing the peer from raft", err)
+					return apiError("Error removing the node", err)
 				}
 				c.println("Peer removed successfully!")
 				return nil
@@ -137,8 +137,8 @@ when all nodes run, and waits for those that are down; -status shows how far it 
 
 func autopilotGroup() *command {
 	return &command{
-		name: "autopilot", synopsis: "See and set how the cluster looks after itself",
-		help: "Autopilot watches the nodes, gives new ones their vote and, if it is told to, removes dead ones.",
+		name: "autopilot", synopsis: "Inspect and configure autopilot",
+		help: "Autopilot checks the health of nodes, promotes new ones to voters, and can remove dead ones.",
 		sub:  []*command{autopilotGetCommand(), autopilotSetCommand(), autopilotStateCommand()},
 	}
 }
@@ -147,7 +147,7 @@ func autopilotStateCommand() *command {
 	return &command{
 		name: "state", synopsis: "Show the cluster as autopilot sees it", usage: "[options]", output: formatted,
 		help: "Shows whether the cluster is healthy, how many nodes it can lose, and how each node does.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
 			state, err := client.Sys().RaftAutopilotStateWithContext(ctx)
 			if err != nil {
 				return apiError("Error checking autopilot state", err)
@@ -201,7 +201,7 @@ func autopilotGetCommand() *command {
 	return &command{
 		name: "get-config", synopsis: "Show what autopilot may do", usage: "[options]", output: formatted,
 		help: "Shows the configuration of autopilot.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
 			config, err := client.Sys().RaftAutopilotConfigurationWithContext(ctx)
 			if err != nil {
 				return apiError("Error reading the autopilot configuration", err)
@@ -222,7 +222,7 @@ func autopilotGetCommand() *command {
 
 func autopilotSetCommand() *command {
 	return &command{
-		name: "set-config", synopsis: "Change what autopilot may do", usage: "[options]", output: plain,
+		name: "set-config", synopsis: "Change what autopilot may do", usage: "[options]", output: formatted,
 		help: `
 Changes the settings that are given and leaves the others.
 
@@ -235,7 +235,7 @@ Changes the settings that are given and leaves the others.
 			f.Uint("min-quorum", 0, "How many voters cleanup leaves at least.")
 			f.String("server-stabilization-time", "", "How long a new node is healthy before it gets a vote, as a `duration`.")
 			f.Bool("disable-upgrade-migration", false, "Ignored: it is for upgrades of Vault Enterprise.")
-			f.String("dr-token", "", "Ignored: it is for DR secondaries of Vault Enterprise.")
+			drTokenFlag(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				data := map[string]any{}
 				for _, name := range []string{"cleanup-dead-servers", "last-contact-threshold", "dead-server-last-contact-threshold",

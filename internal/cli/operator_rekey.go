@@ -19,36 +19,36 @@ type rekey struct {
 
 func rekeyCommand() *command {
 	return &command{
-		name: "rekey", synopsis: "Generate new unseal keys",
+		name: "rekey", synopsis: "Replace the unseal or recovery keys",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Replaces the unseal keys (with -target=recovery the recovery keys), with the consent of as many of their holders
-as unseal the server. It goes on serving meanwhile. One of them begins it; each then gives a key, on any node;
-the last one is shown the new keys. No token is needed, except for the copy that -backup keeps.
+Replaces the unseal keys, or with -target=recovery the recovery keys, while the server keeps serving. One person
+starts with -init. Then a threshold of holders each enter a current key, on any node. The last one sees the new
+keys. By default each person needs a token with sudo on sys/rekey/*.
 
     $ {cmd} -init -key-shares=5 -key-threshold=3 -verify
     $ {cmd}
     Unseal Key (will be hidden):
 
-With -verify the new keys only come into force when enough of them have been given back:
+With -verify, the new keys take effect only after a threshold of them has been entered:
 
     $ {cmd} -verify -nonce=VERIFICATION_NONCE`,
 		setup: func(f *flag.FlagSet) action {
 			r := rekey{target: "barrier"}
 			f.BoolVar(&r.start, "init", false, "Begin a rekey.")
 			f.BoolVar(&r.status, "status", false, "Print how many keys have been given, and do nothing else. With -verify, of the verification.")
-			f.BoolVar(&r.cancel, "cancel", false, "Forget the keys given so far and end the rekey. With -verify, start the verification again.")
+			f.BoolVar(&r.cancel, "cancel", false, "Cancel the rekey and discard the keys entered so far. With -verify, start the verification again.")
 			f.BoolVar(&r.verify, "verify", false, "With -init, ask for a verification; otherwise, give a new key for it.")
 			f.BoolVar(&r.retrieve, "backup-retrieve", false, "Print the copy of the encrypted keys that -backup kept.")
 			f.BoolVar(&r.remove, "backup-delete", false, "Delete the copy of the encrypted keys that -backup kept.")
 			f.BoolVar(&r.request.Backup, "backup", false, "With -init and -pgp-keys, keep a copy of the encrypted keys in the server.")
 			f.StringVar(&r.nonce, "nonce", "", "Nonce of the rekey, or of its verification, as it was printed. It is looked up if it is missing.")
 			f.StringVar(&r.target, "target", "barrier", "Which keys: \"barrier\" or \"recovery\".")
-			f.IntVar(&r.request.SecretShares, "key-shares", 5, "Number of keys to make. The short form is -n.")
+			f.IntVar(&r.request.SecretShares, "key-shares", 5, "Number of new keys to generate. The short form is -n.")
 			f.IntVar(&r.request.SecretShares, "n", 5, "")
-			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of keys that open the server. The short form is -t.")
+			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal or approve. The short form is -t.")
 			f.IntVar(&r.request.SecretThreshold, "t", 3, "")
-			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one a share, that the new keys are encrypted for.")
+			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, that the new keys are encrypted for.")
 			return request(r.run).action()
 		},
 	}
@@ -90,23 +90,23 @@ func (r *rekey) run(ctx context.Context, c *call, client *api.Client) error {
 		if err := do.remove(ctx); err != nil {
 			return apiError("Error deleting backed-up keys", err)
 		}
-		c.println("Success! Delete backup keys (if they existed)")
+		c.println("Success! The server now holds no backup of the keys.")
 		return nil
 	case r.retrieve:
 		stored, err := do.retrieve(ctx)
 		if err != nil {
-			return apiError("Error retrieving rekey stored keys", err)
+			return apiError("Error reading the backup of the keys", err)
 		}
 		return c.print(stored, func() string { return backupText(stored) })
 	case r.cancel:
-		cancel := do.cancel
+		cancel, outcome := do.cancel, "No rekey is running now, and the current keys stay valid."
 		if r.verify && !r.start {
-			cancel = do.verifyCancel
+			cancel, outcome = do.verifyCancel, "The verification starts over: enter the new keys again, with -verify."
 		}
 		if err := cancel(ctx); err != nil {
 			return apiError("Error canceling rekey", err)
 		}
-		c.println("Success! Canceled rekeying (if it was started)")
+		c.println("Success! " + outcome)
 		return nil
 	case r.start:
 		return r.begin(ctx, c, do)
@@ -139,7 +139,9 @@ func (r *rekey) begin(ctx context.Context, c *call, do rekeyAPI) error {
 		return apiError("Error initializing rekey", err)
 	}
 	if c.isTable() && len(r.keys) == 0 {
-		c.warnings([]string{"If you lose the keys after they are returned, there is no recovery. Consider canceling this operation and re-initializing with the -pgp-keys flag to protect the returned unseal keys along with -backup to allow recovery of the encrypted keys in case of emergency."})
+		c.complain(ansiYellow, "WARNING! Whoever enters the last key sees all new keys in plain text, and only once.\n"+
+			"To encrypt each for its holder, run -cancel and start over with -pgp-keys.\n"+
+			"Add -backup to keep an encrypted copy on the server.\n")
 	}
 	return c.print(st, func() string { return rekeyText(st) })
 }
@@ -153,7 +155,7 @@ func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 		case err != nil:
 			return apiError("Error getting rekey status", err)
 		case !st.Started:
-			return usagef("No rekey is in progress. Start a rekey process by running \"vault operator rekey -init\".")
+			return usagef("There is no rekey to add a key to: start one with -init. A failover or a restart cancels a rekey.")
 		}
 		nonce = st.Nonce
 	}
@@ -163,7 +165,7 @@ func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 	}
 	res, err := do.update(ctx, key, nonce)
 	if err != nil {
-		return apiError("Error posting unseal key", err)
+		return apiError("Error submitting the key", err)
 	}
 	if res.Complete {
 		return c.print(res, func() string { return r.newKeys(res) })
@@ -184,7 +186,7 @@ func (r *rekey) provideNew(ctx context.Context, c *call, do rekeyAPI) error {
 		case err != nil:
 			return apiError("Error getting rekey verification status", err)
 		case !st.Started:
-			return usagef("No rekey verification is in progress: begin a rekey with -init -verify, and give it the present keys first.")
+			return usagef("There are no new keys to verify: start a rekey with -init -verify, and enter the current keys first.")
 		}
 		nonce = st.Nonce
 	}
@@ -194,11 +196,11 @@ func (r *rekey) provideNew(ctx context.Context, c *call, do rekeyAPI) error {
 	}
 	res, err := do.verify(ctx, key, nonce)
 	if err != nil {
-		return apiError("Error posting verification key", err)
+		return apiError("Error submitting the new key", err)
 	}
 	if res.Complete {
 		return c.print(res, func() string {
-			return "Success! Rekey verification completed. The new keys are in force, and the old ones open nothing any more."
+			return "Success! The new keys are verified and have replaced the old ones."
 		})
 	}
 	st, err := do.verifyStatus(ctx)
@@ -241,15 +243,19 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 		}
 	}
 	fmt.Fprintf(&b, "\nOperation nonce: %s\n", res.Nonce)
-	if len(res.PGPFingerprints) > 0 && res.Backup {
-		b.WriteString("\nThe encrypted unseal keys are backed up in the server. Remove them with\n\"vault operator rekey -backup-delete\" when their holders have them.\n")
+	b.WriteString("\nSave these now, and give each share to a different person.\n")
+	if len(res.PGPFingerprints) > 0 {
+		b.WriteString("Its holder decrypts it with: " + decryptCommand + "\n")
+		if res.Backup {
+			fmt.Fprintf(&b, "The server keeps an encrypted copy until you run:\n\n    vault operator rekey -target=%s -backup-delete\n", r.target)
+		}
 	}
 	if res.VerificationRequired {
-		fmt.Fprintf(&b, "\nVault has created new keys, but they are not in force yet. Give enough of them\nback to have them take the place of the present ones:\n\n"+
-			"    vault operator rekey -target=%s -verify -nonce=%s\n\nUntil then the present keys stay valid.", r.target, res.VerificationNonce)
+		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, enough holders must each run:\n\n"+
+			"    vault operator rekey -target=%s -verify -nonce=%s\n\nUntil then the current keys stay valid.", r.target, res.VerificationNonce)
 		return b.String()
 	}
-	b.WriteString("\nVault rekeyed. The keys above are in force from now on, and the old ones open\nnothing any more. Please securely distribute the key shares printed above.")
+	b.WriteString("\nThe new keys have replaced the old ones. Earlier snapshots still go with the old\nkeys, so keep those for as long as you keep the snapshots.")
 	return b.String()
 }
 

@@ -12,10 +12,10 @@ func rotateCommand() *command {
 		name: "rotate", synopsis: "Rotate the encryption key",
 		usage: "[options]", output: formatted,
 		help: `
-Makes a new key that encrypts what is written from now on. Older keys go on decrypting what they encrypted, so
-nothing is read or written for it, and unseal keys stay as they are. It needs a token with sudo on sys/rotate.
-The server also rotates by itself, as sys/rotate/config says.`,
+Generates a new key for encrypting future writes. Older keys still decrypt existing data, and the unseal keys do
+not change. It needs sudo on sys/rotate. The server also rotates on the schedule in sys/rotate/config.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+			c.alsoNeeds("sys/key-status", "read")
 			if err := client.Sys().RotateWithContext(ctx); err != nil {
 				return apiError("Error rotating key", err)
 			}

@@ -18,6 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
+const snapshotPath = "sys/storage/raft/snapshot"
+
 func snapshotGroup() *command {
 	return &command{
 		name: "snapshot", synopsis: "Save, restore and look at snapshots",
@@ -29,13 +31,17 @@ func snapshotGroup() *command {
 func snapshotSaveCommand() *command {
 	return &command{
 		name: "save", synopsis: "Save a snapshot of the cluster to a file",
-		usage: "[options] FILE", min: 1, max: 1, output: plain,
+		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all data of the cluster, encrypted as it is stored, to a file. The file gets its name when all of it
 has arrived and been checked; one of that name is replaced.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+			if c.options.curl || c.options.policy { // the client library cannot describe its streaming requests
+				_, err := client.Logical().ReadWithContext(ctx, snapshotPath)
+				return err
+			}
 			return saveSnapshot(c.args[0], func(w io.Writer) error {
 				return apiError("Error taking the snapshot", client.Sys().RaftSnapshotWithContext(ctx, w))
 			})
@@ -65,7 +71,7 @@ func saveWhole(name, what string, fill func(*os.File) error) (err error) {
 		name = target // the file is replaced, not the link to it
 	}
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
-		return usagef("Error saving the %s: %s is no regular file", what, name)
+		return usagef("Error saving the %s: %s is not a regular file", what, name)
 	}
 	file, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*") // mode 0600
 	if err != nil {
@@ -95,7 +101,7 @@ func ofAnother(file io.ReadSeeker) bool {
 func snapshotRestoreCommand() *command {
 	return &command{
 		name: "restore", synopsis: "Replace all data of the cluster by a snapshot",
-		usage: "[options] FILE", min: 1, max: 1, output: plain,
+		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Replaces all data of the cluster, tokens included, by those of a snapshot. The server checks the whole file
 before it changes anything, and takes only snapshots that its own keys made.
@@ -107,6 +113,9 @@ keys of the cluster that the snapshot was made of.`,
 		setup: func(f *flag.FlagSet) action {
 			force := f.Bool("force", false, "Restore a snapshot though this cluster's keys did not make it.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				if c.options.curl || c.options.policy {
+					return describeRestore(ctx, c, client, *force)
+				}
 				file, err := os.Open(c.args[0])
 				if err != nil {
 					return usagef("Error opening the snapshot: %w", err)
@@ -124,6 +133,17 @@ keys of the cluster that the snapshot was made of.`,
 			}).action()
 		},
 	}
+}
+
+// describeRestore stands in for the client library's streaming request, which it cannot describe.
+func describeRestore(ctx context.Context, c *call, client *api.Client, force bool) error {
+	path := snapshotPath
+	if force {
+		path += "-force"
+	}
+	c.upload = c.args[0]
+	_, err := client.Logical().WriteWithContext(ctx, path, nil)
+	return err
 }
 
 // inspection is the JSON of `operator raft snapshot inspect`.

@@ -76,10 +76,10 @@ func TestSnapshotSave(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	saved(string(good))
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", dir); got.code != 1 || !strings.Contains(got.stderr, "no regular file") {
+	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", dir); got.code != 1 || !strings.Contains(got.stderr, "not a regular file") {
 		t.Errorf("%+v", got)
 	}
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", "-output-curl-string", filepath.Join(dir, "other")); got.code != 2 || !strings.Contains(got.stderr, "not implemented") { // by the client library
+	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", "-output-curl-string", filepath.Join(dir, "other")); got.code != 0 || !strings.HasSuffix(got.stdout, "/v1/sys/storage/raft/snapshot\n") {
 		t.Errorf("%+v", got)
 	}
 	saved(string(good))

@@ -10,18 +10,18 @@ import (
 
 func unsealCommand() *command {
 	return &command{
-		name: "unseal", synopsis: "Unseal a server",
+		name: "unseal", synopsis: "Enter an unseal key",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Hands the server one unseal key. It opens once it has as many different ones as its threshold. With no key the
-command asks for one without showing it, which keeps it out of the shell's history; "-" or a pipe reads stdin.
+Submits one unseal key. The server unseals once it has the threshold of different keys. Without KEY the command
+prompts for it, which keeps it out of the shell's history. "-" or a pipe reads it from stdin.
 
     $ {cmd}
     Unseal Key (will be hidden):`,
 		setup: func(f *flag.FlagSet) action {
 			var reset, migrate bool
-			f.BoolVar(&reset, "reset", false, "Make the server forget the keys it was given so far.")
-			f.BoolVar(&migrate, "migrate", false, "Say that this key is part of a change from one seal to another.")
+			f.BoolVar(&reset, "reset", false, "Discard the keys entered so far.")
+			f.BoolVar(&migrate, "migrate", false, "Submit the key for a migration to another seal.")
 			return func(ctx context.Context, c *call) error {
 				client, err := c.client()
 				if err != nil {

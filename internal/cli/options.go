@@ -60,24 +60,26 @@ func newOptions(sys IO) *options {
 }
 
 func (o *options) declare(f *flag.FlagSet, kind output) {
+	refuseString(f, "unlock-key", "only \"vault namespace unlock\" takes this key. Unlock the namespace with that command first")
 	if kind == local {
-		return
+		// Wrapper scripts pass the HTTP flags to every command.
+		defer f.VisitAll(func(hidden *flag.Flag) { hidden.Usage = "" })
 	}
 	f.StringVar(&o.address, "address", o.address, "Address of the server. The environment variable is VAULT_ADDR; the default is https://127.0.0.1:8200.")
 	f.StringVar(&o.agentAddress, "agent-address", o.agentAddress, "Address of an agent to go through. The environment variable is VAULT_AGENT_ADDR.")
-	f.StringVar(&o.tls.CACert, "ca-cert", o.tls.CACert, "PEM `file` with the certificate authority that signed the server's certificate (VAULT_CACERT). It wins over -ca-path.")
-	f.StringVar(&o.tls.CAPath, "ca-path", o.tls.CAPath, "`Directory` of PEM files with certificate authorities (VAULT_CAPATH).")
+	f.StringVar(&o.tls.CACert, "ca-cert", o.tls.CACert, "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT). It takes precedence over -ca-path.")
+	f.StringVar(&o.tls.CAPath, "ca-path", o.tls.CAPath, "`Directory` of PEM files with CA certificates (VAULT_CAPATH).")
 	f.StringVar(&o.tls.ClientCert, "client-cert", o.tls.ClientCert, "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT).")
 	f.StringVar(&o.tls.ClientKey, "client-key", o.tls.ClientKey, "PEM `file` with the private key of -client-cert (VAULT_CLIENT_KEY).")
 	f.StringVar(&o.tls.TLSServerName, "tls-server-name", o.tls.TLSServerName, "Name the server's certificate must carry, and that SNI asks for (VAULT_TLS_SERVER_NAME).")
-	f.BoolVar(&o.tls.Insecure, "tls-skip-verify", o.tls.Insecure, "Accept any certificate. Whoever answers on the network then reads what you send (VAULT_SKIP_VERIFY).")
+	f.BoolVar(&o.tls.Insecure, "tls-skip-verify", o.tls.Insecure, "Accept any certificate. Anyone on the network path can then read your secrets (VAULT_SKIP_VERIFY).")
 	f.StringVar(&o.namespace, "namespace", o.namespace, "Namespace to work in (VAULT_NAMESPACE). The short form is -ns.")
 	f.StringVar(&o.namespace, "ns", o.namespace, "")
 	f.Var(&o.headers, "header", "Header to add to the requests, as `key=value`. May be given more than once. Names that start with X-Vault- are refused.")
 	f.Var(&o.mfa, "mfa", "Credential of a second factor, as `method:passcode`, sent as X-Vault-MFA. May be given more than once (VAULT_MFA).")
 	f.BoolVar(&o.policyOverride, "policy-override", false, "Ask to override a soft-mandatory Sentinel policy, where a server has those.")
 	f.BoolVar(&o.noRedirects, "disable-redirects", o.noRedirects, "Do not follow redirects (VAULT_DISABLE_REDIRECTS).")
-	f.Var(&o.wrapTTL, "wrap-ttl", "Put the answer in a cubbyhole for this long and return the token that opens it once, such as \"5m\" (VAULT_WRAP_TTL).")
+	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it within this time, such as \"5m\" (VAULT_WRAP_TTL).")
 	f.BoolVar(&o.curl, "output-curl-string", false, "Print the curl command that would send the request, and send nothing.")
 	f.BoolVar(&o.policy, "output-policy", false, "Print the policy the request needs, and send nothing.")
 	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never ask on the terminal: a missing value is an error.")
@@ -91,6 +93,9 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 
 // check refuses what no command could do anything with.
 func (o *options) check(kind output) error {
+	if kind == local && (o.curl || o.policy) {
+		return usagef("This command sends no request: leave out -output-curl-string and -output-policy")
+	}
 	o.format = strings.ToLower(o.format)
 	if kind >= formatted && !slices.Contains([]string{"table", "json", "yaml", "yml", "pretty", "raw"}, o.format) {
 		return usagef("Invalid output format: %s (valid: table, json, yaml, pretty, raw)", o.format)
@@ -144,7 +149,7 @@ func (c *call) bareClient() (*api.Client, error) {
 		return nil, usagef("Error reading the environment: %w", config.Error)
 	}
 	if o.address == "" && o.agentAddress == "" {
-		c.complain(ansiYellow, "WARNING! VAULT_ADDR and -address unset. Defaulting to https://127.0.0.1:8200.")
+		c.complain(ansiYellow, "WARNING! Trying https://127.0.0.1:8200. To use another server, set VAULT_ADDR or pass -address.")
 	}
 	config.Address = "https://127.0.0.1:8200"
 	if o.address != "" {
@@ -213,6 +218,16 @@ func (t *ttl) text() string {
 		return ""
 	}
 	return t.Duration.String()
+}
+
+// leaseTTL is a ttl flag of a mount. It also takes "system", which is the server's value.
+type leaseTTL struct{ ttl }
+
+func (t *leaseTTL) Set(text string) error {
+	if text == "system" {
+		text = "0"
+	}
+	return t.ttl.Set(text)
 }
 
 // list is a flag that may be repeated and that splits at commas.

@@ -78,7 +78,7 @@ func (s *screen) print(value any, asTable func() string) error {
 		}
 		s.println(strings.TrimSpace(string(text)))
 	case "raw":
-		return usagef("This command does not support the -format=raw option.")
+		return usagef("Only \"vault read\" prints -format=raw: use table, json or yaml.")
 	default:
 		if text := asTable(); text != "" {
 			s.println(text)
@@ -100,7 +100,7 @@ func (s *screen) warnings(texts []string) {
 		return
 	}
 	var b strings.Builder
-	b.WriteString("WARNING! The following warnings were returned from Vault:\n")
+	b.WriteString("WARNING! The server says:\n")
 	for _, text := range texts {
 		for i, line := range strings.Split(wrap(text, 76), "\n") {
 			if i == 0 {

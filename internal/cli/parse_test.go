@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -9,6 +10,11 @@ import (
 	"testing"
 	"time"
 )
+
+func parseKV(stdin io.Reader, args []string) (map[string]any, error) {
+	parser := kvParser{stdin: stdin, isSecret: func() bool { return true }}
+	return parser.parse(args)
+}
 
 func TestParseKV(t *testing.T) {
 	dir := t.TempDir()
@@ -41,17 +47,19 @@ func TestParseKV(t *testing.T) {
 		{"JSON, then a pair", `{"a":"1"}`, []string{"-", "b=2"}, `{"a":"1","b":"2"}`},
 		{"pair added to a list in JSON", `{"a":["1"]}`, []string{"-", "a=2"}, `{"a":["1","2"]}`},
 		{"empty argument", "", []string{"", "a=b"}, `{"a":"b"}`},
-		{"no equals sign", "", []string{"secret"}, `invalid key/value pair "secret": format must be key=value`},
-		{"no key", "", []string{"=x"}, `invalid key/value pair "=x": format must be key=value`},
+		{"no equals sign", "", []string{"secret"}, "data argument 1 is not key=value: quote a value that has spaces"},
+		{"no key", "", []string{"a=b", "=x"}, "data argument 2 is not key=value: quote a value that has spaces"},
 		{"no such file", "", []string{"a=@" + dir + "/none"}, "error reading file: open " + dir + "/none: no such file or directory"},
 		{"stdin twice", "x", []string{"a=-", "b=-"}, "stdin is named twice, but can be read once only"},
 		{"empty JSON", "", []string{"-"}, `stdin cannot be used: it is empty, but must be an object such as {"key": "value"}`},
 		{"JSON list", `["hunter2"]`, []string{"-"}, `stdin cannot be used: it is a JSON array, but must be an object such as {"key": "value"}`},
 		{"JSON null", `null`, []string{"-"}, `stdin cannot be used: it is null, but must be an object such as {"key": "value"}`},
+		{"half a surrogate pair", `{"a":"\ud83d"}`, []string{"-"},
+			`stdin cannot be used: line 1 has a \u escape that is half of a surrogate pair: write the whole character, or encode binary data as base64`},
 		{"two objects", `{} {}`, []string{"-"}, `stdin cannot be used: line 1: more text follows the object: remove it`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			data, _, err := parseKV(strings.NewReader(tc.stdin), tc.args)
+			data, err := parseKV(strings.NewReader(tc.stdin), tc.args)
 			if err != nil {
 				if err.Error() != tc.want {
 					t.Errorf("error %q, want %q", err, tc.want)
@@ -70,7 +78,7 @@ func TestParseKV(t *testing.T) {
 }
 
 func TestJSONErrorsDoNotShowTheSecret(t *testing.T) {
-	_, _, err := parseKV(strings.NewReader(`{"password": hunter2}`), []string{"-"})
+	_, err := parseKV(strings.NewReader(`{"password": hunter2}`), []string{"-"})
 	if err == nil || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "'h'") {
 		t.Errorf("error %v, want one that shows nothing of the input", err)
 	}
@@ -86,7 +94,7 @@ func FuzzParseKV(f *testing.F) {
 				return // it names a file
 			}
 		}
-		data, _, err := parseKV(strings.NewReader(stdin), []string{first, second})
+		data, err := parseKV(strings.NewReader(stdin), []string{first, second})
 		if err != nil {
 			if data != nil {
 				t.Errorf("data %v beside error %v", data, err)

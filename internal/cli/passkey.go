@@ -50,10 +50,7 @@ func (c *call) passkey(ctx context.Context, client *api.Client, request string, 
 	}
 	state := rand.Text()
 	page := siteOf(client.Address(), asked.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
-	fmt.Fprintf(c.Stderr, "This login needs your passkey. Launching browser to:\n\n    %s\n\n\n", page)
-	if err := browse(ctx, page); err != nil {
-		fmt.Fprintf(c.Stderr, "Error attempting to automatically open browser: '%s'.\nPlease open the page manually.\n", err)
-	}
+	c.openBrowser(ctx, "This login needs your passkey.", page)
 	return awaitPasskey(ctx, listener, state)
 }
 

@@ -63,7 +63,7 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 	delete(term.env, "VAULT_TOKEN")
 	term.password = new("123456")
 	got := term.run("login", "-method=jwt", "role=r")
-	if got.code != 0 || !strings.HasPrefix(got.stderr, "This login needs your passkey. Launching browser to:\n") || !strings.Contains(got.stdout, "hvs.new") {
+	if got.code != 0 || !strings.HasPrefix(got.stderr, "This login needs your passkey. Opening a browser at:\n") || !strings.Contains(got.stdout, "hvs.new") {
 		t.Fatalf("%+v", got)
 	}
 	if first, second := <-said, <-said; !strings.Contains(first, "not the answer") || !strings.Contains(second, "Go back to the terminal") {

@@ -12,7 +12,7 @@ import (
 func pluginGroup() *command {
 	return &command{
 		name: "plugin", synopsis: "Show available engines and auth methods",
-		help: "Every secrets engine and auth method is part of the server; it runs no other program, so none can be registered.",
+		help: "All secrets engines and auth methods are built into the server. External plugins cannot be registered.",
 		sub: []*command{
 			pluginInfoCommand(), pluginListCommand(),
 			absent("deregister"), absent("register"), absent("reload"), absent("reload-status"), absent("runtime"), absent("pin"),
@@ -22,7 +22,7 @@ func pluginGroup() *command {
 
 func pluginListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List available plugins",
+		name: "list", synopsis: "List the built-in engines and auth methods",
 		usage: "[options] [TYPE]", max: 1, output: formatted,
 		help: "Lists the secrets engines and auth methods that can be enabled, or those of a TYPE: auth, secret or database.",
 		setup: func(f *flag.FlagSet) action {
@@ -88,7 +88,7 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 
 func pluginInfoCommand() *command {
 	return &command{
-		name: "info", synopsis: "Read information about a plugin in the catalog",
+		name: "info", synopsis: "Print the details of an engine or auth method",
 		usage: "[options] TYPE NAME", min: 2, max: 2, output: fielded,
 		help: `
 Prints what is known of a secrets engine or an auth method.

@@ -74,8 +74,8 @@ func TestAuthHelpAndMove(t *testing.T) {
 		{args: []string{"auth", "help", "odd/"}, answers: answers, code: 1, stderr: "No help is known for the auth method \"odd\": \"vault path-help auth/odd/\" lists its paths\n"},
 		{args: []string{"auth", "help", "none"}, answers: answers, code: 1,
 			stderr: "Error retrieving help: unknown auth method \"none\": it is neither a type nor the path of one that is enabled\n"},
-		{args: []string{"auth", "move", "a", "auth/b/"}, answers: answers, stdout: `Started moving auth method auth/a/ to auth/b/, with migration ID m1
-Success! Finished moving auth method auth/a/ to auth/b/, with migration ID m1
+		{args: []string{"auth", "move", "a", "auth/b/"}, answers: answers, stdout: `Moving auth method auth/a/ to auth/b/ (migration ID m1)
+Success! Moved auth method auth/a/ to auth/b/. Update the policies that name the old path.
 `},
 	})
 }
@@ -129,5 +129,5 @@ func TestPages(t *testing.T) {
 // TestWarningsAlone: an answer without data is no empty table.
 func TestWarningsAlone(t *testing.T) {
 	runGolden(t, []goldenCase{{args: []string{"read", "secret/a"}, answers: map[string]answer{"GET secret/a": {404, `{"warnings":["Invalid path."]}`}},
-		stderr: "WARNING! The following warnings were returned from Vault:\n\n  * Invalid path.\n\n"}})
+		stderr: "WARNING! The server says:\n\n  * Invalid path.\n\n"}})
 }

@@ -18,7 +18,7 @@ import (
 
 func policyGroup() *command {
 	return &command{
-		name: "policy", synopsis: "Interact with policies",
+		name: "policy", synopsis: "Manage ACL policies",
 		help: "Policies say which paths a token may use, and how.",
 		sub: []*command{
 			policyDeleteCommand(), policyFmtCommand(), policyListCommand(), policyReadCommand(), policyWriteCommand(),
@@ -30,7 +30,7 @@ func policyName(arg string) string { return strings.TrimSpace(strings.ToLower(ar
 
 func policyWriteCommand() *command {
 	return &command{
-		name: "write", synopsis: "Upload a named policy from a file",
+		name: "write", synopsis: "Create or replace a policy",
 		usage: "[options] NAME PATH", min: 2, max: 2, output: plain,
 		help: `
 Stores a policy under a name, in place of any that was there. PATH is a file, or "-" for stdin:
@@ -82,7 +82,7 @@ func (c *call) fileOrStdin(path string) (string, error) {
 
 func policyReadCommand() *command {
 	return &command{
-		name: "read", synopsis: "Print the contents of a policy",
+		name: "read", synopsis: "Print a policy's rules",
 		usage: "[options] NAME", min: 1, max: 1, output: formatted,
 		help: "Prints the rules of a policy.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -101,7 +101,7 @@ func policyReadCommand() *command {
 
 func policyListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List the names of the policies",
+		name: "list", synopsis: "List the policies",
 		usage: "[options]", output: formatted,
 		help: "Lists the names of the policies on the server.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -116,7 +116,7 @@ func policyListCommand() *command {
 
 func policyDeleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete a policy by name",
+		name: "delete", synopsis: "Delete a policy",
 		usage: "[options] NAME", min: 1, max: 1, output: plain,
 		help: "Deletes a policy. Tokens that had it lose what it allowed at once. It is no error if it was not there.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

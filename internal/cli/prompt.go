@@ -42,7 +42,7 @@ func (c *call) pipedSecret(what string) (string, error) {
 	}
 	secret := strings.TrimSpace(text)
 	if secret == "" {
-		return "", usagef("%s is missing: stdin is no terminal and holds nothing. Give it as an argument, or pipe it in", what)
+		return "", usagef("%s is missing: stdin is empty and not a terminal. Give it as an argument, or pipe it in", what)
 	}
 	return secret, nil
 }

@@ -36,8 +36,8 @@ Without NAME, every field becomes a variable of the same name. Without FIELD, th
 
     $ {cmd} -env=secret/app -env=API_KEY=secret/partner -- ./app
 
-A path is read once, so that a name and its password belong together. What is lent is renewed while the program
-runs, and revoked after it:
+A path is read once, so that a name and its password belong together. Leases are renewed while the program
+runs, and revoked when it exits:
 
     $ {cmd} -env=PGUSER=database/creds/app#username -env=PGPASSWORD=database/creds/app#password -- psql`,
 		setup: func(f *flag.FlagSet) action {

@@ -38,16 +38,15 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"-version"}, 0, "Vault v1.21.0 (Strongroom v1.2.3", ""},
 		{[]string{"--version"}, 0, "Vault v1.21.0 (Strongroom v1.2.3", ""},
 		{[]string{"-v"}, 0, "Vault v1.21.0 (Strongroom v1.2.3", ""},
-		{[]string{"read"}, 1, "", "Not enough arguments (expected 1+, got 0)\n"},
-		{[]string{"list", "a", "b"}, 1, "", "Too many arguments (expected 1, got 2)\n"},
-		{[]string{"policy", "write", "x"}, 1, "", "Not enough arguments (expected 2, got 1)\n"},
+		{[]string{"read"}, 1, "", "An argument is missing. Usage: vault read [options] PATH [key=value...]\n"},
+		{[]string{"list", "a", "b"}, 1, "", "Too many arguments. Usage: vault list [options] PATH\n"},
+		{[]string{"policy", "write", "x"}, 1, "", "An argument is missing. Usage: vault policy write [options] NAME PATH\n"},
 		{[]string{"status", "-bogus"}, 1, "", "flag provided but not defined: -bogus\n"},
 		{[]string{"status", "-format=xml"}, 1, "", "Invalid output format: xml (valid: table, json, yaml, pretty, raw)\n"},
 		{[]string{"status", "-format=raw", "-address=" + server.url}, 1, "", ""},
-		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is no duration"},
+		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
-		{[]string{"read", "secret/x", "-field=a"}, 0, "", "Command flags must be provided before positional arguments. " +
-			"The following arguments will not be parsed as flags: [-field=a]\n"},
+		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These are read as arguments: -field\n"},
 		{[]string{"server"}, 1, "", "This build has no server in it.\n"},
 		{[]string{"tls", "ensure"}, 1, "", "This build has no tls in it.\n"},
 		{[]string{"pki"}, 1, "", "\"vault pki\" is a Vault command that this release does not have yet.\n"},
@@ -112,7 +111,7 @@ func TestEveryCommandHasHelp(t *testing.T) {
 
 func TestLateFlags(t *testing.T) {
 	got := lateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
-	if want := []string{"-field=a", "--detailed"}; !slices.Equal(got, want) {
+	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
 		t.Errorf("late flags %q, want %q", got, want)
 	}
 }
@@ -156,7 +155,7 @@ func TestClientEnvironment(t *testing.T) {
 
 	delete(term.env, "VAULT_ADDR")
 	got = term.run("read", "-output-curl-string", "x")
-	if !strings.Contains(got.stderr, "WARNING! VAULT_ADDR and -address unset. Defaulting to https://127.0.0.1:8200.\n") ||
+	if !strings.Contains(got.stderr, "WARNING! Trying https://127.0.0.1:8200. To use another server, set VAULT_ADDR or pass -address.\n") ||
 		!strings.HasSuffix(got.stdout, " https://127.0.0.1:8200/v1/x\n") {
 		t.Errorf("no address: %+v", got)
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	slash "path"
 	"strings"
 	"time"
@@ -114,6 +115,9 @@ func (s *screen) printField(secret *api.Secret, name string) error {
 		}
 	}
 	if value, ok := secret.Data[name]; ok {
+		if value == nil && s.isTable() { // a script would use "<nil>" as the secret
+			return usagef("Field %q not present in secret: its value is null", name)
+		}
 		return s.printValue(value)
 	}
 	if name == "data" && secret.Data != nil {
@@ -169,6 +173,37 @@ func (s *screen) printKeys(secret *api.Secret, path string) error {
 		rows := []string{row("Keys")}
 		for _, key := range keys {
 			rows = append(rows, row(key))
+		}
+		return table(rows)
+	})
+}
+
+// printKeyInfo prints a list with a column for each field of its key_info. As JSON or YAML it prints the whole response.
+func (s *screen) printKeyInfo(secret *api.Secret, path string) error {
+	if secret == nil || len(texts(secret.Data["keys"])) == 0 {
+		return s.printKeys(secret, path)
+	}
+	s.warnings(secret.Warnings)
+	return s.print(secret, func() string {
+		info, _ := secret.Data["key_info"].(map[string]any)
+		all := map[string]any{}
+		for _, entry := range info {
+			fields, _ := entry.(map[string]any)
+			maps.Copy(all, fields)
+		}
+		names := sortedKeys(all)
+		rows := []string{strings.Join(append([]string{"Keys"}, names...), cellDelimiter)}
+		for _, key := range texts(secret.Data["keys"]) {
+			fields, _ := info[key].(map[string]any)
+			cells := []any{key}
+			for _, name := range names {
+				value, found := fields[name]
+				if !found {
+					value = ""
+				}
+				cells = append(cells, value)
+			}
+			rows = append(rows, row(cells...))
 		}
 		return table(rows)
 	})

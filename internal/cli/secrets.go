@@ -12,8 +12,8 @@ import (
 
 func secretsGroup() *command {
 	return &command{
-		name: "secrets", synopsis: "Interact with secrets engines",
-		help: "Secrets engines keep or make secrets, each under a path of its own.",
+		name: "secrets", synopsis: "Manage secrets engines",
+		help: "A secrets engine stores or generates secrets. Each is mounted at its own path.",
 		sub: []*command{
 			secretsDisableCommand(), secretsEnableCommand(), secretsListCommand(), secretsMoveCommand(), secretsTuneCommand(),
 		},
@@ -22,7 +22,7 @@ func secretsGroup() *command {
 
 func secretsEnableCommand() *command {
 	return &command{
-		name: "enable", synopsis: "Enable a secrets engine",
+		name: "enable", synopsis: "Mount a secrets engine",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
 Enables a secrets engine at a path, its type unless -path says otherwise.
@@ -60,15 +60,15 @@ Enables a secrets engine at a path, its type unless -path says otherwise.
 
 func secretsDisableCommand() *command {
 	return &command{
-		name: "disable", synopsis: "Disable a secrets engine",
+		name: "disable", synopsis: "Remove a secrets engine and its data",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
-		help: "Disables the secrets engine at a path, revokes what it handed out and deletes all its data.",
+		help: "Disables the secrets engine at a path, revokes its leases and deletes all its data.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
 			if err := client.Sys().UnmountWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling secrets engine at %s", path), err)
 			}
-			c.printf("Success! Disabled the secrets engine (if it existed) at: %s", path)
+			c.printf("Success! No secrets engine is enabled any more at: %s", path)
 			return nil
 		}),
 	}
@@ -76,7 +76,7 @@ func secretsDisableCommand() *command {
 
 func secretsListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List enabled secrets engines",
+		name: "list", synopsis: "List the mounted secrets engines",
 		usage: "[options]", output: formatted,
 		help: "Lists the secrets engines and where they are. A TTL of \"system\" is the server's default.",
 		setup: func(f *flag.FlagSet) action {
@@ -111,7 +111,7 @@ func secretsDetails(path string, m *api.MountOutput) string {
 
 func secretsTuneCommand() *command {
 	return &command{
-		name: "tune", synopsis: "Tune a secrets engine configuration",
+		name: "tune", synopsis: "Change a secrets engine's settings",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
 Changes the settings of the secrets engine at a path. What is not named stays as it is.
@@ -134,11 +134,10 @@ Changes the settings of the secrets engine at a path. What is not named stays as
 
 func secretsMoveCommand() *command {
 	return &command{
-		name: "move", synopsis: "Move a secrets engine to a new path",
+		name: "move", synopsis: "Change a secrets engine's path",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
-Moves a secrets engine with its data and settings to a new path. Leases it handed out are revoked, because they
-name the old one.
+Moves a secrets engine with its data and settings. Its leases are revoked, because their IDs contain the old path.
 
     $ {cmd} database/ db-prod/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -149,15 +148,16 @@ name the old one.
 
 // moveMount moves what is mounted at a path and waits until it has arrived.
 func moveMount(ctx context.Context, c *call, client *api.Client, what, from, to string) error {
+	c.alsoNeeds("sys/remount/status/*", "read")
 	started, err := client.Sys().StartRemountWithContext(ctx, from, to)
 	if err != nil {
 		return apiError(fmt.Sprintf("Error moving %s %s to %s", what, from, to), err)
 	}
-	c.printf("Started moving %s %s to %s, with migration ID %s", what, from, to, started.MigrationID)
+	c.printf("Moving %s %s to %s (migration ID %s)", what, from, to, started.MigrationID)
 	if err := awaitMove(ctx, client, started.MigrationID); err != nil {
-		return apiError(fmt.Sprintf("Failure! Error encountered moving %s %s to %s, with migration ID %s", what, from, to, started.MigrationID), err)
+		return apiError(fmt.Sprintf("Error moving %s %s to %s (migration ID %s)", what, from, to, started.MigrationID), err)
 	}
-	c.printf("Success! Finished moving %s %s to %s, with migration ID %s", what, from, to, started.MigrationID)
+	c.printf("Success! Moved %s %s to %s. Update the policies that name the old path.", what, from, to)
 	return nil
 }
 

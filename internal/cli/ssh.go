@@ -37,12 +37,14 @@ Log in by a one-time password. Where sshpass is installed it types the password 
 			f.StringVar(&s.role, "role", "", "Role of the SSH engine to log in by.")
 			f.StringVar(&s.mount, "mount-point", "ssh/", "Path of the SSH engine.")
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
-			f.StringVar(&s.checking, "strict-host-key-checking", "", "StrictHostKeyChecking of ssh: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration counts.")
-			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "UserKnownHostsFile of ssh (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without it, ssh's own configuration counts.")
+			f.StringVar(&s.checking, "strict-host-key-checking", "", "StrictHostKeyChecking of ssh: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration applies.")
+			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "UserKnownHostsFile of ssh (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without it, ssh's own configuration applies.")
 			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs the keys of hosts (VAULT_SSH_HOST_KEY_MOUNT_POINT). Only hosts with its signature are then accepted. For -mode=ca.")
 			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Hosts that -host-key-mount-point may sign for, separated by commas (VAULT_SSH_HOST_KEY_HOSTNAMES). The default is \"*\".")
 			f.StringVar(&s.private, "private-key-path", "", "`File` of your private key. The default is ~/.ssh/id_rsa, or else id_ed25519 or id_ecdsa there. For -mode=ca.")
 			f.StringVar(&s.public, "public-key-path", "", "`File` of its public key. The default is the private key's name with .pub. For -mode=ca.")
+			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. The default is the user who logs in. For -mode=ca.")
+			f.StringVar(&s.executable, "ssh-executable", "", "`Path` of the ssh binary to run (VAULT_SSH_EXECUTABLE). The default is ssh.")
 			return s.run
 		},
 	}
@@ -55,6 +57,8 @@ type sshLogin struct {
 	checking, knownHosts string
 	hostMount, hostNames string
 	private, public      string
+	principals           string
+	executable           string
 }
 
 // sshTarget is where ssh would connect to.
@@ -69,7 +73,10 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 		return usagef("-mode must be ca (to log in by a signed key) or otp (by a one-time password)")
 	case s.role == "":
 		return usagef("-role is missing: name the role of the SSH engine to log in by")
+	case s.principals != "" && s.mode != "ca":
+		return usagef("-valid-principals is for certificates: use -mode=ca, or leave the flag out")
 	}
+	s.executable = cmp.Or(s.executable, c.env("VAULT_SSH_EXECUTABLE"), "ssh")
 	s.mount = cleanPath(s.mount)
 	s.checking = cmp.Or(s.checking, c.env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
 	s.knownHosts = cmp.Or(s.knownHosts, c.env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
@@ -79,7 +86,7 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	to, err := askSSH(ctx, c.args)
+	to, err := askSSH(ctx, s.executable, c.args)
 	if err != nil {
 		return err
 	}
@@ -87,12 +94,12 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 }
 
 // askSSH has ssh itself say where args lead: it knows its options, and its configuration may rename hosts and users.
-func askSSH(ctx context.Context, args []string) (to sshTarget, err error) {
+func askSSH(ctx context.Context, executable string, args []string) (to sshTarget, err error) {
 	var said, complaint bytes.Buffer
-	cmd := exec.CommandContext(ctx, "ssh", append([]string{"-G"}, args...)...)
+	cmd := exec.CommandContext(ctx, executable, append([]string{"-G"}, args...)...)
 	cmd.Stdout, cmd.Stderr = &said, &complaint
-	if err := cmd.Run(); errors.Is(err, exec.ErrNotFound) {
-		return to, usagef("ssh is not installed on this machine: install OpenSSH's client")
+	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
+		return to, usagef("Cannot run ssh: %w. Install OpenSSH's client, or name it with -ssh-executable", err)
 	} else if err != nil {
 		return to, usagef("ssh does not understand %q: %s", strings.Join(args, " "), strings.TrimSpace(complaint.String()))
 	}
@@ -157,9 +164,9 @@ func (s *sshLogin) byPassword(ctx context.Context, c *call, client *api.Client, 
 	program, err := exec.LookPath("sshpass")
 	if err != nil {
 		c.println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, it is entered for you.")
-		return runSSH(ctx, c, nil, "ssh", options)
+		return runSSH(ctx, c, nil, s.executable, options)
 	}
-	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, program, append([]string{"-e", "ssh"}, options...))
+	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, program, append([]string{"-e", s.executable}, options...))
 	var ended *failure
 	if errors.As(err, &ended) && ended.code == 6 && s.checking == "" {
 		c.complain(ansiYellow, "If the key of the host is not known yet, sshpass gives up with code 6: connect once with ssh, or add -strict-host-key-checking=accept-new.")

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -27,7 +28,7 @@ func (s *sshLogin) byKey(ctx context.Context, c *call, client *api.Client, to ss
 	if err != nil {
 		return usagef("Failed to read the public key: %s: %w", s.public, err)
 	}
-	secret, err := s.sign(ctx, client, text, to.user)
+	secret, err := s.sign(ctx, client, text, cmp.Or(s.principals, to.user))
 	if err != nil {
 		return apiError("Error having "+s.public+" signed by "+s.mount+"/sign/"+s.role, err)
 	}
@@ -49,14 +50,14 @@ func (s *sshLogin) byKey(ctx context.Context, c *call, client *api.Client, to ss
 	}
 	options := []string{"-o", "IdentitiesOnly=yes", "-o", "CertificateFile=" + sshPath(path), "-o", "IdentityFile=" + sshPath(s.private)}
 	if s.hostMount == "" {
-		return runSSH(ctx, c, nil, "ssh", append(append(options, s.checks()...), c.args...))
+		return runSSH(ctx, c, nil, s.executable, append(append(options, s.checks()...), c.args...))
 	}
 	hosts := filepath.Join(dir, "known_hosts")
 	if err := s.trust(ctx, client, hosts); err != nil {
 		return err
 	}
 	options = append(options, "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile="+sshPath(hosts))
-	return runSSH(ctx, c, nil, "ssh", append(options, c.args...))
+	return runSSH(ctx, c, nil, s.executable, append(options, c.args...))
 }
 
 // findKeys fills in the names of the files that were not given.
@@ -87,9 +88,9 @@ func (s *sshLogin) findKeys() error {
 }
 
 // sign asks for a certificate with all that a session may need, or else with what the role gives by itself.
-func (s *sshLogin) sign(ctx context.Context, client *api.Client, public, user string) (*api.Secret, error) {
+func (s *sshLogin) sign(ctx context.Context, client *api.Client, public, principals string) (*api.Secret, error) {
 	all := map[string]string{"permit-X11-forwarding": "", "permit-agent-forwarding": "", "permit-port-forwarding": "", "permit-pty": "", "permit-user-rc": ""}
-	body := map[string]any{"public_key": public, "valid_principals": user, "cert_type": "user", "extensions": all}
+	body := map[string]any{"public_key": public, "valid_principals": principals, "cert_type": "user", "extensions": all}
 	path := s.mount + "/sign/" + s.role
 	secret, err := client.Logical().WriteWithContext(ctx, path, body)
 	refused, answered := errors.AsType[*api.ResponseError](err)

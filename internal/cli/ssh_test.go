@@ -5,7 +5,7 @@ import "testing"
 // What `vault ssh` cannot start with is refused before anything is sent.
 func TestSSHRefuses(t *testing.T) {
 	runGolden(t, []goldenCase{
-		{args: []string{"ssh"}, code: 1, stderr: "Not enough arguments (expected 1+, got 0)\n", sent: []string{}},
+		{args: []string{"ssh"}, code: 1, stderr: "An argument is missing. Usage: vault ssh [options] [USER@]HOST [SSH OPTIONS] [COMMAND]\n", sent: []string{}},
 		{args: []string{"ssh", "-role=web", "host"}, code: 1, stderr: "-mode must be ca (to log in by a signed key) or otp (by a one-time password)\n", sent: []string{}},
 		{args: []string{"ssh", "-mode=dynamic", "-role=web", "host"}, code: 1, stderr: "-mode=dynamic is not supported: use ca or otp, with a role of that type\n", sent: []string{}},
 		{args: []string{"ssh", "-mode=ca", "host"}, code: 1, stderr: "-role is missing: name the role of the SSH engine to log in by\n", sent: []string{}},

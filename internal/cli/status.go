@@ -12,7 +12,7 @@ import (
 
 func statusCommand() *command {
 	return &command{
-		name: "status", synopsis: "Print seal and HA status",
+		name: "status", synopsis: "Show whether a server is sealed or active",
 		usage: "[options]", output: formatted,
 		help: `
 Prints whether the server is sealed, and its place in a cluster. It needs no token. The exit code tells the
@@ -56,13 +56,6 @@ func statusError(attempt string, err error) error {
 		return usagef("%w", err)
 	}
 	return usagef("%s: %w", attempt, err)
-}
-
-// described tells that err stands for a request that was printed instead of sent.
-func described(err error) bool {
-	var curl *api.OutputStringError
-	var policy *api.OutputPolicyError
-	return errors.As(err, &curl) || errors.As(err, &policy)
 }
 
 // sealStatus is the answer of `status`: that of sys/seal-status and of sys/leader in one.

@@ -146,16 +146,13 @@ Unseal Key 3: zA==
 
 Initial Root Token: hvs.root
 
-Vault initialized with 5 key shares and a key threshold of 3. Please securely
-distribute the key shares printed above. When the Vault is re-sealed,
-restarted, or stopped, you must supply at least 3 of these keys to unseal it
-before it can start servicing requests.
+Save these now: they are shown only once. Give each share to a different person.
 
-Vault does not store the generated root key. Without at least 3 keys to
-reconstruct the root key, Vault will remain permanently sealed!
+The server is sealed, and is sealed again after every restart. Unsealing takes
+3 of the 5 shares. With fewer than 3 left, nobody can ever decrypt the data.
 
-It is possible to generate new unseal keys, provided you have a quorum of
-existing unseal keys shares. See "vault operator rekey" for more information.
+Next, run "vault operator unseal" with one share at a time, then "vault login".
+To replace the shares later, run "vault operator rekey".
 `,
 		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":5,"secret_threshold":3,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":0,"recovery_threshold":0,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
@@ -197,8 +194,13 @@ Initial Root Token: hvs.root
 
 Success! Vault is initialized
 
-Recovery key initialized with 5 key shares and a key threshold of 3. Please
-securely distribute the key shares printed above.
+Save these now: they are shown only once. Give each share to a different person.
+
+The server unseals itself with its auto seal. The shares cannot decrypt the
+data, so never delete the seal's key. It takes 3 of the 5 shares to approve
+"vault operator generate-root", a rekey or a change of seal.
+
+Next, run "vault login".
 `,
 		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":0,"secret_threshold":0,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":5,"recovery_threshold":3,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
@@ -250,7 +252,7 @@ func TestOperatorUnseal(t *testing.T) {
 		{"pipe", nil, "share-1\n", nil, 0, "", want},
 		{"prompt", nil, "", &typed, 0, "Unseal Key (will be hidden): \n", want},
 		{"reset", []string{"-reset"}, "", nil, 0, "", `PUT sys/unseal {"key":"","reset":true,"migrate":false}`},
-		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is no terminal and holds nothing. Give it as an argument, or pipe it in\n", ""},
+		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is empty and not a terminal. Give it as an argument, or pipe it in\n", ""},
 		{"interrupted", nil, "", &interrupted, 1, "Unseal Key (will be hidden): \nError reading the unseal key: interrupted\n", ""},
 		{"non-interactive", []string{"-non-interactive"}, "", &typed, 1,
 			"Unseal Key is missing, and -non-interactive forbids asking for it: give it as an argument, or pipe it in\n", ""},

@@ -11,8 +11,8 @@ import (
 
 func tokenGroup() *command {
 	return &command{
-		name: "token", synopsis: "Interact with tokens",
-		help: "Tokens are what every request proves itself with.",
+		name: "token", synopsis: "Create, look up, renew and revoke tokens",
+		help: "A token authenticates a request. Its policies decide what the request may do.",
 		sub: []*command{
 			tokenCapabilitiesCommand(), tokenCreateCommand(), tokenLookupCommand(), tokenRenewCommand(), tokenRevokeCommand(),
 		},
@@ -21,11 +21,11 @@ func tokenGroup() *command {
 
 func tokenCreateCommand() *command {
 	return &command{
-		name: "create", synopsis: "Create a new token",
+		name: "create", synopsis: "Create a token",
 		usage: "[options]", output: fielded,
 		help: `
-Makes a token with some or all of the policies of the token in use. It is revoked together with that one,
-unless -orphan parts them.
+Creates a child of the token in use, with some or all of its policies. Revoking the parent revokes the child too,
+unless you pass -orphan.
 
     $ {cmd} -policy=app -ttl=1h`,
 		setup: func(f *flag.FlagSet) action {
@@ -46,20 +46,20 @@ type tokenCreate struct {
 }
 
 func (t *tokenCreate) declare(f *flag.FlagSet) {
-	f.StringVar(&t.id, "id", "", "The token itself. The default is one made by the server, which is safer.")
+	f.StringVar(&t.id, "id", "", "The token itself. The default is a random one, which is safer.")
 	f.StringVar(&t.displayName, "display-name", "", "Name that the audit log shows for it.")
-	f.Var(&t.lifetime, "ttl", "How long it lasts unless it is renewed.")
-	f.Var(&t.explicitMax, "explicit-max-ttl", "How long it lasts at most, whatever the server's maximum becomes.")
-	f.Var(&t.period, "period", "Make it last for this long after every renewal, with no end to the renewals.")
+	f.Var(&t.lifetime, "ttl", "Initial lifetime of the token.")
+	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on its lifetime, renewals included.")
+	f.Var(&t.period, "period", "Create a periodic token: each renewal resets its TTL to this, without a maximum.")
 	f.BoolVar(&t.renewable, "renewable", true, "Allow its renewal.")
 	f.BoolVar(&t.orphan, "orphan", false, "Give it no parent, so that it outlives the token in use.")
 	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Leave the policy \"default\" out.")
-	f.IntVar(&t.uses, "use-limit", 0, "How many requests it is good for. 0 is no limit.")
-	f.StringVar(&t.role, "role", "", "Token role to make it with.")
+	f.IntVar(&t.uses, "use-limit", 0, "Number of requests it is valid for. 0 is no limit.")
+	f.StringVar(&t.role, "role", "", "Token role to create it with.")
 	f.StringVar(&t.kind, "type", "service", "Type of the token: \"service\" or \"batch\".")
 	f.Var(&t.metadata, "metadata", "`key=value` that is kept with it and shown in the audit log. May be given more than once.")
 	f.Var(&t.policies, "policy", "Policy for it. May be given more than once.")
-	f.StringVar(&t.entityAlias, "entity-alias", "", "Alias of the entity it stands for. Only with -role.")
+	f.StringVar(&t.entityAlias, "entity-alias", "", "Entity alias to attach it to. Only with -role.")
 }
 
 func (t *tokenCreate) run(ctx context.Context, c *call, client *api.Client) error {
@@ -96,9 +96,9 @@ func (t *tokenCreate) run(ctx context.Context, c *call, client *api.Client) erro
 
 func tokenLookupCommand() *command {
 	return &command{
-		name: "lookup", synopsis: "Display information about a token",
+		name: "lookup", synopsis: "Print a token's policies and TTL",
 		usage: "[options] [TOKEN | ACCESSOR]", max: 1, output: fielded,
-		help: "Prints what the server knows of a token: the one in use, or the one given.",
+		help: "Prints the details of the given token, or of the token in use.",
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
 			f.BoolVar(&accessor, "accessor", false, "Take the argument as an accessor.")
@@ -130,7 +130,7 @@ func tokenLookupCommand() *command {
 func (c *call) tokenArg(ctx context.Context, accessor bool) (string, error) {
 	if len(c.args) == 0 {
 		if accessor {
-			return "", usagef("Not enough arguments with -accessor (expected 1, got 0)")
+			return "", usagef("-accessor needs the accessor as an argument")
 		}
 		return "", nil
 	}
@@ -139,15 +139,16 @@ func (c *call) tokenArg(ctx context.Context, accessor bool) (string, error) {
 
 func tokenRenewCommand() *command {
 	return &command{
-		name: "renew", synopsis: "Renew a token lease",
+		name: "renew", synopsis: "Extend a token's TTL",
 		usage: "[options] [TOKEN]", max: 1, output: fielded,
-		help: "Renews a token, if it is renewable: the one in use, or the one given.",
+		help: "Renews the given token, or the token in use, up to its maximum TTL.",
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
 			var increment ttl
 			f.BoolVar(&accessor, "accessor", false, "Take the argument as an accessor.")
-			f.Var(&increment, "increment", "How much longer to ask for. The server may grant less. The short form is -i.")
+			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
+			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is renewed anyway.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				token, err := c.tokenArg(ctx, accessor)
 				if err != nil {
@@ -166,6 +167,10 @@ func tokenRenewCommand() *command {
 				if err != nil {
 					return apiError("Error renewing token", err)
 				}
+				if *mustFulfil && secret != nil && secret.Auth != nil && secret.Auth.LeaseDuration < seconds {
+					return usagef("The token was renewed for %s only, not for %s: log in again for a token that lasts longer",
+						humanSeconds(secret.Auth.LeaseDuration), humanSeconds(seconds))
+				}
 				return c.printSecret(secret)
 			}).action()
 		},
@@ -174,11 +179,11 @@ func tokenRenewCommand() *command {
 
 func tokenRevokeCommand() *command {
 	return &command{
-		name: "revoke", synopsis: "Revoke a token and its children",
+		name: "revoke", synopsis: "Revoke a token, with its children and leases",
 		usage: "[options] [TOKEN | ACCESSOR]", max: 1, output: plain,
 		help: `
-Revokes a token, the tokens made with it, and all they were lent. -mode=orphan spares the tokens made with it;
--mode=path revokes the tokens made at a path such as auth/userpass/login/ada.`,
+Revokes a token, its child tokens, and all their leases. -mode=orphan keeps the children. -mode=path revokes
+the tokens that were issued at a path, such as auth/userpass/login/ada.`,
 		setup: func(f *flag.FlagSet) action {
 			var accessor, self bool
 			var mode string
@@ -195,15 +200,15 @@ Revokes a token, the tokens made with it, and all they were lent. -mode=orphan s
 func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, self bool, mode string) error {
 	switch {
 	case self && len(c.args) > 0:
-		return usagef("Too many arguments with -self (expected 0, got %d)", len(c.args))
+		return usagef("-self revokes the token in use: leave out either -self or the argument")
 	case !self && len(c.args) == 0:
-		return usagef("Not enough arguments (expected 1 or -self, got 0)")
+		return usagef("Name the token to revoke, or pass -self to revoke the one in use")
 	case self && accessor:
-		return usagef("Cannot use -self with -accessor")
+		return usagef("-self and -accessor name different tokens: pass one of them")
 	case self && mode != "":
-		return usagef("Cannot use -self with -mode")
+		return usagef("-mode needs the token or path as an argument: leave out -self")
 	case accessor && mode != "":
-		return usagef("Cannot use -accessor with -mode")
+		return usagef("-mode needs the token or path as an argument: leave out -accessor")
 	case mode != "" && mode != "orphan" && mode != "path":
 		return usagef("Invalid mode: %s (valid: orphan, path)", mode)
 	}
@@ -227,13 +232,13 @@ func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, 
 	if err != nil {
 		return apiError("Error revoking token", err)
 	}
-	c.println("Success! Revoked token (if it existed)")
+	c.println("Success! Revoked the token, unless it was already gone.")
 	return nil
 }
 
 func tokenCapabilitiesCommand() *command {
 	return &command{
-		name: "capabilities", synopsis: "Print capabilities of a token on a path",
+		name: "capabilities", synopsis: "Show what a token may do on a path",
 		usage: "[options] [TOKEN | ACCESSOR] PATH", min: 1, max: 2, output: formatted,
 		help: `
 Prints what a token may do on a path: the one in use, or the one given.
@@ -248,7 +253,7 @@ Prints what a token may do on a path: the one in use, or the one given.
 				var err error
 				switch {
 				case accessor && len(c.args) < 2:
-					return usagef("Not enough arguments with -accessor (expected 2, got 1)")
+					return usagef("-accessor needs two arguments: the accessor, then the path")
 				case accessor:
 					capabilities, err = client.Sys().CapabilitiesAccessorWithContext(ctx, c.args[0], path)
 				case len(c.args) == 2:

@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/hcl"
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // tokenKeeper keeps the token between commands.
@@ -45,15 +47,19 @@ func (c *call) tokenKeeper() (tokenKeeper, error) {
 
 // configuredHelper reads token_helper from the CLI's own configuration, which need not exist.
 func configuredHelper(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	if err != nil {
 		return "", usagef("Error reading %s: %w", path, err)
 	}
+	text, err := usertext.Decode(content)
+	if err != nil {
+		return "", usagef("Error reading %s: %w", path, err)
+	}
 	var config map[string]any
-	if err := hcl.Decode(&config, string(text)); err != nil {
+	if err := hcl.Decode(&config, usertext.Lines(text)); err != nil {
 		return "", usagef("Error reading %s: %w", path, err)
 	}
 	helper, _ := config["token_helper"].(string)

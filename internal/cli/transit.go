@@ -17,8 +17,8 @@ import (
 
 func transitGroup() *command {
 	return &command{
-		name: "transit", synopsis: "Interact with the transit secrets engine",
-		help: "Brings keys of your own into a transit engine, wrapped on the way.",
+		name: "transit", synopsis: "Import keys into a transit engine",
+		help: "Imports your own keys into a transit engine. They are encrypted before they leave this machine.",
 		sub: []*command{
 			transitImportCommand("import", "import", "Import a key into transit", `
 Imports a key under a new name: PATH is MOUNT/keys/NAME. KEY is the base64 of a raw symmetric key, or of a private
@@ -60,7 +60,7 @@ func importKey(ctx context.Context, c *call, client *api.Client, endpoint string
 			return usagef("%s cannot be given: this command makes it", field)
 		}
 	}
-	parser := kvParser{stdin: c.Stdin}
+	parser := kvParser{stdin: c.Stdin, isSecret: func() bool { return false }} // base64 survives a conversion
 	encoded, err := parser.value("KEY", c.args[1])
 	if err != nil {
 		return usagef("Failed to read KEY: %w", err)
@@ -70,22 +70,20 @@ func importKey(ctx context.Context, c *call, client *api.Client, endpoint string
 		return usagef("KEY must be the base64 of a key; for one in a file, write @ and the file's name")
 	}
 	defer clear(key)
-	c.println("Retrieving transit wrapping key.")
+	c.alsoNeeds(path+"/"+endpoint, "create", "update")
 	to, err := wrappingKey(ctx, client, mount)
 	if err != nil {
 		return apiError("Error reading "+mount+"/wrapping_key", err)
 	}
-	c.println("Wrapping source key with ephemeral key.\nEncrypting ephemeral key with transit wrapping key.")
 	box, err := keywrap.Seal(to, sha256.New, key)
 	if err != nil {
 		return usagef("Failed to wrap the key: %w", err)
 	}
 	data["ciphertext"], data["hash_function"] = base64.StdEncoding.EncodeToString(box), "SHA256"
-	c.println("Submitting wrapped key to Vault transit.")
 	if _, err := client.Logical().WriteWithContext(ctx, path+"/"+endpoint, data); err != nil {
 		return apiError("Error importing "+path, err)
 	}
-	c.println("Success!")
+	c.success("Imported the key into: %s", path)
 	return nil
 }
 

@@ -44,8 +44,7 @@ func TestTransitImport(t *testing.T) {
 		term := newTerminal(t, server)
 		term.stdin = c.stdin
 		got := term.run("transit", c.command, "my/transit/keys/app", c.key, "type=aes256-gcm96")
-		const want = "Retrieving transit wrapping key.\nWrapping source key with ephemeral key.\nEncrypting ephemeral key with transit wrapping key.\n" +
-			"Submitting wrapped key to Vault transit.\nSuccess!\n"
+		const want = "Success! Imported the key into: my/transit/keys/app\n"
 		if got.code != 0 || got.stdout != want || got.stderr != "" {
 			t.Fatalf("%v: %+v", c, got)
 		}
@@ -74,7 +73,7 @@ func TestTransitImportErrors(t *testing.T) {
 		{[]string{"transit/keys/app", "@/does/not/exist"}, 1, "Failed to read KEY"},
 		{[]string{"transit/keys/app", "AAAA", "ciphertext=x"}, 1, "ciphertext cannot be given"},
 		{[]string{"transit/keys/app", "AAAA"}, 2, "there is no transit engine"},
-		{[]string{"transit/keys/app"}, 1, "Not enough arguments"},
+		{[]string{"transit/keys/app"}, 1, "An argument is missing"},
 	} {
 		got := newTerminal(t, serve(t, nil)).run(append([]string{"transit", "import"}, c.args...)...)
 		if got.code != c.code || !strings.Contains(got.stderr, c.want) || strings.Contains(got.stderr, "s3cret") {

@@ -9,11 +9,11 @@ import (
 
 func unwrapCommand() *command {
 	return &command{
-		name: "unwrap", synopsis: "Unwrap a wrapped secret",
+		name: "unwrap", synopsis: "Redeem a wrapping token",
 		usage: "[options] [TOKEN]", min: 0, max: 1, output: fielded,
 		help: `
-Prints what a wrapping token stands for, which is then gone. Without an argument the token in use is the wrapping
-token. With one, no other token is needed:
+Prints the response that a wrapping token holds. This works once. Without an argument, the token in use is the
+wrapping token. With one, no other token is needed:
 
     $ {program} kv get -wrap-ttl=5m -field=wrapping_token secret/app
     $ {cmd} hvs.CAES...`,

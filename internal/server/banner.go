@@ -46,7 +46,7 @@ func Banner(w io.Writer, c *Config, dev bool) {
 	for _, line := range lines {
 		fmt.Fprintf(w, "%*s: %s\n", width, line[0], line[1])
 	}
-	fmt.Fprint(w, "\n==> Strongroom server started! Log data will stream in below:\n\n")
+	fmt.Fprint(w, "\n==> Strongroom server started! Its log follows.\n\n")
 }
 
 // String describes l for the banner.
@@ -95,12 +95,12 @@ func environmentNames() []string {
 
 // DevBanner shows how to reach a development server, with its only key share and its root token.
 func DevBanner(w io.Writer, o Options, unsealKey, rootToken string) {
-	fmt.Fprint(w, "WARNING! This is a development server: it keeps everything in memory, starts\nunsealed with one key, and prints its root token. Never put a secret of worth in it.\n\n")
+	fmt.Fprint(w, "WARNING! This is a development server: it keeps everything in memory, starts\nunsealed with one key, and prints its root token. Never store a real secret in it.\n\n")
 	fmt.Fprintf(w, "To use it from another terminal:\n\n    $ export VAULT_ADDR='%s'\n", o.devURL())
 	if o.DevTLS {
 		fmt.Fprintf(w, "    $ export VAULT_CACERT='%s'\n", filepath.Join(o.DevTLSCertDir, devCAFile))
 	}
-	fmt.Fprint(w, "\nThe key unseals it again after a seal; the token logs in.\n\n")
+	fmt.Fprint(w, "\nLog in with the token below. You need the key only if you seal the server.\n\n")
 	fmt.Fprintf(w, "Unseal Key: %s\nRoot Token: %s\n\n", unsealKey, rootToken)
 	fmt.Fprint(w, "Do not run development mode in production!\n\n")
 }

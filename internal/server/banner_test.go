@@ -42,7 +42,7 @@ func TestBanner(t *testing.T) {
 			column = at
 		}
 	}
-	for _, want := range []string{"==> Strongroom server configuration:\n", "==> Strongroom server started! Log data will stream in below:\n", "SOME_PASSWORD",
+	for _, want := range []string{"==> Strongroom server configuration:\n", "==> Strongroom server started! Its log follows.\n", "SOME_PASSWORD",
 		`Listener 2: tcp (addr: "127.0.0.1:8300", cluster address: "127.0.0.1:8301", max_request_duration: "1m30s", max_request_size: "33554432", tls: "disabled")`,
 		"Storage: raft (HA available)"} {
 		if !strings.Contains(text, want) {

@@ -119,16 +119,13 @@ Unseal Key 5: {b64}
 
 Initial Root Token: {root}
 
-Vault initialized with 5 key shares and a key threshold of 3. Please securely
-distribute the key shares printed above. When the Vault is re-sealed,
-restarted, or stopped, you must supply at least 3 of these keys to unseal it
-before it can start servicing requests.
+Save these now: they are shown only once. Give each share to a different person.
 
-Vault does not store the generated root key. Without at least 3 keys to
-reconstruct the root key, Vault will remain permanently sealed!
+The server is sealed, and is sealed again after every restart. Unsealing takes
+3 of the 5 shares. With fewer than 3 left, nobody can ever decrypt the data.
 
-It is possible to generate new unseal keys, provided you have a quorum of
-existing unseal keys shares. See "vault operator rekey" for more information.
+Next, run "vault operator unseal" with one share at a time, then "vault login".
+To replace the shares later, run "vault operator rekey".
 `},
 		{run: "vault operator init", code: 2, stderr: `Error initializing: Error making API request.
 
@@ -155,9 +152,8 @@ Code: 403. Errors:
 	* permission denied
 	* invalid token
 {rest}`},
-		{run: `vault login "$(sed -n 's/^Initial Root Token: //p' init.txt)" | head -3`, stdout: `Success! You are now authenticated. The token information displayed below
-is already stored in the token helper. You do NOT need to run "vault login"
-again. Future Vault requests will automatically use this token.
+		{run: `vault login "$(sed -n 's/^Initial Root Token: //p' init.txt)" | head -2`, stdout: `Success! You are now authenticated.
+The token below is saved. Later commands use it until it expires.
 `},
 		{run: "vault operator seal", stdout: "Success! Vault is sealed.\n"},
 		{run: "vault kv get secret/a", code: 2, stderr: `{any}Error making API request.

@@ -25,9 +25,9 @@ func TestCommandsAroundTheServer(t *testing.T) {
 		{run: in + "vault plugin list -detailed secret", stdout: "Name{any}Version{any}Container{any}Deprecation Status\n{rest}kv {any}n/a {any}false {any}supported\n{rest}"},
 		{run: in + "vault auth enable -path=people userpass", stdout: "Success! Enabled userpass auth method at: people/\n"},
 		{run: in + "vault auth help people/", stdout: "Usage: vault login -method=userpass username=NAME [password=PASSWORD]\n{rest}"},
-		{run: in + "vault auth move people users", stdout: "Started moving auth method auth/people/ to auth/users/, with migration ID {uuid}\n" +
-			"Success! Finished moving auth method auth/people/ to auth/users/, with migration ID {uuid}\n"},
-		{run: in + "vault read secret/none", stderr: "WARNING! The following warnings were returned from Vault:\n\n  * Invalid path for a versioned K/V secrets engine.{rest}"},
+		{run: in + "vault auth move people users", stdout: "Moving auth method auth/people/ to auth/users/ (migration ID {uuid})\n" +
+			"Success! Moved auth method auth/people/ to auth/users/. Update the policies that name the old path.\n"},
+		{run: in + "vault read secret/none", stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine.{rest}"},
 		{run: in + "vault kv put -mount=secret a/1 k=v >/dev/null && vault kv put -mount=secret a/2 k=v >/dev/null && vault kv put -mount=secret b k=v >/dev/null"},
 		{run: in + "vault kv list -after=a/ -mount=secret", stdout: "Keys\n----\nb\n"},
 		{run: in + "vault kv list -limit=1 -mount=secret", stdout: "Keys\n----\na/\n"},
@@ -35,7 +35,7 @@ func TestCommandsAroundTheServer(t *testing.T) {
 		{run: in + "COMP_LINE='vault kv get secret/a/' vault", stdout: "secret/a/1\nsecret/a/2\n"},
 		{run: in + "vault -autocomplete-install && grep -c 'complete -C .* vault$' .bashrc", stdout: "1\n"},
 		{run: "vault transform -config=x", code: 1, stderr: "\"vault transform\" is a Vault command that this release does not have yet.\n"},
-		{run: in + "vault token create -format=raw", code: 1, stdout: "", stderr: "This command does not support the -format=raw option.\n"},
+		{run: in + "vault token create -format=raw", code: 1, stdout: "", stderr: "Only \"vault read\" prints -format=raw: use table, json or yaml.\n"},
 		{run: in + "vault operator members | tail -n 1", stdout: "{any}    " + s.addr + "    n/a                true {any}\n"},
 		// The development server has kept its token in the file; with a helper there, nothing else does.
 		{run: "echo 'token_helper = \"'$HOME/helper'\"' >.vault && rm .vault-token && vault login -no-print root && cat kept && ls .vault-token", code: 2, stdout: "root", stderr: "ls: {rest}"},

@@ -97,12 +97,12 @@ func TestCommandsOfFirstContact(t *testing.T) {
 	const in = "export VAULT_TOKEN=root; "
 	s.runSteps(t, []step{
 		{run: "vault version", stdout: "Vault v1.21.0 (Strongroom v{any}\n"},
-		{run: in + "vault kv put secret/b v=@cert.der", code: 1, stderr: "Failed to parse K=V data: v=@cert.der: {any}base64 -w0{any}\n"},
-		{run: in + "vault kv put secret/b v=@latin1.json", code: 1, stderr: "Failed to parse K=V data: v=@latin1.json: line 2 is not UTF-8{any}\n"},
-		{run: in + "vault kv put secret/b @latin1.json", code: 1, stderr: "Failed to parse K=V data: latin1.json cannot be used: line 2 is not UTF-8{any}\n"},
-		{run: in + "vault kv put secret/b v=$(printf 'w\\366rd')", code: 1, stderr: "Failed to parse K=V data: {any}not UTF-8{any}\n"},
-		{run: in + "vault kv put secret/b @comment.json", code: 1, stderr: "Failed to parse K=V data: comment.json cannot be used: line 2: not JSON: JSON has no comments: remove it\n"},
-		{run: in + "vault kv put secret/b @empty", code: 1, stderr: "Failed to parse K=V data: empty cannot be used: it is empty{any}\n"},
+		{run: in + "vault kv put secret/b v=@cert.der", code: 1, stderr: "Cannot read the data: v=@cert.der: {any}base64 -w0{any}\n"},
+		{run: in + "vault kv put secret/b v=@latin1.json", code: 1, stderr: "Cannot read the data: v=@latin1.json: line 2 is not UTF-8{any}\n"},
+		{run: in + "vault kv put secret/b @latin1.json", code: 1, stderr: "Cannot read the data: latin1.json cannot be used: line 2 is not UTF-8{any}\n"},
+		{run: in + "vault kv put secret/b v=$(printf 'w\\366rd')", code: 1, stderr: "Cannot read the data: {any}not UTF-8{any}\n"},
+		{run: in + "vault kv put secret/b @comment.json", code: 1, stderr: "Cannot read the data: comment.json cannot be used: line 2: not JSON: JSON has no comments: remove it\n"},
+		{run: in + "vault kv put secret/b @empty", code: 1, stderr: "Cannot read the data: empty cannot be used: it is empty{any}\n"},
 		{run: in + "vault kv put secret/b @mark.json >/dev/null && vault kv get -field=k secret/b", stdout: "é"},
 		{run: in + "vault kv put secret/b - <utf16.json >/dev/null && vault kv get -field=k secret/b", stdout: "1"},
 		{run: in + "vault kv put secret/s/../t v=1 | head -3", stdout: "= Secret Path =\nsecret/data/t\n\n"},
@@ -117,11 +117,11 @@ func TestCommandsOfFirstContact(t *testing.T) {
 		{run: in + "vault auth enable userpass >/dev/null && vault write auth/userpass/users/ada password=x >/dev/null && for i in 1 2 3 4 5 6; do vault login -method=userpass username=AdA password=no; done 2>&1 | grep -c denied", stdout: "{any}\n"},
 		{run: in + "vault write -f sys/locked-users/$(vault auth list -format=json | sed -n 's/.*\"accessor\": \"\\(auth_userpass[^\"]*\\)\".*/\\1/p')/unlock/Ada && unset VAULT_TOKEN && vault login -no-print -method=userpass username=ada password=x", stdout: "Success! Data written to: {any}\n"},
 		{run: in + "vault namespace create team >/dev/null && vault namespace delete team >/dev/null && vault namespace create team >/dev/null"},
-		{run: in + "export VAULT_TOKEN=$(vault token create -namespace=team -policy=default -field=token) && vault token lookup -format=json | grep -o team && vault token renew >/dev/null && vault token revoke -self", stdout: "team\nSuccess! Revoked token (if it existed)\n"},
+		{run: in + "export VAULT_TOKEN=$(vault token create -namespace=team -policy=default -field=token) && vault token lookup -format=json | grep -o team && vault token renew >/dev/null && vault token revoke -self", stdout: "team\nSuccess! Revoked the token, unless it was already gone.\n"},
 		{run: in + "vault secrets enable pki >/dev/null && vault write -field=certificate pki/root/generate/internal common_name=root ttl=100h >/dev/null && vault write pki/roles/any allow_any_name=true enforce_hostnames=false >/dev/null && " +
 			"vault write -field=serial_number pki/issue/any common_name='Some Body' ttl=1h | wc -l", stdout: "0\n"},
 		{run: in + "vault write pki/roles/leased allow_any_name=true generate_lease=true >/dev/null && id=$(vault write -field=lease_id pki/issue/leased common_name=a.test ttl=1h) && vault lease revoke $id && vault list sys/leases/lookup/pki/issue", code: 2,
-			stdout: "All revocation operations queued successfully!\n", stderr: "No value found at sys/leases/lookup/pki/issue\n"},
+			stdout: "Success! The server accepted the revocation. To wait for it to finish, pass -sync.\n", stderr: "No value found at sys/leases/lookup/pki/issue\n"},
 		{run: in + "vault secrets enable -path=inter pki >/dev/null && vault write -field=csr inter/intermediate/generate/internal common_name=inter.test >x.csr && vault write -format=json pki/root/sign-intermediate csr=@x.csr ttl=50h >signed.json && " +
 			"grep -c 'BEGIN CERTIFICATE' signed.json", stdout: "4\n"},
 		{run: in + "vault secrets enable transit >/dev/null && vault write -f transit/keys/k >/dev/null && vault write -f transit/keys/k/rotate >/dev/null && echo '{\"key_version\":1,\"batch_input\":[{\"plaintext\":\"YQ==\"}]}' | vault write -format=json transit/encrypt/k - | grep -c vault:v1:", stdout: "1\n"},

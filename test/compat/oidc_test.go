@@ -101,7 +101,7 @@ func TestOIDCLogin(t *testing.T) {
 	home := t.TempDir()
 	standby := c.Nodes[1].Addr
 	page, out, complaint, code := loginByBrowser(t, p, standby, home, "port="+port)
-	if code != 0 || !strings.Contains(page, "Signed in via your OIDC provider") || !strings.Contains(out, "You are now authenticated") || !strings.Contains(out, `["operate"]`) {
+	if code != 0 || !strings.Contains(page, "You are logged in") || !strings.Contains(out, "You are now authenticated") || !strings.Contains(out, `["operate"]`) {
 		t.Fatalf("login: %d\n%s\n%s\npage: %s", code, out, complaint, page)
 	}
 	info, err := os.Stat(filepath.Join(home, ".vault-token"))

@@ -46,6 +46,9 @@ func TestSSH(t *testing.T) {
 	h.write("host-cert.pub", signed.Data["signed_key"].(string))
 	h.write("authority.pub", must[*api.Secret](t)(root.Logical().Read("ssh/config/ca")).Data["public_key"].(string))
 	h.keygen("me")
+	if err := os.WriteFile(h.path("wrapper"), []byte("#!/bin/sh\necho wrapped >&2\nexec ssh \"$@\"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	h.start()
 
 	byKey := "-mode=ca -role=ca -private-key-path=" + h.path("me")
@@ -55,6 +58,9 @@ func TestSSH(t *testing.T) {
 		{what: "a signed key", args: byKey + trusting, then: "echo in", stdout: "in\n"},
 		{what: "the code of a command", args: byKey + trusting, then: "exit 7", code: 7},
 		{what: "a host that the authority does not sign for", args: byKey + trusting + " -host-key-hostnames=*.example.com", then: "echo in", code: 255, stderr: "Host key verification failed"},
+		{what: "another ssh", args: byKey + trusting + " -ssh-executable=" + h.path("wrapper"), then: "echo in", stdout: "in\n", stderr: "wrapped"},
+		{what: "an ssh that is missing", args: byKey + " -ssh-executable=" + h.path("none"), code: 1, stderr: "Cannot run ssh"},
+		{what: "a certificate for another user only", args: byKey + trusting + " -valid-principals=other", code: 255, stderr: "Permission denied"},
 		{what: "a one-time password", args: byPassword + "accept-new", then: "echo in", stdout: "in\n"},
 		{what: "a host that is known by now", args: byPassword + "yes", then: "echo in", stdout: "in\n"},
 		{what: "a role that there is not", args: "-mode=ca -role=none -private-key-path=" + h.path("me"), code: 2, stderr: "unknown role: none"},

@@ -72,7 +72,7 @@ func TestTLSReload(t *testing.T) {
 	}
 	shows(1)
 	s.runSteps(t, []step{
-		{run: "vault status", code: 1, stderr: "Error checking seal status: {any}certificate signed by unknown authority\n\nThe server's certificate is not signed by an authority this machine knows: name its CA with -ca-cert or VAULT_CACERT.\n"},
+		{run: "vault status", code: 1, stderr: "Error checking seal status: {any}certificate signed by unknown authority\n\nThe server's certificate is not signed by a CA that this machine trusts: name its CA with -ca-cert or VAULT_CACERT.\n"},
 		{run: "VAULT_CACERT=" + filepath.Join(dir, "cert.pem") + " vault status >/dev/null", code: 2},
 		{run: "VAULT_ADDR=http://" + addr + " vault status", code: 1, stderr: "{rest}"},
 	})

@@ -128,10 +128,10 @@ deny
 1200
 1
 Success! Revoked lease: {any}
-All revocation operations queued successfully!
-Success! Force revoked any leases with prefix: auth/token/create
+Success! The server accepted the revocation. To wait for it to finish, pass -sync.
+Success! Dropped all leases under: auth/token/create
 gone
-Success! Revoked token (if it existed)
+Success! Revoked the token, unless it was already gone.
 `
 	if code != 0 || !matches(want, out) {
 		t.Errorf("exit code %d\n%s\nwant\n%s\n%s", code, out, want, errs)

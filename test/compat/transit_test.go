@@ -158,7 +158,7 @@ vault read -field=keys -format=json transit/export/encryption-key/mine
 vault write -field=ciphertext transit/encrypt/mine plaintext=YQ== key_version=1 > $HOME/ciphertext
 vault write transit/restore/copy backup=$(vault read -field=backup transit/backup/mine)
 vault write -field=plaintext transit/decrypt/copy ciphertext=@$HOME/ciphertext`)
-	if code != 0 || strings.Count(out, key) != 2 || !strings.Contains(out, "Submitting wrapped key to Vault transit.\nSuccess!\n") || !strings.HasSuffix(strings.TrimSpace(out), "YQ==") {
+	if code != 0 || strings.Count(out, key) != 2 || !strings.Contains(out, "Success! Imported the key into: transit/keys/mine\n") || !strings.HasSuffix(strings.TrimSpace(out), "YQ==") {
 		t.Errorf("code %d\n%s\n%s", code, out, stderr)
 	}
 }

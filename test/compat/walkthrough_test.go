@@ -76,8 +76,8 @@ Code: 400. Errors:
 		{run: "vault delete auth/kubernetes/role/longhorn-role", stdout: "Success! Data deleted (if it existed) at: auth/kubernetes/role/longhorn-role\n"},
 		{run: "vault list auth/kubernetes/role", code: 2, stderr: "No value found at auth/kubernetes/role\n"},
 		{run: "vault policy delete longhorn-r2-policy", stdout: "Success! Deleted policy: longhorn-r2-policy\n"},
-		{run: "vault auth disable kubernetes", stdout: "Success! Disabled the auth method (if it existed) at: kubernetes/\n"},
-		{run: "vault secrets disable secret", stdout: "Success! Disabled the secrets engine (if it existed) at: secret/\n"},
+		{run: "vault auth disable kubernetes", stdout: "Success! No auth method is enabled any more at: kubernetes/\n"},
+		{run: "vault secrets disable secret", stdout: "Success! No secrets engine is enabled any more at: secret/\n"},
 	})
 }
 
@@ -212,7 +212,7 @@ Code: 403. Errors:
 * preflight capability check returned 403, please ensure client's policies grant access to path "secret/folder/x/"
 `},
 		{run: "vault no-such-command", code: 127, stderr: "{any}Unknown command: vault no-such-command{rest}"},
-		{run: "vault kv get", code: 1, stderr: "Not enough arguments (expected 1, got 0)\n"},
+		{run: "vault kv get", code: 1, stderr: "An argument is missing. Usage: vault kv get [options] KEY\n"},
 		{run: "VAULT_ADDR=http://127.0.0.1:1 vault status", code: 1, stderr: `Error checking seal status: Get "http://127.0.0.1:1/v1/sys/seal-status": dial tcp 127.0.0.1:1: connect: connection refused
 
 Nothing listens there: start the server, or give its address with -address or VAULT_ADDR.

@@ -1,0 +1,135 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// described reports whether err stands for a request that -output-curl-string or -output-policy kept from being sent.
+func described(err error) bool {
+	var curl *api.OutputStringError
+	var policy *api.OutputPolicyError
+	return errors.As(err, &curl) || errors.As(err, &policy)
+}
+
+// describe prints the request that err stands for. It returns any other error unchanged.
+func (c *call) describe(ctx context.Context, err error) error {
+	var text string
+	if curl, ok := errors.AsType[*api.OutputStringError](err); ok {
+		text, err = c.curlCommand(curl)
+	} else if policy, ok := errors.AsType[*api.OutputPolicyError](err); ok {
+		text, err = c.policyFor(ctx, policy)
+	} else {
+		return err
+	}
+	if err != nil {
+		return usagef("Error describing the request: %w", err)
+	}
+	c.println(text)
+	return nil
+}
+
+// curlCommand is a shell line that sends the request. The client library's own leaves "&" in the URL and "$" in headers unquoted.
+func (c *call) curlCommand(r *api.OutputStringError) (string, error) {
+	body, err := r.BodyBytes()
+	if err != nil {
+		return "", err
+	}
+	words, tls := []string{"curl"}, c.options.tls
+	if tls.Insecure {
+		words = append(words, "--insecure")
+	}
+	if r.Method != http.MethodGet {
+		words = append(words, "-X", r.Method)
+	}
+	for _, file := range [][2]string{{"--cacert", tls.CACert}, {"--capath", tls.CAPath}, {"--cert", tls.ClientCert}, {"--key", tls.ClientKey}} {
+		if file[1] != "" {
+			words = append(words, file[0], singleQuoted(file[1]))
+		}
+	}
+	for _, name := range sortedKeys(r.Header) {
+		for _, value := range r.Header[name] {
+			switch line := name + ": " + value; {
+			case name == api.AuthHeaderName:
+				words = append(words, "-H", `"`+name+`: $(vault print token)"`)
+			case strings.ContainsAny(line, "\"$`\\!"):
+				words = append(words, "-H", singleQuoted(line))
+			default:
+				words = append(words, "-H", `"`+line+`"`)
+			}
+		}
+	}
+	if c.upload != "" {
+		words = append(words, "--data-binary", singleQuoted("@"+c.upload))
+	} else if len(body) > 0 {
+		words = append(words, "-d", singleQuoted(string(body)))
+	}
+	url := r.URL.String()
+	if strings.ContainsAny(url, "&;$()'*![]") {
+		url = singleQuoted(url)
+	}
+	return strings.Join(append(words, url), " "), nil
+}
+
+func singleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'"'"'`) + "'" }
+
+// policyRule is one path block of a policy.
+type policyRule struct {
+	path         string
+	capabilities []string
+}
+
+func (r policyRule) String() string {
+	return fmt.Sprintf("path %q {\n  capabilities = [\"%s\"]\n}", r.path, strings.Join(r.capabilities, `", "`))
+}
+
+// alsoNeeds records a later request of this command for -output-policy, which stops at the first request.
+func (c *call) alsoNeeds(path string, capabilities ...string) {
+	c.laterRules = append(c.laterRules, policyRule{path, capabilities})
+}
+
+var (
+	// libraryRule reads the policy of the client library, which exports neither the path nor the method.
+	libraryRule = regexp.MustCompile(`(?s)^path "(.*)" \{\n  capabilities = \["(.*)"\]\n\}$`)
+	// sudoPaths need sudo on this server and are missing from the client library's list.
+	sudoPaths = regexp.MustCompile(`^sys/(pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-force|-import)?|cluster-ca/rotate)|rotate/.+|rekey.*|generate-root.*)$`)
+	// pkiSudoPaths need sudo on a PKI engine. The client library knows them only for an engine at pki/.
+	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
+)
+
+// policyFor returns the policy that the command needs.
+func (c *call) policyFor(ctx context.Context, request *api.OutputPolicyError) (string, error) {
+	text, err := request.HCLString()
+	match := libraryRule.FindStringSubmatch(text)
+	if err != nil || match == nil {
+		return text, err
+	}
+	first := policyRule{match[1], strings.Split(match[2], `", "`)}
+	if !slices.Contains(first.capabilities, "sudo") && c.needsSudo(ctx, first.path) {
+		first.capabilities = append(first.capabilities, "sudo")
+	}
+	var later strings.Builder
+	for _, rule := range c.laterRules {
+		if rule.path == first.path {
+			first.capabilities = append(first.capabilities, rule.capabilities...)
+		} else {
+			later.WriteString("\n" + rule.String())
+		}
+	}
+	return first.String() + later.String(), nil
+}
+
+func (c *call) needsSudo(ctx context.Context, path string) bool {
+	if !pkiSudoPaths.MatchString(path) {
+		return sudoPaths.MatchString(path)
+	}
+	client, err := c.client()
+	return err == nil && mountType(ctx, client, path) == "pki"
+}

@@ -1,0 +1,58 @@
+package cli
+
+import "flag"
+
+// refusedFlag is a flag of Vault for a feature that this program lacks. Ignoring it would do something else than the user
+// asked for, so a command that gets it fails with the reason. The help does not list it.
+type refusedFlag struct {
+	reason string // the cause and the next step
+	isBool bool
+	set    bool
+}
+
+func refuseString(f *flag.FlagSet, name, reason string) {
+	f.Var(&refusedFlag{reason: reason}, name, "")
+}
+
+func refuseBool(f *flag.FlagSet, name, reason string) {
+	f.Var(&refusedFlag{reason: reason, isBool: true}, name, "")
+}
+
+func (r *refusedFlag) String() string   { return "" }
+func (r *refusedFlag) IsBoolFlag() bool { return r.isBool }
+
+// Set accepts "" and false, which scripts pass when they do not want the feature.
+func (r *refusedFlag) Set(text string) (err error) {
+	r.set = text != ""
+	if r.isBool {
+		r.set, err = parseBool(text)
+	}
+	return err
+}
+
+// checkRefused returns an error if a refused flag is on the command line.
+func checkRefused(flags *flag.FlagSet) (err error) {
+	flags.Visit(func(f *flag.Flag) {
+		if r, ok := f.Value.(*refusedFlag); ok && r.set {
+			err = usagef("Cannot use -%s: %s", f.Name, r.reason)
+		}
+	})
+	return err
+}
+
+func snapshotIDFlag(f *flag.FlagSet) {
+	refuseString(f, "snapshot-id", "the server cannot read from a loaded snapshot. Restore the snapshot on another server, and read it there")
+}
+
+// drTokenFlag is accepted and unused: the request is authorized by the usual token.
+func drTokenFlag(f *flag.FlagSet) {
+	f.String("dr-token", "", "Ignored: it is for DR secondaries of Vault Enterprise.")
+}
+
+// withDRToken is the setup of a command whose only flag is -dr-token.
+func withDRToken(r request) func(*flag.FlagSet) action {
+	return func(f *flag.FlagSet) action {
+		drTokenFlag(f)
+		return r.action()
+	}
+}
