@@ -191,6 +191,8 @@ func TestIssuers(t *testing.T) {
 	if leaf := cert(t, got); len(certs(t, chainText(got))) != 2 || leaf.IssuingCertificateURL[0] != "http://a.test/"+field(first, "issuer_id") {
 		t.Errorf("issued with %v %v", leaf.IssuingCertificateURL, got["ca_chain"])
 	}
+	must(t, m, "PUT issue/old", with("common_name", "one.test", "issuer_ref", first["issuer_id"]))
+	refused(t, m, "PUT issue/old", with("common_name", "one.test", "issuer_ref", "next"), "write to issuer/next/issue/old")
 	refused(t, m, "PATCH issuer/root", with("manual_chain", "next"), "must start with this issuer")
 	refused(t, m, "PATCH issuer/root", with("usage", "everything"), "unknown usage")
 	refused(t, m, "PATCH issuer/root", with("leaf_not_after_behavior", "maybe"), "leaf_not_after_behavior")

@@ -13,6 +13,19 @@ import (
 
 // IssueRoot makes a root token in one batch; raw is that token if it is not empty.
 func IssueRoot(ctx context.Context, store storage.Store, raw string) (secret.Bytes, error) {
+	return issueRoot(ctx, store, raw, "root")
+}
+
+// IssueFirstRoot creates the root token of a new cluster. One from -dev-root-token-id has the display name "token", as in Vault.
+// That name shows in KV metadata, database users and SSH certificates, which people's tests compare.
+func IssueFirstRoot(ctx context.Context, store storage.Store, devID string) (secret.Bytes, error) {
+	if devID != "" {
+		return issueRoot(ctx, store, devID, "token")
+	}
+	return IssueRoot(ctx, store, "")
+}
+
+func issueRoot(ctx context.Context, store storage.Store, raw, displayName string) (secret.Bytes, error) {
 	tokens, err := token.Open(ctx, store, namespace.RootID)
 	if err != nil {
 		return nil, err
@@ -27,7 +40,7 @@ func IssueRoot(ctx context.Context, store storage.Store, raw string) (secret.Byt
 		return nil, errors.New("active: nothing is mounted at auth/token/")
 	}
 	spec := token.Spec{Path: "auth/token/root", NeverExpires: true, Raw: raw}
-	spec.Policies, spec.DisplayName, spec.Mount.UUID = []string{"root"}, "root", e.UUID
+	spec.Policies, spec.DisplayName, spec.Mount.UUID = []string{"root"}, displayName, e.UUID
 	_, root, _, err := tokens.Issue(ctx, tx, spec)
 	if err != nil {
 		return nil, err

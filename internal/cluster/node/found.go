@@ -185,7 +185,7 @@ func (f *founder) fill(ctx context.Context, made *founding, c seal.Config, to re
 	res := &InitResult{Shares: shares, Recovery: c.Auto()}
 	err = f.writeCluster(ctx, made, c, dealt, f.name(), func(inside *storage.Tx) (err error) {
 		if !to.none {
-			res.RootToken, err = active.IssueRoot(ctx, made.Barrier, f.RootToken)
+			res.RootToken, err = active.IssueFirstRoot(ctx, made.Barrier, f.RootToken)
 		}
 		return errors.Join(err, declare.Await(inside))
 	})

@@ -32,7 +32,7 @@ export async function day() {
   await fill(page, { Name: 'reader', 'DB name': 'shop' })
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('button', { name: 'Get credentials' }).click()
-  const user = await page.locator('code').filter({ hasText: /^v-root-reader-/ }).innerText()
+  const user = await page.locator('code').filter({ hasText: /^v-(root|token)-reader-/ }).innerText()
   const lease = await page.locator('code').filter({ hasText: /^database\/creds\/reader\// }).innerText()
   equal((await api('POST', 'sys/leases/lookup', { lease_id: lease })).data.id, lease, 'the lease')
   check((await hidden(page)).length === 20, 'a password of 20 characters')
