@@ -22,7 +22,7 @@ func capabilityRoutes() []engine.Route {
 	can := engine.Answers{engine.Update: engine.TopLevel{Data: map[string][]string{}}}
 	return []engine.Route{
 		{Path: "capabilities-self", Help: "What the calling token may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesSelf)},
-		{Path: "capabilities", Help: "What a token may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.InBody))},
+		{Path: "capabilities", Help: "What a token may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.MustExist))},
 		{Path: "capabilities-accessor", Help: "What the token with an accessor may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.ByAccessor))},
 	}
 }

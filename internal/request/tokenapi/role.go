@@ -2,6 +2,7 @@ package tokenapi
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 
 	"github.com/strongroom/strongroom/auth"
@@ -53,7 +54,7 @@ func readTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		"name": name, "orphan": r.Orphan, "renewable": r.Renewable, "path_suffix": r.PathSuffix,
 		"allowed_policies": auth.Shown(r.AllowedPolicies), "allowed_policies_glob": auth.Shown(r.AllowedPoliciesGlob),
 		"disallowed_policies": auth.Shown(r.DisallowedPolicies), "disallowed_policies_glob": auth.Shown(r.DisallowedPoliciesGlob),
-		"allowed_entity_aliases": auth.Shown(r.AllowedEntityAliases), "token_bound_cidrs": auth.Shown(r.BoundCIDRs),
+		"allowed_entity_aliases": auth.Shown(r.AllowedEntityAliases), "token_bound_cidrs": showCIDRs(r.BoundCIDRs),
 		"explicit_max_ttl": r.ExplicitMaxTTL, "token_explicit_max_ttl": r.ExplicitMaxTTL, "period": r.Period, "token_period": r.Period,
 		"token_no_default_policy": r.NoDefaultPolicy, "token_num_uses": r.NumUses, "token_type": r.Type,
 	}
@@ -64,6 +65,18 @@ func readTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		data["bound_cidrs"] = data["token_bound_cidrs"]
 	}
 	return &engine.Response{Data: data}, nil
+}
+
+// showCIDRs returns networks as Vault shows those of tokens: a single address has no prefix length.
+func showCIDRs(networks []string) []string {
+	shown := make([]string, len(networks))
+	for i, network := range networks {
+		shown[i] = network
+		if p, err := netip.ParsePrefix(network); err == nil && p.IsSingleIP() {
+			shown[i] = p.Addr().String()
+		}
+	}
+	return shown
 }
 
 func writeTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -37,10 +37,10 @@ func Routes() []engine.Route {
 			Read: call.Handle(lookup(inBodyOrCaller)), Write: call.Handle(lookup(inBodyOrCaller))},
 		{Path: "lookup-accessor", Help: "What the token with an accessor is.", Fields: acc, Answers: info, Write: call.Handle(lookup(ByAccessor))},
 		{Path: "renew-self", Help: "Renew the calling token.", Fields: append(own, increment), Answers: login, Write: call.Handle(renew(callingToken))},
-		{Path: "renew", Help: "Renew a token.", Fields: append(tok, increment), Answers: login, Write: call.Handle(renew(mustExist))},
+		{Path: "renew", Help: "Renew a token.", Fields: append(tok, increment), Answers: login, Write: call.Handle(renew(MustExist))},
 		{Path: "renew-accessor", Help: "Renew the token with an accessor.", Fields: append(acc, increment), Answers: login, Write: call.Handle(renew(ByAccessor))},
 		{Path: "revoke-self", Help: "End the calling token and all made with it.", Answers: nothing, Write: call.Handle(revoke(callingToken))},
-		{Path: "revoke", Help: "End a token and all made with it.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(InBody))},
+		{Path: "revoke", Help: "End a token and all made with it.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
 		{Path: "revoke-accessor", Help: "End the token with an accessor and all made with it.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
 		{Path: "revoke-orphan", Help: "End a token but not what was made with it.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
 		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(accessors)},
@@ -52,7 +52,7 @@ func Routes() []engine.Route {
 // Clients match these texts.
 var (
 	errBadToken      error = &engine.Error{Kind: engine.Denied, Text: "bad token"}
-	errTokenNotFound error = &engine.Error{Kind: engine.Invalid, Text: "token not found: it has expired, was revoked, or belongs to another namespace"}
+	errTokenNotFound error = &engine.Error{Kind: engine.Invalid, Text: "invalid token (token not found): it has expired, was revoked, or belongs to another namespace"}
 	errBadAccessor   error = &engine.Error{Kind: engine.Invalid, Text: "invalid accessor"} // on 403, clients would discard their own token
 )
 
@@ -74,20 +74,20 @@ func inBodyOrCaller(ctx context.Context, c *call.Call, req *engine.Request) (*ca
 	if !req.Data.Has("token") {
 		return callingToken(ctx, c, req)
 	}
-	return InBody(ctx, c, req)
+	return inBody(ctx, c, req)
 }
 
-// mustExist is InBody for the routes that report an unknown token with 400.
-func mustExist(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
-	p, t, err := InBody(ctx, c, req)
+// MustExist finds the token in the parameter "token", and reports an unknown one with 400.
+func MustExist(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
+	p, t, err := inBody(ctx, c, req)
 	if err == errBadToken {
 		err = errTokenNotFound
 	}
 	return p, t, err
 }
 
-// InBody finds the token in the parameter "token".
-func InBody(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
+// inBody finds the token in the parameter "token".
+func inBody(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
 	raw := Named(req)
 	if raw == "" {
 		return nil, nil, engine.Invalidf("missing token ID")
@@ -171,7 +171,7 @@ func show(t *token.Token, raw string) map[string]any {
 		out["last_renewal"], out["last_renewal_time"] = t.RenewedAt().UTC().Format(time.RFC3339Nano), t.RenewedAt().Unix()
 	}
 	if len(t.BoundCIDRs) > 0 {
-		out["bound_cidrs"] = t.BoundCIDRs
+		out["bound_cidrs"] = showCIDRs(t.BoundCIDRs)
 	}
 	return out
 }
@@ -226,7 +226,7 @@ func revoke(find Finder) call.Handler {
 }
 
 func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	p, t, err := mustExist(ctx, c, req)
+	p, t, err := MustExist(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
