@@ -66,7 +66,7 @@ func proxyCases() []testCase {
 			steps:  []step{start, note("token"), await200, ask(issue), stop, start, await200, ask(issue), compare("token"), stop},
 			want:   outcome{files: files{"token": anyToken}, commands: "200\n200 HIT\ntoken kept\n"},
 		},
-		proxyCase("SIGHUP keeps the cache", cache+socket(), "200, 200 HIT", ask(issue), reload, await200, ask(issue)),
+		proxyCase("SIGHUP keeps the cache", cache+socket(), "200, 200 HIT", ask(issue), reload, ifOurs(reopened), await200, ask(issue)),
 		proxyCase("the proxy replaces a revoked token", autoToken+socket(), "403, 200", revokeToken, ask(readApp), awaitChange("token"), await200, ask(readApp)),
 		proxyCase("a denial by policy keeps the token", autoToken+socket(), "403, 200, token kept", ask("GET /v1/kv1/denied"), ask(readApp), compare("token")),
 		proxyCase("socket_mode", autoToken+socket(fmt.Sprintf("socket_mode = \"0660\"\nsocket_user = \"%d\"\nsocket_group = \"%d\"", os.Getuid(), os.Getgid())), "660", socketMode),
@@ -117,6 +117,11 @@ func listening(r *run) {
 		conn, err := r.dialSocket(r.t.Context(), "", "")
 		return err == nil && conn.Close() == nil
 	})
+}
+
+// reopened waits until a reload has replaced the listener.
+func reopened(r *run) {
+	r.eventually("the second listener", func() bool { return strings.Count(r.read("../log"), "listening") == 2 })
 }
 
 // request sends "METHOD PATH [BODY]" to the socket, and returns the status with HIT for a cached response.
