@@ -123,9 +123,7 @@ func versionHistoryCommand() *command {
 	return &command{
 		name: "version-history", synopsis: "Print the versions that have served this cluster",
 		usage: "[options]", output: formatted,
-		help: `
-Prints which versions of the server have served this cluster, the oldest first, and since when. It takes a token
-with sudo on sys/version-history.`,
+		help: "Prints each server version that has run this cluster, oldest first, with the time of its installation.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().ListWithContext(ctx, "sys/version-history")
 			if err != nil {

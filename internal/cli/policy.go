@@ -149,6 +149,9 @@ func policyFmtCommand() *command {
 				if strings.TrimSpace(text) == "" {
 					return usagef("Error reading policy file: %s: it is empty", path)
 				}
+				if strings.HasPrefix(strings.TrimSpace(text), "{") {
+					return usagef("%s is JSON, and this command formats HCL only. \"vault policy write\" takes the file as it is", path)
+				}
 				formatted, err := printer.Format([]byte(usertext.Lines(text)))
 				if err != nil {
 					return usagef("Error formatting policy file %s: %w", path, err)

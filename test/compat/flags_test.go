@@ -1,6 +1,12 @@
 package compat
 
-import "testing"
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/vault/api"
+)
 
 const asRoot = "export VAULT_TOKEN=root; "
 
@@ -29,6 +35,7 @@ func TestRareFlags(t *testing.T) {
 		{run: asRoot + "vault kv get -unlock-key=k secret/a", code: 1, stderr: "Cannot use -unlock-key: only \"vault namespace unlock\" takes this key. {any}\n"},
 		{run: asRoot + "vault namespace create n >/dev/null && vault namespace unlock -format=json -unlock-key=$(vault namespace lock -field=unlock_key n) n", stdout: "Success! {any}\n"},
 		{run: `echo 'path "a" {capabilities=["read"]}' >p.hcl && vault policy fmt -address=$VAULT_ADDR -namespace=n p.hcl`, stdout: "Success! Formatted policy: p.hcl\n"},
+		{run: "echo '{}' >p.json && vault policy fmt p.json", code: 1, stderr: "p.json is JSON, and this command formats HCL only. {any}\n"},
 		{run: "vault policy fmt -output-policy p.hcl", code: 1, stderr: "This command sends no request: {any}\n"},
 		{run: `printf '\357\273\277token_helper = "/bin/echo"\r\n' >.vault && vault print token`, stdout: "get\n"},
 	})
@@ -40,7 +47,7 @@ func TestPrintedPolicySuffices(t *testing.T) {
 	steps := []step{{run: asRoot + "(vault secrets enable -path=teams/a/ca pki && vault secrets enable -path=old kv && vault secrets enable transit && vault kv put secret/root a=1) >/dev/null"}}
 	for _, c := range [][2]string{
 		{"delete", "teams/a/ca/root"}, {"kv patch", "-method=rw secret/root b=2"}, {"kv rollback", "-version=1 secret/root"},
-		{"secrets move", "old new"}, {"operator rotate", ""}, {"operator rekey", "-status"},
+		{"secrets move", "old new"}, {"operator rotate", ""}, {"operator rekey", "-status"}, {"version-history", ""},
 		{"transit import", "transit/keys/k dGhpcnR5LXR3byBieXRlcyBvZiBrZXkgbWF0ZXJpYWw="},
 	} {
 		steps = append(steps, step{stdout: "{rest}", stderr: "{rest}", run: asRoot + "vault " + c[0] + " -output-policy " + c[1] + " | vault policy write p - && " +
@@ -50,6 +57,36 @@ func TestPrintedPolicySuffices(t *testing.T) {
 		step{run: asRoot + "vault kv delete -output-policy secret/root", stdout: "path \"secret/data/root\" {\n  capabilities = [\"delete\"]\n}\n"},
 		step{run: asRoot + "vault operator raft snapshot restore -force -output-policy f", stdout: "path \"sys/storage/raft/snapshot-force\" {\n  capabilities = [\"create\", \"update\", \"sudo\"]\n}\n"},
 	))
+}
+
+// The command line has its own list of the paths that need sudo. This keeps it in step with the server's routes.
+func TestPrintedPolicyKnowsEverySudoPath(t *testing.T) {
+	s := startDev(t)
+	root := s.client(t, "root")
+	must[*api.Secret](t)(root.Logical().Write("sys/mounts/ca", map[string]any{"type": "pki"}))
+	response := must[*api.Response](t)(root.Logical().ReadRaw("sys/internal/specs/openapi"))
+	defer response.Body.Close()
+	var document struct {
+		Paths map[string]struct {
+			Sudo bool `json:"x-vault-sudo"`
+		}
+	}
+	if err := response.DecodeJSON(&document); err != nil {
+		t.Fatal(err)
+	}
+	checked, parameter := 0, regexp.MustCompile(`\{[^}]*\}`)
+	for path, route := range document.Paths {
+		if !route.Sudo {
+			continue
+		}
+		checked++
+		if policy, stderr, _ := s.shell(t, asRoot+"vault read -output-policy "+parameter.ReplaceAllString(path, "x")); !strings.Contains(policy, `"sudo"`) {
+			t.Errorf("%s needs sudo: add it to sudoPaths in internal/cli/describe.go %s", path, stderr)
+		}
+	}
+	if checked < 20 {
+		t.Errorf("only %d paths need sudo: this test no longer reads the document", checked)
+	}
 }
 
 // The shell passes what -output-curl-string prints to curl unchanged.
