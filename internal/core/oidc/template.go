@@ -18,8 +18,8 @@ const maxTemplate = 32 << 10 // bytes
 // what a caller is called never becomes part of the text, and can make no claim of its own.
 type Template struct{ claims map[string]any }
 
-// value is what a parameter stands for; false: for nothing.
-type value func(c *identity.Caller, now time.Time) (any, bool)
+// value computes a parameter.
+type value func(c *identity.Caller, now time.Time) any
 
 // mark begins the JSON strings that stand for a parameter.
 const mark = "\x00"
@@ -29,11 +29,17 @@ func Reserved() []string {
 	return []string{"iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "at_hash", "c_hash", "azp", "namespace"}
 }
 
+// PlainTemplate decodes a template that is in base64, and returns any other as it is.
+func PlainTemplate(text string) string {
+	if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
+		return string(plain)
+	}
+	return text
+}
+
 // ParseTemplate reads a template, which may be in base64. An empty one has no claims.
 func ParseTemplate(text string) (*Template, error) {
-	if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
-		text = string(plain)
-	}
+	text = PlainTemplate(text)
 	if strings.TrimSpace(text) == "" {
 		return &Template{}, nil
 	}
@@ -127,38 +133,31 @@ func (t *Template) Names() []string {
 	return names
 }
 
-// Fill adds the claims about c to claims. What c does not have is an empty value, or left out if omit is set.
-func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time, omit bool) {
+// Fill adds the claims about c to claims. A value that c does not have is empty, as in Vault.
+func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) {
 	for name, node := range t.claims {
-		if v, there := fill(node, c, now, omit); there {
-			claims[name] = v
-		}
+		claims[name] = fill(node, c, now)
 	}
 }
 
-func fill(node any, c *identity.Caller, now time.Time, omit bool) (any, bool) {
+func fill(node any, c *identity.Caller, now time.Time) any {
 	switch n := node.(type) {
 	case value:
-		v, there := n(c, now)
-		return v, there || !omit
+		return n(c, now)
 	case []any:
 		out := make([]any, 0, len(n))
 		for _, item := range n {
-			if v, there := fill(item, c, now, omit); there {
-				out = append(out, v)
-			}
+			out = append(out, fill(item, c, now))
 		}
-		return out, true
+		return out
 	case map[string]any:
 		out := make(map[string]any, len(n))
 		for k, item := range n {
-			if v, there := fill(item, c, now, omit); there {
-				out[k] = v
-			}
+			out[k] = fill(item, c, now)
 		}
-		return out, true
+		return out
 	}
-	return node, true
+	return node
 }
 
 // parameter is what the parameter of that name stands for; nil if there is none such. Keys of metadata may hold dots.
@@ -185,15 +184,15 @@ func parameter(name string) value {
 			return nil
 		}
 	}
-	return func(_ *identity.Caller, now time.Time) (any, bool) { return now.Add(sign * shift).Unix(), true }
+	return func(_ *identity.Caller, now time.Time) any { return now.Add(sign * shift).Unix() }
 }
 
 func ofEntity(name string) value {
 	switch name {
 	case "id":
-		return func(c *identity.Caller, _ time.Time) (any, bool) { return c.Entity.ID, true }
+		return func(c *identity.Caller, _ time.Time) any { return c.Entity.ID }
 	case "name":
-		return func(c *identity.Caller, _ time.Time) (any, bool) { return c.Entity.Name, true }
+		return func(c *identity.Caller, _ time.Time) any { return c.Entity.Name }
 	case "groups.ids":
 		return groups(func(g *identity.Group) string { return g.ID })
 	case "groups.names":
@@ -210,9 +209,9 @@ func ofEntity(name string) value {
 	alias := func(c *identity.Caller) identity.Alias { a, _ := c.Entity.In(accessor); return a }
 	switch field {
 	case "id":
-		return func(c *identity.Caller, _ time.Time) (any, bool) { a := alias(c); return a.ID, a.ID != "" }
+		return func(c *identity.Caller, _ time.Time) any { return alias(c).ID }
 	case "name":
-		return func(c *identity.Caller, _ time.Time) (any, bool) { a := alias(c); return a.Name, a.ID != "" }
+		return func(c *identity.Caller, _ time.Time) any { return alias(c).Name }
 	}
 	if v := metadata(field, "metadata", func(c *identity.Caller) map[string]string { return alias(c).Metadata }); v != nil {
 		return v
@@ -221,28 +220,28 @@ func ofEntity(name string) value {
 }
 
 func groups(of func(*identity.Group) string) value {
-	return func(c *identity.Caller, _ time.Time) (any, bool) {
+	return func(c *identity.Caller, _ time.Time) any {
 		out := make([]string, 0, len(c.Groups))
 		for _, g := range c.Groups {
 			out = append(out, of(g))
 		}
-		return out, true
+		return out
 	}
 }
 
 // metadata is the map called field, or one of its values; nil if name is neither.
 func metadata(name, field string, of func(*identity.Caller) map[string]string) value {
 	if name == field {
-		return func(c *identity.Caller, _ time.Time) (any, bool) {
+		return func(c *identity.Caller, _ time.Time) any {
 			if m := of(c); m != nil {
-				return m, true
+				return m
 			}
-			return map[string]string{}, false
+			return map[string]string{}
 		}
 	}
 	key, ok := strings.CutPrefix(name, field+".")
 	if !ok || key == "" {
 		return nil
 	}
-	return func(c *identity.Caller, _ time.Time) (any, bool) { v, there := of(c)[key]; return v, there }
+	return func(c *identity.Caller, _ time.Time) any { return of(c)[key] }
 }

@@ -20,32 +20,27 @@ func ada() *identity.Caller {
 
 func TestTemplate(t *testing.T) {
 	now := time.Unix(1000, 0)
-	for _, c := range []struct{ text, full, brief string }{
-		{``, `{}`, `{}`},
-		{`{"n":{{identity.entity.name}},"id":{{ identity.entity.id }}}`, `{"id":"e1","n":"ada\",\"admin\":\"yes"}`, ""},
-		{`{"g":{{identity.entity.groups.names}},"i":{{identity.entity.groups.ids}}}`, `{"g":["ops","dev"],"i":["g1","g2"]}`, ""},
+	for _, c := range []struct{ text, want string }{
+		{``, `{}`},
+		{`{"n":{{identity.entity.name}},"id":{{ identity.entity.id }}}`, `{"id":"e1","n":"ada\",\"admin\":\"yes"}`},
+		{`{"g":{{identity.entity.groups.names}},"i":{{identity.entity.groups.ids}}}`, `{"g":["ops","dev"],"i":["g1","g2"]}`},
 		{`{"t":{{identity.entity.metadata.team.name}},"q":{{identity.entity.metadata.quote}},"none":{{identity.entity.metadata.none}}}`,
-			`{"none":"","q":"\"}","t":"core"}`, `{"q":"\"}","t":"core"}`},
+			`{"none":"","q":"\"}","t":"core"}`},
 		{`{"a":{"n":{{identity.entity.aliases.auth_userpass_1.name}},"m":{{identity.entity.aliases.auth_userpass_1.metadata}},"c":{{identity.entity.aliases.auth_userpass_1.custom_metadata.c}}}}`,
-			`{"a":{"c":"d","m":{"k":"v"},"n":"ada"}}`, ""},
-		{`{"other":[{{identity.entity.aliases.auth_ldap_1.name}},1],"m":{{identity.entity.aliases.auth_ldap_1.metadata}}}`, `{"m":{},"other":["",1]}`, `{"other":[1]}`},
-		{`{"nbf":{{time.now}},"later":{{time.now.plus.1h}},"before":{{time.now.minus.30s}}}`, `{"before":970,"later":4600,"nbf":1000}`, ""},
+			`{"a":{"c":"d","m":{"k":"v"},"n":"ada"}}`},
+		{`{"other":[{{identity.entity.aliases.auth_ldap_1.name}},1],"m":{{identity.entity.aliases.auth_ldap_1.metadata}}}`, `{"m":{},"other":["",1]}`},
+		{`{"nbf":{{time.now}},"later":{{time.now.plus.1h}},"before":{{time.now.minus.30s}}}`, `{"before":970,"later":4600,"nbf":1000}`},
 	} {
-		if c.brief == "" {
-			c.brief = c.full
-		}
 		for _, text := range []string{c.text, base64.StdEncoding.EncodeToString([]byte(c.text))} {
 			parsed, err := ParseTemplate(text)
 			if err != nil {
 				t.Errorf("%s: %v", text, err)
 				continue
 			}
-			for omit, want := range map[bool]string{false: c.full, true: c.brief} {
-				claims := map[string]any{}
-				parsed.Fill(claims, ada(), now, omit)
-				if got, _ := json.Marshal(claims); string(got) != want {
-					t.Errorf("%s with omit=%v: %s, want %s", text, omit, got, want)
-				}
+			claims := map[string]any{}
+			parsed.Fill(claims, ada(), now)
+			if got, _ := json.Marshal(claims); string(got) != c.want {
+				t.Errorf("%s: %s, want %s", text, got, c.want)
 			}
 		}
 	}
@@ -81,7 +76,7 @@ func FuzzParseTemplate(f *testing.F) {
 			return
 		}
 		claims := map[string]any{"sub": "ada"}
-		parsed.Fill(claims, ada(), time.Unix(1, 0), false)
+		parsed.Fill(claims, ada(), time.Unix(1, 0))
 		if _, err := json.Marshal(claims); err != nil || claims["sub"] != "ada" {
 			t.Errorf("%q: %v, %v", text, claims, err)
 		}

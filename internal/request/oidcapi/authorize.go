@@ -47,6 +47,7 @@ type authorized struct {
 type refusal struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description"`
+	State       string `json:"state,omitempty" help:"The state of the authentication request."`
 	Location    string `json:"location,omitempty" help:"The client's address, with the error, if the browser may go there."`
 }
 
@@ -99,11 +100,11 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	}
 	switch { // the browser stays here: nobody has said where it might go
 	case by == nil:
-		return refuse(http.StatusBadRequest, refused{"invalid_client", "no client has this client_id"})
+		return in.refuse("", refused{"invalid_client", "no client has this client_id"})
 	case !p.allows(by.ID):
-		return refuse(http.StatusBadRequest, refused{"unauthorized_client", "this client may not use the provider: list it in allowed_client_ids"})
+		return in.refuse("", refused{"unauthorized_client", "this client may not use the provider: list it in allowed_client_ids"})
 	case !by.redirects(in.RedirectURI):
-		return refuse(http.StatusBadRequest, refused{"invalid_request", "redirect_uri is not one of those that are registered for the client"})
+		return in.refuse("", refused{"invalid_request", "redirect_uri is not one of those that are registered for the client"})
 	}
 	issuer, err := a.providerIssuer(c, p, req.Data.String("name"))
 	if err != nil {
@@ -125,7 +126,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 		fault = &refused{"login_required", "the person signed in longer ago than max_age allows"}
 	}
 	if fault != nil {
-		return bare(http.StatusBadRequest, refusal{fault.code, fault.text, back(url.Values{"error": {fault.code}, "error_description": {fault.text}})})
+		return in.refuse(back(url.Values{"error": {fault.code}, "error_description": {fault.text}}), *fault)
 	}
 	text, expires := rand.Text()+rand.Text(), time.Now().Add(codeLife).Unix()
 	rec := code{grant: grant{Provider: req.Data.String("name"), ProviderID: p.ID, ClientID: by.ID, Entity: who.Entity.ID, Scopes: p.granted(in.Scope)},
@@ -135,6 +136,15 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	}
 	req.Due.Add(expires+1, codeFolder+hashed(text))
 	return ok(authorized{text, in.State, back(url.Values{"code": {text}})})
+}
+
+// refuse responds to an authentication request with an error. location is where the browser goes next, if anywhere.
+func (in *asked) refuse(location string, r refused) (*engine.Response, error) {
+	out := refusal{Error: r.code, Description: r.text, Location: location}
+	if len(in.State) <= maxText {
+		out.State = in.State
+	}
+	return bare(http.StatusBadRequest, out)
 }
 
 func refuse(status int, r refused) (*engine.Response, error) {

@@ -89,6 +89,7 @@ func (a *API) writeClient(ctx context.Context, req *engine.Request) (*engine.Res
 	if err := param.Update(req.Data, c); err != nil {
 		return nil, err
 	}
+	c.Redirects, c.Assignments = sortedSet(c.Redirects), sortedSet(c.Assignments)
 	if old != nil && (c.Key != old.Key || c.Type != old.Type) {
 		return nil, engine.Invalidf("key and client_type cannot be changed after creation: make another client")
 	}
@@ -161,14 +162,14 @@ func (c *client) redirects(uri string) bool {
 	return own && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := loopback(known); return ok && known == asked })
 }
 
-// loopback is uri without its port; false unless it is http at the IP address of the own machine.
+// loopback returns uri without its port. It reports false unless uri is http at localhost or a loopback address.
 func loopback(uri string) (string, bool) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {
 		return "", false
 	}
 	ip, err := netip.ParseAddr(u.Hostname())
-	if err != nil || !ip.IsLoopback() {
+	if u.Hostname() != "localhost" && (err != nil || !ip.IsLoopback()) {
 		return "", false
 	}
 	before, port := "http://"+u.Hostname(), u.Port()
@@ -273,6 +274,7 @@ func writeAssignment(ctx context.Context, req *engine.Request) (*engine.Response
 	if err := param.Update(req.Data, a); err != nil {
 		return nil, err
 	}
+	a.Entities, a.Groups = sortedSet(a.Entities), sortedSet(a.Groups)
 	return nil, assignments.put(req.Storage, name, a)
 }
 

@@ -134,7 +134,7 @@ func authenticate(ctx context.Context, req *engine.Request, in *exchanged) (by *
 		basic = true
 		user, err1 := url.QueryUnescape(user) // RFC 6749, 2.3.1
 		password, err2 := url.QueryUnescape(password)
-		if err1 != nil || err2 != nil || secret != "" || id != "" && id != user {
+		if err1 != nil || err2 != nil || secret != "" && secret != password || id != "" && id != user {
 			return nil, basic, nil
 		}
 		id, secret = user, password
@@ -154,7 +154,7 @@ func (a *API) tokensFor(ctx context.Context, c *call.Call, req *engine.Request, 
 		return nil, err
 	}
 	if !by.signs(k) {
-		return nil, engine.Invalidf("the key %q does not list the client in allowed_client_ids", by.Key)
+		return nil, engine.Invalidf("the key %q may not sign for this client: add %s to its allowed_client_ids", by.Key, by.ID)
 	}
 	issuer, err := a.providerIssuer(c, allowed.provider, given.Provider)
 	if err != nil {
@@ -213,7 +213,7 @@ func claimed(ctx context.Context, req *engine.Request, names []string, who *iden
 		if err != nil {
 			return nil, err
 		}
-		template.Fill(claims, who, now, true)
+		template.Fill(claims, who, now)
 	}
 	return claims, nil
 }

@@ -221,7 +221,7 @@ func (a keyring) dueKey(ctx context.Context, committer engine.Committer, name st
 // fits refuses tokens that would live on when the key verifies them no more.
 func fits(what string, ttl int64, k *oidc.Key) error {
 	if ttl > k.VerificationTTL {
-		return engine.Invalidf("%s cannot be longer than the verification_ttl of the key (%s): tokens would outlive it", what, time.Duration(k.VerificationTTL)*time.Second)
+		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten it, or raise verification_ttl", what, time.Duration(k.VerificationTTL)*time.Second)
 	}
 	return nil
 }

@@ -114,6 +114,9 @@ func listed(names []string, err error) (*engine.Response, error) {
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
+// sortedSet returns the sorted list without duplicates, as Vault stores it.
+func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
 func checkName(what, name string) error {
 	if !call.ValidName(name) {
 		return engine.Invalidf("the name of a %s has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends", what)
@@ -144,6 +147,9 @@ func readConfig(ctx context.Context, req *engine.Request) (*engine.Response, err
 }
 
 func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, error) {
+	if !req.Data.Has("issuer") {
+		return nil, nil
+	}
 	c, err := param.Decode[config](req.Data)
 	if err != nil {
 		return nil, err
@@ -151,7 +157,10 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	if c.Issuer, err = cleanIssuer(c.Issuer); err != nil {
 		return nil, err
 	}
-	return nil, storage.PutJSON(req.Storage, configKey, c)
+	if err := storage.PutJSON(req.Storage, configKey, c); err != nil || c.Issuer == "" {
+		return nil, err
+	}
+	return &engine.Response{Warnings: []string{"Verifiers must now expect this issuer, and fetch the keys from it. Tokens with another issuer no longer pass introspection."}}, nil
 }
 
 // cleanIssuer is issuer without a slash at its end, or says what is wrong with it.

@@ -80,9 +80,12 @@ func needProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 }
 
 func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	p, err := needProvider(ctx, req)
+	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
+	}
+	if p == nil {
+		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: a.showProvider(c, p, req.Data.String("name"))}, nil
 }
@@ -116,7 +119,8 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if p.Issuer, err = cleanIssuer(strings.TrimSuffix(p.Issuer, "/v1/"+c.Here.Path+"identity/oidc/provider/"+name)); err != nil {
 		return nil, err
 	}
-	p.Scopes = slices.DeleteFunc(slices.Clone(p.Scopes), func(s string) bool { return s == openid })
+	p.AllowedClients = sortedSet(p.AllowedClients)
+	p.Scopes = slices.DeleteFunc(sortedSet(p.Scopes), func(s string) bool { return s == openid })
 	claimed, warnings := map[string]string{}, []string(nil)
 	for _, name := range p.Scopes {
 		s, err := scopes.need(ctx, req.Storage, name)
@@ -221,9 +225,9 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 		page += "?namespace=" + url.QueryEscape(strings.TrimSuffix(c.Here.Path, "/"))
 	}
 	return ok(metadata{Issuer: issuer, KeysURI: issuer + "/.well-known/keys", Authorization: page, Token: issuer + "/token", UserInfo: issuer + "/userinfo", NamesIssuer: true,
-		Algorithms: oidc.Algorithms(), Responses: []string{"code"}, ResponseModes: []string{"query"}, Scopes: append([]string{openid}, p.Scopes...),
-		SubjectTypes: []string{"public"}, Grants: []string{"authorization_code"}, Authentication: []string{"client_secret_basic", "client_secret_post", "none"},
-		Challenges: []string{"S256", "plain"}})
+		Algorithms: oidc.Algorithms(), Responses: []string{"code"}, ResponseModes: []string{"query"}, Scopes: slices.Concat(p.Scopes, []string{openid}),
+		SubjectTypes: []string{"public"}, Grants: []string{"authorization_code"}, Authentication: []string{"none", "client_secret_basic", "client_secret_post"},
+		Challenges: []string{"plain", "S256"}})
 }
 
 // providerKeys are those of the clients that may use the provider.
@@ -268,6 +272,7 @@ func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, err
 	if _, err := oidc.ParseTemplate(s.Template); err != nil {
 		return nil, err
 	}
+	s.Template = oidc.PlainTemplate(s.Template)
 	return nil, scopes.put(req.Storage, name, s)
 }
 

@@ -147,7 +147,7 @@ func TestBasicProvider(t *testing.T) {
 		claims := p.claims(out)
 		age := float64(time.Now().Unix()) - claims["auth_time"].(float64)
 		if claims["iss"] != issuer || claims["aud"] != p.id || claims["nonce"] != "n" || claims["at_hash"] != halfHash(out["access_token"]) || claims["c_hash"] != halfHash(code) ||
-			claims["name"] == "" || claims["nickname"] != nil || age < -1 || age > 600 {
+			claims["name"] == "" || claims["nickname"] != "" || age < -1 || age > 600 {
 			t.Errorf("claims: %v", claims)
 		}
 		for _, op := range []engine.Operation{engine.Read, engine.Update} { // oidcc-userinfo-get, oidcc-userinfo-post-header

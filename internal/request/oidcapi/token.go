@@ -3,6 +3,7 @@ package oidcapi
 import (
 	"context"
 	"crypto/rand"
+	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -65,6 +66,7 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	if _, err := oidc.ParseTemplate(r.Template); err != nil {
 		return nil, err
 	}
+	r.Template = oidc.PlainTemplate(r.Template)
 	return nil, roles.put(req.Storage, name, r)
 }
 
@@ -127,7 +129,7 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 		return nil, err
 	}
 	if !k.Allows(r.ClientID) {
-		return nil, engine.Invalidf("the key %q does not list the client ID of the role %q (%s) in allowed_client_ids", r.Key, req.Data.String("name"), r.ClientID)
+		return nil, engine.Invalidf("the key %q may not sign for the role %q: add %s to its allowed_client_ids", r.Key, req.Data.String("name"), r.ClientID)
 	}
 	issuer, err := a.issuer(ctx, c, req)
 	if err != nil {
@@ -139,7 +141,7 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	}
 	now := time.Now()
 	claims := map[string]any{}
-	template.Fill(claims, who, now, false)
+	template.Fill(claims, who, now)
 	standard(claims, issuer, who.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
 	token, err := k.Sign(claims)
 	if err != nil {
@@ -155,7 +157,7 @@ func standard(claims map[string]any, issuer, subject, audience, ns string, now t
 }
 
 func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	text := req.Data.String("token")
+	text := strings.TrimSpace(req.Data.String("token"))
 	if text == "" {
 		return nil, engine.Invalidf("the token parameter is required")
 	}
