@@ -39,11 +39,11 @@ func TestSecondFactor(t *testing.T) {
 }
 
 func TestSecondFactorIsRefused(t *testing.T) {
-	server := serve(t, map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": {403, `{"errors":["login MFA: the code is wrong or over"]}`}})
+	server := serve(t, map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": {403, `{"errors":["login MFA: the code is invalid or has expired"]}`}})
 	term := newTerminal(t, server)
 	typed := "1"
 	term.password = &typed
-	if got := term.run("login", "-method=jwt", "role=r"); got.code != 2 || !strings.Contains(got.stderr, "the code is wrong or over") {
+	if got := term.run("login", "-method=jwt", "role=r"); got.code != 2 || !strings.Contains(got.stderr, "the code is invalid or has expired") {
 		t.Errorf("%+v", got)
 	}
 }

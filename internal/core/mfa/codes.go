@@ -9,7 +9,9 @@ import (
 type Codes map[string]string
 
 // Add adds a code, which clients may send as "passcode=123456".
-func (c Codes) Add(method, code string) { c[method] = strings.TrimPrefix(code, "passcode=") }
+func (c Codes) Add(method, code string) {
+	c[method] = strings.TrimPrefix(strings.TrimSpace(code), "passcode=")
+}
 
 // HeaderCodes parses X-Vault-MFA. Its values are "method:code", repeated or separated by commas.
 func HeaderCodes(h http.Header) Codes {

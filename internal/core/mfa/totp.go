@@ -206,7 +206,7 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 		if g.guesses.Failed(name, limit) {
 			return errGuesses
 		}
-		return engine.Errorf(engine.Denied, "login MFA: the code is wrong or over")
+		return engine.Errorf(engine.Denied, "login MFA: the code is invalid or has expired")
 	case step <= s.Last:
 		return engine.Errorf(engine.Denied, "login MFA: this code, or a later one, was used already: wait for the next")
 	case !g.guesses.Passed(name, limit):

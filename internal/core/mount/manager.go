@@ -86,7 +86,11 @@ type Mounted struct {
 type Routing struct {
 	byPath map[string]*Mounted
 	byUUID map[string]*Mounted
+	types  map[string]Type
 }
+
+// IsAuthType reports whether an auth method of that type can be enabled.
+func (r *Routing) IsAuthType(name string) bool { return r.types[name].Auth }
 
 // Routing returns the routing of namespace ns as tx sees it.
 func (m *Manager) Routing(ctx context.Context, tx *storage.Tx, ns string) (*Routing, error) {
@@ -103,7 +107,7 @@ func (m *Manager) build(ns string, b []byte) (*Routing, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Routing{byPath: make(map[string]*Mounted, len(t.Entries)), byUUID: make(map[string]*Mounted, len(t.Entries))}
+	r := &Routing{byPath: make(map[string]*Mounted, len(t.Entries)), byUUID: make(map[string]*Mounted, len(t.Entries)), types: m.types}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last := m.live[ns]

@@ -28,7 +28,11 @@ func (l *logins) second(ctx context.Context, v *visit, out *Response, spec token
 		return false, err
 	}
 	if codes := mfa.HeaderCodes(v.req.Header); len(codes) > 0 {
-		return false, l.factors.Check(ctx, v.Person(who.Entity), needs, codes, nil)
+		err := l.factors.Check(ctx, v.Person(who.Entity), needs, codes, nil)
+		if engine.KindOf(err) == engine.Denied { // clients match the phrase
+			err = &engine.Error{Kind: engine.Denied, Err: err, Text: "permission denied: " + err.Error()}
+		}
+		return false, err
 	}
 	identities, ok := v.Routing.All()["identity/"]
 	if !ok {

@@ -89,16 +89,20 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if e == nil {
 		e = &mfa.Enforcement{ID: uuid.NewString(), Name: name}
 	}
+	before := *e
 	if err := param.Update(req.Data, e); err != nil {
 		return nil, err
 	}
 	if err := check(ctx, c, e); err != nil {
 		return nil, err
 	}
+	if err := checkTargets(ctx, c, &before, e); err != nil {
+		return nil, err
+	}
 	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, name, e)
 }
 
-// check refuses an enforcement that holds for nobody, or that nobody could pass. Groups and entities may be of namespaces below, and are not looked for.
+// check refuses an enforcement that holds for nobody, or that nobody could pass.
 func check(ctx context.Context, c *call.Call, e *mfa.Enforcement) error {
 	if len(e.Methods) == 0 {
 		return engine.Invalidf("missing mfa_method_ids: the IDs of the MFA methods, one of which is to be passed")

@@ -3,6 +3,7 @@
 package mfaapi
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -98,6 +99,7 @@ func writeCodes(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if err := param.Update(req.Data, m.TOTP); err != nil {
 		return nil, err
 	}
+	m.TOTP.MaxAttempts = cmp.Or(m.TOTP.MaxAttempts, param.New[mfa.Method]().MaxAttempts) // 0 asks for the default
 	if err := m.TOTP.Check(); err != nil {
 		return nil, err
 	}

@@ -107,7 +107,7 @@ func (p *person) header(values ...string) (*gateway.Response, error) {
 func TestTwoPhases(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		id, code := p.begin(), p.code(0)
-		p.refuses("wrong or over", id, p.method, "000000")
+		p.refuses("invalid or has expired", id, p.method, "000000")
 		p.refuses("code is missing", id, "other", code)
 		resp, err := p.validate(id, p.method, code)
 		if err != nil || resp.Auth == nil || resp.Auth.EntityID != p.entity {
@@ -140,7 +140,7 @@ func TestOnePhase(t *testing.T) {
 		if resp, err := p.header("other:1", p.method+":"+code); err != nil || resp.Auth == nil {
 			t.Fatalf("%+v, %v", resp, err)
 		}
-		for value, want := range map[string]string{p.method + ":" + code: "used already", p.method: "wrong or over", "app:12": "wrong or over", "other:123456": "code is missing"} {
+		for value, want := range map[string]string{p.method + ":" + code: "used already", p.method: "invalid or has expired", "app:12": "invalid or has expired", "other:123456": "code is missing"} {
 			if resp, err := p.header(value); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %+v, %v", value, resp, err)
 			}
@@ -166,7 +166,7 @@ func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		id := p.begin()
 		for range 4 {
-			p.refuses("wrong or over", id, p.method, "000000")
+			p.refuses("invalid or has expired", id, p.method, "000000")
 		}
 		p.refuses("too many wrong codes", p.begin(), p.method, "000000")
 		p.refuses("too many wrong codes", id, p.method, p.code(0))
@@ -321,7 +321,7 @@ func TestBadInput(t *testing.T) {
 			{"method/totp", `{"issuer":"a","algorithm":"MD5"}`, "algorithm"},
 			{"method/totp", `{"issuer":"a","key_size":4}`, "key_size"},
 			{"method/totp", `{"issuer":"a","skew":9}`, "skew"},
-			{"method/totp", `{"issuer":"a","max_validation_attempts":0}`, "max_validation_attempts"},
+			{"method/totp", `{"issuer":"a","max_validation_attempts":-1}`, "max_validation_attempts"},
 			{"method/totp", `{"issuer":"a","method_name":"app"}`, `is called "app" already`},
 			{"method/totp/none", `{"issuer":"a"}`, "there is no MFA method"},
 			{"method/totp/admin-generate", `{"method_id":"` + p.method + `","entity_id":"none"}`, "no entity"},

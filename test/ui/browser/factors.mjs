@@ -39,7 +39,7 @@ export async function secondFactor() {
   await password(page, 'grace')
   await page.getByLabel('Code').fill('000000')
   await page.getByRole('button', { name: 'Sign in', exact: true }).click()
-  await page.getByRole('alert').filter({ hasText: 'wrong or over' }).waitFor()
+  await page.getByRole('alert').filter({ hasText: 'invalid or has expired' }).waitFor()
   await both(page, 'second-factor')
   await page.getByLabel('Code').fill(code(url))
   await page.getByRole('button', { name: 'Sign in', exact: true }).click()

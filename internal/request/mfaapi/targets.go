@@ -1,0 +1,66 @@
+package mfaapi
+
+import (
+	"context"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mfa"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// checkTargets refuses a type, group or entity that does not exist: after such a typo, logins would need no second factor.
+// What the enforcement had before may stay, so that deleting an entity does not block later updates.
+func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
+	for _, list := range []struct {
+		name, advice string
+		had, has     []string
+		exists       func(p *call.Place, value string) (bool, error)
+	}{
+		{"auth_method_types", `use a type as "vault auth enable" takes it`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
+			return p.Routing.IsAuthType(kind), nil
+		}},
+		{"identity_group_ids", "give a group's ID, not its name", before.Groups, e.Groups, func(p *call.Place, id string) (bool, error) {
+			g, err := p.Identities.Group(ctx, c.Tx, id)
+			return g != nil, err
+		}},
+		{"identity_entity_ids", "give an entity's ID, not its name", before.Entities, e.Entities, func(p *call.Place, id string) (bool, error) {
+			entity, err := p.Identities.Entity(ctx, c.Tx, id)
+			return entity != nil, err
+		}},
+	} {
+		for _, value := range list.has {
+			if slices.Contains(list.had, value) {
+				continue
+			}
+			found, err := existsHereOrBelow(ctx, c, func(p *call.Place) (bool, error) { return list.exists(p, value) })
+			if err != nil {
+				return err
+			}
+			if !found {
+				return engine.Invalidf("%s: %q does not exist: %s", list.name, value, list.advice)
+			}
+		}
+	}
+	return nil
+}
+
+// existsHereOrBelow calls exists for the request's namespace and those below it, until it reports true.
+func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Place) (bool, error)) (bool, error) {
+	if found, err := exists(&c.Place); found || err != nil {
+		return found, err
+	}
+	for _, n := range c.Tree.Below(c.Here, false) {
+		p, err := c.Reach(ctx, n.ID)
+		if err != nil {
+			return false, err
+		}
+		if p == nil {
+			continue
+		}
+		if found, err := exists(p); found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
+}
