@@ -358,6 +358,8 @@ server:
   # Binds the service account to system:auth-delegator: logins by Kubernetes and server.peerUnseal ask Kubernetes whose a token is.
   authDelegator:
     enabled: true
+    # Also lets it get namespaces, which Kubernetes roles with bound_service_account_namespace_selector need.
+    readNamespaces: false
 
   # Containers that run before the server, and beside it, as in a pod's specification.
   extraInitContainers: null

@@ -161,6 +161,8 @@ type behaviour struct {
 	args   []string          // more of helm's
 	values string            // of --values, YAML
 	file   string            // the template that is looked at, as "server-service.yaml"
+	kind   string            // if set, only the template's objects of this kind count
+	named  string            // if set, only those of this name
 	want   map[string]string // what JSONPaths find in its first object: exactly this; with * at an end, anything there; "" is nothing
 	none   bool              // nothing is rendered of that template
 	fails  string            // helm refuses, and its words contain this
@@ -200,7 +202,7 @@ func testBehaviours(t *testing.T, c chart, table []behaviour) {
 func (b behaviour) check(t *testing.T, all []object) {
 	t.Helper()
 	for _, o := range all {
-		if o.template != b.file {
+		if o.template != b.file || b.kind != "" && o.GetKind() != b.kind || b.named != "" && o.GetName() != b.named {
 			continue
 		}
 		if b.none {

@@ -143,6 +143,13 @@ func TestVaultAccess(t *testing.T) {
 			".metadata.name": "vault-server-binding", ".roleRef.name": "system:auth-delegator", ".subjects[0].name": "vault",
 			".subjects[0].namespace": "vault",
 		}},
+		{name: "no namespaces by default", file: binding, named: "vault-server-namespaces", none: true},
+		{name: "a role to read namespaces", set: []string{"server.authDelegator.readNamespaces=true"}, file: binding, kind: "ClusterRole", want: map[string]string{
+			".metadata.name": "vault-server-namespaces", ".rules[*].resources[*]": "namespaces", ".rules[*].verbs[*]": "get",
+		}},
+		{name: "its binding", set: []string{"server.authDelegator.readNamespaces=true"}, file: binding, kind: "ClusterRoleBinding", named: "vault-server-namespaces", want: map[string]string{
+			".roleRef.name": "vault-server-namespaces", ".subjects[0].name": "vault", ".subjects[0].namespace": "vault",
+		}},
 		{name: "off", set: []string{"server.authDelegator.enabled=false"}, file: binding, none: true},
 		{name: "global off", set: []string{"global.enabled=false"}, file: binding, none: true},
 		{name: "nobody to bind", set: []string{"server.serviceAccount.create=false"}, file: binding, none: true},

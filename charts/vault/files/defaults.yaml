@@ -180,6 +180,7 @@ server:
     storageClass: null
   authDelegator:
     enabled: true
+    readNamespaces: false
   dataStorage:
     accessMode: ReadWriteOnce
     annotations: {}

@@ -16,4 +16,33 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "vault.serviceAccount.name" . }}
     namespace: {{ include "vault.namespace" . }}
+{{- if .Values.server.authDelegator.readNamespaces }}
+---
+# Lets the servers read the labels of namespaces, for roles with a namespace selector.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ include "vault.fullname" . }}-server-namespaces
+  labels:
+    {{- include "vault.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ include "vault.fullname" . }}-server-namespaces
+  labels:
+    {{- include "vault.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ include "vault.fullname" . }}-server-namespaces
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "vault.serviceAccount.name" . }}
+    namespace: {{ include "vault.namespace" . }}
+{{- end }}
 {{- end }}
