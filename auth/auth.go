@@ -8,6 +8,7 @@ package auth
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -30,6 +31,8 @@ type Token struct {
 	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks from which one may log in and use the token; none: all."`
 	Type            string   `json:"type" param:"token_type" enum:"default,service,batch,default-service,default-batch" help:"\"service\", \"batch\", or \"default\" for the mount's."`
 
+	AliasMetadata map[string]string `json:"alias_metadata,omitempty" help:"The custom_metadata of each alias that a first login creates, for templated policies. Existing aliases keep theirs."`
+
 	Legacy param.OldNames `json:"legacy,omitempty"`
 }
 
@@ -38,18 +41,20 @@ type Shows Token
 
 // Complete brings the parameters into the form that is stored, after an update, and checks the whole.
 func (t *Token) Complete() error {
-	t.Policies = FoldPolicies(t.Policies)
+	if len(t.AliasMetadata) == 0 {
+		t.AliasMetadata = nil
+	}
 	if t.Type == "" {
 		t.Type = "default"
 	}
 	return t.validate()
 }
 
-// FoldPolicies are the names of policies in lower case, each once.
+// FoldPolicies returns the policy names in lower case, without duplicates. A role stores them as written, because Terraform compares them.
 func FoldPolicies(names []string) []string {
 	var out []string
 	for _, p := range names {
-		if p = strings.ToLower(p); !slices.Contains(out, p) {
+		if p = strings.ToLower(strings.TrimSpace(p)); !slices.Contains(out, p) {
 			out = append(out, p)
 		}
 	}
@@ -68,18 +73,25 @@ func (t *Token) validate() error {
 		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_num_uses': batch tokens are not counted")
 	case t.Type == "batch" && t.Period > 0:
 		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_period': batch tokens are not renewed")
-	case slices.Contains(t.Policies, "root"):
+	case slices.Contains(FoldPolicies(t.Policies), "root"):
 		return engine.Invalidf("a role cannot grant the policy \"root\"; write a policy of its own for it")
+	}
+	if err := CheckMetadata("alias_metadata", t.AliasMetadata); err != nil {
+		return err
 	}
 	return CheckCIDRs("token_bound_cidrs", t.BoundCIDRs)
 }
 
-// Warnings tells whoever writes a role what the mount will not let it have.
-func (t *Token) Warnings(mount engine.Mount) []string {
+// Warnings names the settings that will not have their full effect. before is the role's Token before the write, or zero for a new role.
+func (t *Token) Warnings(mount engine.Mount, before Token) []string {
+	var out []string
 	if limit := int64(mount.MaxTTL / time.Second); limit > 0 && max(t.TTL, t.MaxTTL) > limit {
-		return []string{fmt.Sprintf("The role's TTLs exceed the mount's maximum of %v; tokens live no longer than that.", mount.MaxTTL)}
+		out = append(out, fmt.Sprintf("The role's TTLs exceed the mount's maximum of %v; tokens live no longer than that.", mount.MaxTTL))
 	}
-	return nil
+	if existed := before.Type != ""; existed && !maps.Equal(t.AliasMetadata, before.AliasMetadata) {
+		out = append(out, "The new alias_metadata applies only to callers who have never logged in. For the others, write custom_metadata at identity/entity-alias/id/ID.")
+	}
+	return out
 }
 
 // Admits says whether one may log in from addr.
@@ -91,7 +103,7 @@ func Shown(list []string) []string { return append([]string{}, list...) }
 // Grant is the token to issue, without its owner.
 func (t *Token) Grant() *engine.Grant {
 	return &engine.Grant{
-		Policies:        slices.Clone(t.Policies),
+		Policies:        FoldPolicies(t.Policies),
 		NoDefaultPolicy: t.NoDefaultPolicy,
 		TTL:             time.Duration(t.TTL) * time.Second,
 		MaxTTL:          time.Duration(t.MaxTTL) * time.Second,
@@ -100,6 +112,7 @@ func (t *Token) Grant() *engine.Grant {
 		NumUses:         int(t.NumUses),
 		BoundCIDRs:      slices.Clone(t.BoundCIDRs),
 		Type:            t.kind(),
+		CustomMetadata:  maps.Clone(t.AliasMetadata),
 	}
 }
 
@@ -117,7 +130,7 @@ func (t *Token) kind() string {
 // had other policies: a renewal never changes them, so who should have others
 // logs in again.
 func (t *Token) Renewed(granted *engine.Grant) (*engine.Grant, error) {
-	now := slices.Clone(t.Policies)
+	now := FoldPolicies(t.Policies)
 	if !t.NoDefaultPolicy {
 		now = append(now, "default")
 	}

@@ -48,3 +48,23 @@ func Subset(inner, outer []string) bool {
 		})
 	})
 }
+
+// Intersect returns the networks that lie in both lists, where an empty list stands for every address.
+// It reports false if the lists have no address in common.
+func Intersect(a, b []string) ([]string, bool) {
+	if len(a) == 0 || len(b) == 0 {
+		return slices.Concat(a, b), true
+	}
+	if Subset(a, b) {
+		return slices.Clone(a), true
+	}
+	var both []string
+	for _, lists := range [][2][]string{{a, b}, {b, a}} { // two networks are nested or disjoint
+		for _, network := range lists[0] {
+			if Subset([]string{network}, lists[1]) && !slices.Contains(both, network) {
+				both = append(both, network)
+			}
+		}
+	}
+	return both, len(both) > 0
+}

@@ -218,6 +218,7 @@ type Grant struct {
 	Metadata        map[string]string // shown with the token and in audit
 	Alias           string            // the name of the caller in this method
 	AliasMetadata   map[string]string `json:",omitempty"` // stored with the alias, for policy templates; nil: Metadata
+	CustomMetadata  map[string]string `json:"-"`          // the alias's custom_metadata, if this login creates the alias
 	Groups          []string          // the names in this method of the groups that the caller is in
 	TTL             time.Duration     // 0: the mount's default
 	MaxTTL          time.Duration     // 0: the mount's maximum

@@ -13,6 +13,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
+	"strings"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -54,7 +55,7 @@ func (m *Method) Routes() []engine.Route {
 				{Name: "secret_id", Help: "Proves it, if the role's bind_secret_id is set."},
 			},
 			Write: m.login,
-			Login: func(req *engine.Request) string { return req.Data.String("role_id") },
+			Login: func(req *engine.Request) string { return strings.TrimSpace(req.Data.String("role_id")) },
 			Role:  m.loginRole,
 		},
 		{Path: "tidy/secret-id", Help: "Delete what ended secret ids left behind: nothing, as they end whole.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: tidy},
@@ -102,6 +103,6 @@ func hash(key []byte, uid, text string) string {
 
 func tidy(context.Context, *engine.Request) (*engine.Response, error) {
 	return &engine.Response{Accepted: true, Warnings: []string{
-		"Tidy operation successfully started. Any information from the operation will be printed to Vault's server logs.",
+		"There is nothing to tidy: a secret ID and its accessor are deleted together.",
 	}}, nil
 }

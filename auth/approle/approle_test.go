@@ -72,7 +72,7 @@ func TestRole(t *testing.T) {
 	f := mount(t)
 	f.must(engine.Create, "role/Web", object{"policies": "a,b", "token_ttl": "20m", "token_max_ttl": "30m", "secret_id_ttl": "10m", "secret_id_num_uses": 40})
 	want := object{
-		"bind_secret_id": true, "local_secret_ids": false, "secret_id_bound_cidrs": []string{}, "secret_id_num_uses": int64(40), "secret_id_ttl": int64(600),
+		"alias_metadata": map[string]string{}, "bind_secret_id": true, "local_secret_ids": false, "secret_id_bound_cidrs": []string{}, "secret_id_num_uses": int64(40), "secret_id_ttl": int64(600),
 		"policies": []string{"a", "b"}, "token_policies": []string{"a", "b"}, "token_ttl": int64(1200), "token_max_ttl": int64(1800), "token_type": "default",
 		"token_bound_cidrs": []string{}, "token_explicit_max_ttl": int64(0), "token_no_default_policy": false, "token_num_uses": int64(0), "token_period": int64(0),
 	}
@@ -109,7 +109,7 @@ func TestRoleErrors(t *testing.T) {
 		body object
 		want string
 	}{
-		{object{"bind_secret_id": false}, "at least one constraint"},
+		{object{"bind_secret_id": false}, "anyone who knows the role ID"},
 		{object{"secret_id_bound_cidrs": "nonsense"}, "'secret_id_bound_cidrs'"},
 		{object{"secret_id_num_uses": -1}, "cannot be negative"},
 		{object{"token_policies": "root"}, "root"},
@@ -137,7 +137,7 @@ func TestProperties(t *testing.T) {
 		value        any
 		shown, reset any
 	}{
-		"policies":              {"token_policies", "X,y", []string{"x", "y"}, []string{}},
+		"policies":              {"token_policies", "X,y", []string{"X", "y"}, []string{}},
 		"secret-id-num-uses":    {"secret_id_num_uses", 7, int64(7), int64(0)},
 		"secret-id-ttl":         {"secret_id_ttl", "2m", int64(120), int64(0)},
 		"token-num-uses":        {"token_num_uses", 3, int64(3), int64(0)},
@@ -166,7 +166,7 @@ func TestProperties(t *testing.T) {
 	}
 	// Resetting what alone binds the role is refused.
 	f.must(engine.Update, "role/r", object{"bind_secret_id": false})
-	f.fails(engine.Delete, "role/r/token-bound-cidrs", nil, "at least one constraint")
+	f.fails(engine.Delete, "role/r/token-bound-cidrs", nil, "anyone who knows the role ID")
 }
 
 func TestRoleIDIsSetAndMoves(t *testing.T) {
@@ -277,11 +277,11 @@ func TestSecretIDUses(t *testing.T) {
 		body object
 		want string
 	}{
-		{object{"num_uses": 4}, "num_uses cannot be higher"},
-		{object{"num_uses": 0}, "num_uses cannot be higher"},
+		{object{"num_uses": 4}, "num_uses must be from 1 to 3"},
+		{object{"num_uses": 0}, "num_uses must be from 1 to 3"},
 		{object{"num_uses": -1}, "cannot be negative"},
-		{object{"ttl": "61m"}, "ttl cannot be longer"},
-		{object{"ttl": 0}, "ttl cannot be longer"},
+		{object{"ttl": "61m"}, "ttl must be from 1s to 1h"},
+		{object{"ttl": 0}, "ttl must be from 1s to 1h"},
 		{object{"metadata": "{"}, "metadata must be"},
 		{object{"metadata": []int{1}}, "metadata must be"},
 		{object{"metadata": strings.Repeat("x", maxMetadata)}, "larger than"},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +32,7 @@ func (m *Method) loginRole(ctx context.Context, req *engine.Request) string {
 // secret id's uses is written with the token.
 func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	id, secret := req.Data.String("role_id"), req.Data.String("secret_id")
-	if id == "" {
+	if strings.TrimSpace(id) == "" {
 		return nil, engine.Invalidf("missing role_id")
 	}
 	key, err := m.key.get(ctx, req)
@@ -44,7 +43,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
-	if r.BindSecretID && secret == "" {
+	if r.BindSecretID && strings.TrimSpace(secret) == "" {
 		return nil, engine.Invalidf("missing secret_id")
 	}
 	g := r.Token.Grant()
@@ -63,8 +62,9 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 			return nil, err
 		}
 		g.Metadata = maps.Clone(f.Metadata)
-		if len(f.TokenCIDRs) > 0 {
-			g.BoundCIDRs = slices.Clone(f.TokenCIDRs)
+		var overlap bool // the role's networks may have been narrowed since the secret ID was generated
+		if g.BoundCIDRs, overlap = auth.Intersect(f.TokenCIDRs, g.BoundCIDRs); !overlap {
+			return nil, engine.ErrDenied
 		}
 	}
 	if !auth.Within(r.SecretIDCIDRs, req.Remote.Addr()) {
@@ -88,6 +88,9 @@ func (m *Method) roleOf(ctx context.Context, req *engine.Request, key []byte, id
 	e, err := req.Storage.Get(ctx, roleIDFolder+hash(key, "", id))
 	if err != nil {
 		return "", nil, err
+	}
+	if trimmed := strings.TrimSpace(id); !e.Exists() && trimmed != id { // role_id=@file keeps the file's last newline
+		return m.roleOf(ctx, req, key, trimmed)
 	}
 	name := string(e.Value)
 	r, err := m.roles.Load(ctx, req, name)

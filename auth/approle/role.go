@@ -109,7 +109,11 @@ func (m *Method) saveRole(ctx context.Context, req *engine.Request, old, r *role
 		}
 		req.Storage.Put(at, []byte(name))
 	}
-	warnings := r.Token.Warnings(m.mount)
+	var before auth.Token
+	if old != nil {
+		before = old.Token
+	}
+	warnings := r.Token.Warnings(m.mount, before)
 	if limit := int64(m.mount.MaxTTL / time.Second); limit > 0 && r.SecretIDTTL > limit {
 		warnings = append(warnings, fmt.Sprintf("secret_id_ttl exceeds the mount's maximum of %v; secret ids live no longer than that.", m.mount.MaxTTL))
 	}
@@ -134,7 +138,7 @@ func (r *role) validate() error {
 	case r.SecretIDNumUses < 0:
 		return engine.Invalidf("secret_id_num_uses cannot be negative; 0 sets no limit")
 	case !r.BindSecretID && len(r.SecretIDCIDRs) == 0 && len(r.Token.BoundCIDRs) == 0:
-		return engine.Invalidf("at least one constraint should be enabled on the role: bind_secret_id, secret_id_bound_cidrs or token_bound_cidrs")
+		return engine.Invalidf("anyone who knows the role ID could log in: set bind_secret_id=true, secret_id_bound_cidrs or token_bound_cidrs")
 	}
 	return auth.CheckCIDRs("secret_id_bound_cidrs", r.SecretIDCIDRs)
 }

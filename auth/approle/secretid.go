@@ -2,12 +2,14 @@ package approle
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/hashicorp/go-secure-stdlib/strutil"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -98,9 +100,18 @@ func (ids *secretIDs) custom(ctx context.Context, req *engine.Request) (*engine.
 	return ids.register(ctx, req, secret)
 }
 
+// findRole is needRole for the routes on which Vault responds to a missing role with 404.
+func (ids *secretIDs) findRole(ctx context.Context, req *engine.Request) (*role, error) {
+	r, err := needRole(ctx, req, ids.roles)
+	if engine.KindOf(err) == engine.Invalid {
+		err = engine.Errorf(engine.NotFound, "%s", err)
+	}
+	return r, err
+}
+
 // register stores a secret id for the role in the path.
 func (ids *secretIDs) register(ctx context.Context, req *engine.Request, secret string) (*engine.Response, error) {
-	r, err := needRole(ctx, req, ids.roles)
+	r, err := ids.findRole(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -152,13 +163,13 @@ func (r *role) newSecretID(d engine.Data, mount engine.Mount) (*secretID, error)
 			return nil, engine.Invalidf("num_uses cannot be negative")
 		}
 		if r.SecretIDNumUses > 0 && (s.Uses == 0 || s.Uses > r.SecretIDNumUses) {
-			return nil, engine.Invalidf("num_uses cannot be higher than the role's secret_id_num_uses of %d", r.SecretIDNumUses)
+			return nil, engine.Invalidf("num_uses must be from 1 to %d, the role's secret_id_num_uses", r.SecretIDNumUses)
 		}
 	}
 	if w.TTL != nil {
 		s.TTL = *w.TTL
 		if r.SecretIDTTL > 0 && (s.TTL == 0 || s.TTL > r.SecretIDTTL) {
-			return nil, engine.Invalidf("ttl cannot be longer than the role's secret_id_ttl of %v", time.Duration(r.SecretIDTTL)*time.Second)
+			return nil, engine.Invalidf("ttl must be from 1s to %v, the role's secret_id_ttl", time.Duration(r.SecretIDTTL)*time.Second)
 		}
 	}
 	if limit := int64(mount.MaxTTL / time.Second); limit > 0 {
@@ -191,7 +202,7 @@ func (r *role) checkCIDRs(w *wanted) error {
 	return nil
 }
 
-// parseMetadata reads an object of strings, or text that is one in JSON.
+// parseMetadata reads an object of strings. A string may hold it as JSON, as JSON in base64, or as "a=b,c=d", which Vault converts to lower case.
 func parseMetadata(raw json.RawMessage) (map[string]string, error) {
 	if len(raw) > maxMetadata {
 		return nil, engine.Invalidf("metadata is larger than %d bytes", maxMetadata)
@@ -199,6 +210,11 @@ func parseMetadata(raw json.RawMessage) (map[string]string, error) {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		raw = json.RawMessage(text)
+		if plain, err := base64.StdEncoding.DecodeString(text); err == nil && json.Valid(plain) {
+			raw = plain
+		} else if pairs := map[string]string{}; !strings.Contains(text, "{") && strutil.ParseKeyValues(text, pairs, ",") == nil && len(pairs) > 0 {
+			return pairs, nil
+		}
 	}
 	if len(raw) == 0 {
 		return nil, nil
@@ -237,8 +253,17 @@ func loadSecretID(ctx context.Context, req *engine.Request, uid, hash string) (f
 	return found{uid, hash, s}, nil
 }
 
-// secretID finds a secret id of the role: one of this server, or one that was imported.
+// secretID finds a secret ID of the role. It ignores surrounding whitespace, such as a file's last newline, unless a custom secret ID has it.
 func (r *role) secretID(ctx context.Context, req *engine.Request, key []byte, secret string) (found, error) {
+	f, err := r.exactSecretID(ctx, req, key, secret)
+	if trimmed := strings.TrimSpace(secret); err == nil && f.secretID == nil && trimmed != secret {
+		return r.exactSecretID(ctx, req, key, trimmed)
+	}
+	return f, err
+}
+
+// exactSecretID finds a secret ID that this server generated or imported.
+func (r *role) exactSecretID(ctx context.Context, req *engine.Request, key []byte, secret string) (found, error) {
 	f, err := loadSecretID(ctx, req, r.UID, hash(key, r.UID, secret))
 	if err != nil || f.secretID != nil || r.OldKey == "" {
 		return f, err
@@ -268,14 +293,11 @@ func (ids *secretIDs) bySecret(ctx context.Context, req *engine.Request) (found,
 
 // byAccessor finds the secret id with the accessor in the body; none that lives is an error.
 func (ids *secretIDs) byAccessor(ctx context.Context, req *engine.Request) (found, error) {
-	accessor := req.Data.String("secret_id_accessor")
+	accessor := strings.TrimSpace(req.Data.String("secret_id_accessor"))
 	if accessor == "" {
 		return found{}, engine.Invalidf("missing secret_id_accessor")
 	}
-	r, err := needRole(ctx, req, ids.roles)
-	if engine.KindOf(err) == engine.Invalid { // its secret ids went with the role
-		err = engine.Errorf(engine.NotFound, "%s", err)
-	}
+	r, err := ids.findRole(ctx, req)
 	if err != nil {
 		return found{}, err
 	}
@@ -285,7 +307,7 @@ func (ids *secretIDs) byAccessor(ctx context.Context, req *engine.Request) (foun
 	}
 	f, err := loadSecretID(ctx, req, r.UID, string(e.Value))
 	if err == nil && f.secretID == nil {
-		err = engine.Errorf(engine.NotFound, "failed to find accessor entry for secret_id_accessor: the role has no secret id with it")
+		err = engine.Errorf(engine.NotFound, "failed to find accessor entry: the secret ID has expired, was destroyed, or belongs to another role")
 	}
 	return f, err
 }

@@ -114,6 +114,7 @@ func TestRole(t *testing.T) {
 	f, ca := mount(t), authority(t, nil, 1, "ca")
 	f.must(engine.Create, "certs/Web", object{"certificate": ca.pem(), "policies": "p", "ttl": 3600, "allowed_common_names": "a*,b"})
 	want := object{
+		"alias_metadata": map[string]string{}, "allowed_organizations": []string{},
 		"certificate": ca.pem(), "display_name": "web", "allowed_names": []string{}, "allowed_common_names": []string{"a*", "b"}, "allowed_dns_sans": []string{},
 		"allowed_email_sans": []string{}, "allowed_uri_sans": []string{}, "allowed_organizational_units": []string{}, "required_extensions": []string{},
 		"allowed_metadata_extensions": []string{}, "policies": []string{"p"}, "token_policies": []string{"p"}, "ttl": int64(3600), "token_ttl": int64(3600),
@@ -175,7 +176,7 @@ func TestLogin(t *testing.T) {
 	if !reflect.DeepEqual(g, want) {
 		t.Errorf("got %+v\nwant %+v", g, want)
 	}
-	const untrusted, constrained = "invalid certificate or no client certificate supplied", "no chain matching all constraints"
+	const untrusted, constrained = "invalid certificate or no client certificate supplied", "no role accepts this certificate"
 	check := func(what, name string, want string, peer ...identity) {
 		t.Helper()
 		if _, err := f.login(name, peer...); (want == "") != (err == nil) || want != "" && !strings.Contains(err.Error(), want) {
@@ -347,7 +348,7 @@ func TestLessonRenewalIsBoundToTheCertificate(t *testing.T) {
 		t.Errorf("%+v, %v", now, err)
 	}
 	for _, peer := range [][]identity{nil, {other}, {other, client}} {
-		if _, err := renew(peer...); err == nil || !strings.Contains(err.Error(), "client identity during renewal") {
+		if _, err := renew(peer...); err == nil || !strings.Contains(err.Error(), "issued for another client certificate") {
 			t.Errorf("with another certificate: %v", err)
 		}
 	}

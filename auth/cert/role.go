@@ -1,6 +1,7 @@
 package cert
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -29,7 +30,7 @@ type role struct {
 	Emails             []string `json:"allowed_email_sans" help:"Email addresses, one of which the certificate must have."`
 	URIs               []string `json:"allowed_uri_sans" help:"URIs, one of which the certificate must have."`
 	Units              []string `json:"allowed_organizational_units" help:"Organizational units, one of which the certificate must have."`
-	Organizations      []string `json:"allowed_organizations,omitempty" param:",omitempty" help:"Organizations, one of which the certificate must have."`
+	Organizations      []string `json:"allowed_organizations,omitempty" help:"Organizations, one of which the certificate must have."`
 	RequiredExtensions []string `json:"required_extensions" help:"Extensions that the certificate must have, all of them: oid:pattern, or hex:oid:pattern."`
 	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"Extensions whose text becomes metadata of the token, by OID."`
 	ocspRule
@@ -94,9 +95,11 @@ func parseCertificates(text string, purpose usertext.Purpose) ([]*x509.Certifica
 
 // writeRole makes a role, or changes what the caller gives of one.
 func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	return m.roles.Write(ctx, req, &role{DisplayName: req.Data.String("name"), ocspRule: ocspRule{Retries: ocspRetries}}, func(r *role) ([]string, error) {
+	return m.roles.Write(ctx, req, &role{ocspRule: ocspRule{Retries: ocspRetries}}, func(r *role) ([]string, error) {
+		before := r.Token
 		err := r.update(req.Data)
-		return r.Token.Warnings(m.mount), err
+		r.DisplayName = cmp.Or(r.DisplayName, req.Data.String("name"))
+		return r.Token.Warnings(m.mount, before), err
 	})
 }
 

@@ -148,7 +148,7 @@ func (r *role) checkTimes(c claims, now time.Time) error {
 	case t-skew > exp:
 		return denied("invalid expiration time (exp) claim: token is expired")
 	case t+skew < nbf:
-		return denied("invalid not before (nbf) claim: token not yet valid")
+		return denied("invalid not before (nbf) claim: the token's start time is in the future; check the clocks, or raise clock_skew_leeway")
 	case t+skew < iat:
 		return denied("invalid issued at (iat) claim: token issued in the future")
 	}
@@ -160,7 +160,7 @@ func (r *role) bind(c claims) error {
 	audiences := c.texts("aud")
 	switch {
 	case r.Type == typeJWT && len(audiences) > 0 && len(r.Audiences) == 0:
-		return denied("invalid audience (aud) claim: audience claim found in JWT but no audiences bound to the role")
+		return denied("invalid audience (aud) claim: the token names an audience, so the role must list it in bound_audiences")
 	case len(r.Audiences) > 0 && !slices.ContainsFunc(audiences, func(a string) bool { return slices.Contains(r.Audiences, a) }):
 		return denied("invalid audience (aud) claim: audience claim does not match any bound audience")
 	case r.Subject != "" && c.text("sub") != r.Subject:

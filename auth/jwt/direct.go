@@ -83,7 +83,7 @@ func (m *Method) answerDirect(ctx context.Context, req *engine.Request, fl *flow
 		return page(http.StatusBadRequest, "The login failed: the terminal says why. You can close this window.\n"), nil
 	}
 	m.flows.settle(fl, resp.Grant, nil)
-	return page(http.StatusOK, "Signed in via your OIDC provider. You can now close this window and start using Vault.\n"), nil
+	return page(http.StatusOK, "You are signed in. Return to your terminal; this tab is no longer needed.\n"), nil
 }
 
 func page(status int, text string) *engine.Response {

@@ -82,9 +82,9 @@ func TestRole(t *testing.T) {
 		want string
 	}{
 		{object{"role_type": "saml", "user_claim": "sub"}, "invalid 'role_type'"},
-		{object{"role_type": "jwt", "bound_subject": "x"}, "user claim must be defined"},
-		{object{"user_claim": "sub"}, "'allowed_redirect_uris' must be set"},
-		{object{"role_type": "jwt", "user_claim": "sub"}, "at least one bound constraint"},
+		{object{"role_type": "jwt", "bound_subject": "x"}, "user_claim is missing"},
+		{object{"user_claim": "sub"}, "needs allowed_redirect_uris"},
+		{object{"role_type": "jwt", "user_claim": "sub"}, "would accept every token"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_claims": object{"a": object{}}}, "must be a string"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_claims": object{"a": []string{}}}, "lists no value"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_subject": "x", "bound_claims_type": "regexp"}, "invalid 'bound_claims_type'"},
@@ -129,7 +129,7 @@ func TestLogin(t *testing.T) {
 			{"other issuer", nil, object{"iss": "x"}, "invalid issuer"},
 			{"other audience", nil, object{"aud": "x"}, "does not match any bound audience"},
 			{"no audience", nil, object{"aud": nil}, "does not match any bound audience"},
-			{"audience unbound", object{"bound_audiences": "", "bound_subject": "ada"}, nil, "no audiences bound"},
+			{"audience unbound", object{"bound_audiences": "", "bound_subject": "ada"}, nil, "must list it in bound_audiences"},
 			{"subject", object{"bound_subject": "bob"}, nil, "invalid subject"},
 			{"user missing", object{"user_claim": "name"}, nil, "user_claim"},
 			{"user not text", object{"user_claim": "n"}, nil, "user_claim"},
@@ -148,7 +148,7 @@ func TestLogin(t *testing.T) {
 			{"expired", nil, object{"exp": now - 61}, "token is expired"},
 			{"expired within the skew", nil, object{"exp": now - 59}, ""},
 			{"expired without skew", object{"clock_skew_leeway": -1}, object{"exp": now - 1}, "token is expired"},
-			{"not yet", nil, object{"nbf": now + 61}, "not yet valid"},
+			{"not yet", nil, object{"nbf": now + 61}, "start time is in the future"},
 			{"from the future", nil, object{"iat": now + 61, "nbf": now}, "issued in the future"},
 			{"no times", nil, object{"exp": nil}, "one of them is needed"},
 			{"issue alone, young", nil, object{"exp": nil, "iat": now - 200}, ""}, // 150 s and the skew of 60

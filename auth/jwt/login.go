@@ -126,7 +126,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if r.Type == typeOIDC {
 		return nil, engine.Invalidf("role with oidc role_type is not allowed: log in by browser, with -method=oidc")
 	}
-	text := req.Data.String("jwt")
+	text := strings.TrimSpace(req.Data.String("jwt")) // jwt=@file keeps the file's last newline
 	if text == "" {
 		return nil, engine.Invalidf("missing token")
 	}

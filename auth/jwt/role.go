@@ -58,10 +58,11 @@ func (m *Method) readRole(ctx context.Context, req *engine.Request) (*engine.Res
 // writeRole makes a role, or changes what the caller gives of one.
 func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	return m.roles.Write(ctx, req, &role{Type: typeOIDC}, func(r *role) ([]string, error) {
+		before := r.Token
 		if err := r.update(req.Data); err != nil {
 			return nil, err
 		}
-		warnings := r.Token.Warnings(m.mount)
+		warnings := r.Token.Warnings(m.mount, before)
 		if r.Verbose {
 			warnings = append(warnings, "verbose_oidc_logging names received claims in the log at level debug. Their values, and tokens, are never logged.")
 		}
@@ -84,11 +85,11 @@ func (r *role) validate() error {
 	case r.Type != typeJWT && r.Type != typeOIDC:
 		return engine.Invalidf("invalid 'role_type': %q; it must be \"oidc\" or \"jwt\"", r.Type)
 	case r.UserClaim == "":
-		return engine.Invalidf("a user claim must be defined on the role: set user_claim, such as \"sub\"")
+		return engine.Invalidf("user_claim is missing: name the claim that identifies the caller, such as \"sub\"")
 	case r.Type == typeOIDC && len(r.RedirectURIs) == 0:
-		return engine.Invalidf("'allowed_redirect_uris' must be set if role_type is 'oidc' or unspecified; for logins with a token, set role_type=jwt")
+		return engine.Invalidf("a role for browser logins needs allowed_redirect_uris; for logins with a token, set role_type=jwt")
 	case r.Type == typeJWT && len(r.Audiences) == 0 && r.Subject == "" && len(r.Claims) == 0 && len(r.Token.BoundCIDRs) == 0:
-		return engine.Invalidf("must have at least one bound constraint when creating/updating a role: bound_audiences, bound_subject, bound_claims or token_bound_cidrs")
+		return engine.Invalidf("this role would accept every token of the issuer: restrict it with bound_audiences, bound_subject, bound_claims or token_bound_cidrs")
 	}
 	taken := map[string]bool{"role": true}
 	for claim, name := range r.Mappings {

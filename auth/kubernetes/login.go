@@ -57,6 +57,9 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err := r.admits(who); err != nil {
 		return nil, err
 	}
+	if err := m.checkNamespace(ctx, conf, version, r, jwt, who); err != nil {
+		return nil, err
+	}
 	g := r.Token.Grant()
 	g.Role = name
 	g.Alias = r.alias(who)

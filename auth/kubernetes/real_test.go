@@ -11,11 +11,9 @@ import (
 	"github.com/strongroom/strongroom/test/kubetest"
 )
 
-// TestRealTokenReview logs in by a real API server's TokenRequest, RBAC and
-// TokenReview.
-func TestRealTokenReview(t *testing.T) {
-	cp := kubetest.New(t)
-	kubectl := func(args ...string) string {
+// kubectlOf returns a function that runs kubectl against cp, and fails the test on an error.
+func kubectlOf(t *testing.T, cp *kubetest.ControlPlane) func(args ...string) string {
+	return func(args ...string) string {
 		t.Helper()
 		out, err := cp.Kubectl(t.Context(), args...).CombinedOutput()
 		if err != nil {
@@ -23,6 +21,13 @@ func TestRealTokenReview(t *testing.T) {
 		}
 		return strings.TrimSpace(string(out))
 	}
+}
+
+// TestRealTokenReview logs in by a real API server's TokenRequest, RBAC and
+// TokenReview.
+func TestRealTokenReview(t *testing.T) {
+	cp := kubetest.New(t)
+	kubectl := kubectlOf(t, cp)
 	for _, ns := range []string{"vault", "longhorn-system", "elsewhere"} {
 		kubectl("create", "namespace", ns)
 		if err := cp.WaitServiceAccount(t.Context(), ns, "default"); err != nil {

@@ -71,7 +71,7 @@ func (m *Method) ask(ctx context.Context, conf *config, version uint64, jwt, aud
 // judge takes the service account from the status, if it is one.
 func judge(s kube.Review, jwt, audience string) (account, error) {
 	if !s.Authenticated || s.Error != "" {
-		text := "service account unauthorized; this could mean it has been deleted or recreated with a new token"
+		text := "service account unauthorized: Kubernetes rejects the token; log in with a fresh one"
 		if s.Error != "" && !strings.Contains(s.Error, jwt) {
 			text = strings.ToValidUTF8(s.Error[:min(len(s.Error), 300)], "")
 		}
@@ -97,6 +97,23 @@ const (
 	podsOwn
 	callers
 )
+
+// String names the token in errors.
+func (w whose) String() string {
+	return [...]string{
+		configured: "token_reviewer_jwt",
+		podsOwn:    "the token of the server's own pod",
+		callers:    "the jwt, which asks for its own review as no reviewer is configured",
+	}[w]
+}
+
+// blame is the kind of error to return if the API server refuses the token.
+func (w whose) blame() engine.Kind {
+	if w == callers {
+		return engine.Denied
+	}
+	return engine.Upstream
+}
 
 // reviewer picks the token that asks: the configured one, else the pod's, else
 // the caller's own. A configured token that a pod of this account was once given
@@ -190,18 +207,10 @@ func (m *Method) explain(host string, w whose, err error) error {
 
 // judgeStatus turns an HTTP status into an error that says what to mend.
 func judgeStatus(host string, status int, w whose) error {
-	subject := [...]string{
-		configured: "token_reviewer_jwt",
-		podsOwn:    "the token of the server's own pod",
-		callers:    "the jwt, which asks for its own review as no reviewer is configured",
-	}[w]
-	kind := engine.Upstream
-	if w == callers {
-		kind = engine.Denied
-	}
+	subject, kind := w.String(), w.blame()
 	switch {
 	case status == http.StatusUnauthorized && w == callers:
-		return engine.Errorf(kind, "permission denied: %s does not accept %s; it may be forged, ended, or made for another audience", host, subject)
+		return engine.Errorf(kind, "permission denied: %s does not accept %s; it may be invalid, expired, or for another audience", host, subject)
 	case status == http.StatusUnauthorized:
 		return engine.Errorf(kind, "lookup failed: %s does not accept %s; it may have expired or belong to another cluster: write the config with a valid one, or leave it out to use the pod's own", host, subject)
 	case status == http.StatusForbidden:

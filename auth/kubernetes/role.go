@@ -22,7 +22,7 @@ const (
 type role struct {
 	Names       []string   `json:"bound_service_account_names" help:"Service accounts that may log in; * stands for any text."`
 	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Namespaces whose service accounts may log in; * stands for any text."`
-	Selector    string     `json:"-" param:"bound_service_account_namespace_selector" help:"Label selector of namespaces; not supported yet."`
+	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Its namespaces may log in too. The reviewer's token needs the verb get on namespaces."`
 	Audience    string     `json:"audience" param:",omitempty" help:"Audience that the token must have been made for."` // "": the API server's own
 	AliasSource string     `json:"alias_name_source" enum:"serviceaccount_uid,serviceaccount_name" help:"What names the caller's identity: serviceaccount_uid (default) or serviceaccount_name."`
 	Token       auth.Token `json:"token"`
@@ -34,6 +34,7 @@ type roleInfo role
 // writeRole makes a role, or changes what the caller gives of one.
 func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	return m.roles.Write(ctx, req, &role{AliasSource: aliasByUID}, func(r *role) ([]string, error) {
+		before := r.Token
 		if err := r.update(req.Data); err != nil {
 			return nil, err
 		}
@@ -42,21 +43,25 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 			warnings = append(warnings, fmt.Sprintf("Role %q has no audience, so a token made for the API server itself can log in. "+
 				"Where the callers can ask for tokens with an audience, set it on the role.", req.Data.String("name")))
 		}
-		return append(warnings, r.Token.Warnings(m.mount)...), nil
+		return append(warnings, r.Token.Warnings(m.mount, before)...), nil
 	})
 }
 
 func (r *role) update(d engine.Data) error {
+	if d.Has("bound_service_account_namespaces") { // as in Vault, a new list alone also removes the selector, which would allow more
+		r.Selector = ""
+	}
 	if err := param.Update(d, r); err != nil {
 		return err
 	}
+	if _, err := parseSelector(r.Selector); r.Selector != "" && err != nil {
+		return engine.Invalidf(`invalid bound_service_account_namespace_selector: %v; an example is {"matchLabels":{"team":"a"}}`, err)
+	}
 	switch {
-	case r.Selector != "":
-		return engine.Invalidf("bound_service_account_namespace_selector is not supported yet; list the namespaces in bound_service_account_namespaces")
 	case len(r.Names) == 0:
 		return engine.Invalidf("%q can not be empty; name the service accounts that may log in", "bound_service_account_names")
-	case len(r.Namespaces) == 0:
-		return engine.Invalidf("%q can not be empty; name the namespaces of these service accounts", "bound_service_account_namespaces")
+	case len(r.Namespaces) == 0 && r.Selector == "":
+		return engine.Invalidf("%q can not be empty; name the namespaces of these service accounts, or set bound_service_account_namespace_selector", "bound_service_account_namespaces")
 	case len(r.Names) > 1 && slices.Contains(r.Names, "*"):
 		return engine.Invalidf("bound_service_account_names: can not mix %q with values", "*")
 	case len(r.Namespaces) > 1 && slices.Contains(r.Namespaces, "*"):
@@ -70,16 +75,17 @@ func (r *role) update(d engine.Data) error {
 // account is a service account.
 type account struct{ Namespace, Name, UID string }
 
-// admits compares a service account with the role's bindings.
+func matches(patterns []string, text string) bool {
+	return text != "" && slices.ContainsFunc(patterns, func(p string) bool { return glob.Glob(p, text) })
+}
+
+// admits refuses a service account that the role's lists rule out. A namespace selector is left to checkNamespace.
 func (r *role) admits(a account) error {
-	matches := func(patterns []string, text string) bool {
-		return text != "" && slices.ContainsFunc(patterns, func(p string) bool { return glob.Glob(p, text) })
-	}
 	if !matches(r.Names, a.Name) {
 		return engine.Errorf(engine.Denied, "service account name not authorized")
 	}
-	if !matches(r.Namespaces, a.Namespace) {
-		return engine.Errorf(engine.Denied, "namespace not authorized")
+	if r.Selector == "" && !matches(r.Namespaces, a.Namespace) {
+		return errNamespace()
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func TestRole(t *testing.T) {
 	if len(resp.Warnings) != 1 || !strings.Contains(resp.Warnings[0], `Role "longhorn-role" has no audience`) {
 		t.Errorf("warnings: %v", resp.Warnings)
 	}
-	const base = `"alias_name_source":"serviceaccount_uid","bound_service_account_names":["default"],"bound_service_account_namespace_selector":"",` +
+	const base = `"alias_metadata":{},"alias_name_source":"serviceaccount_uid","bound_service_account_names":["default"],"bound_service_account_namespace_selector":"",` +
 		`"bound_service_account_namespaces":["longhorn-system"]`
 	if got, want := enginetest.JSON(t, f.must(t, engine.Read, "role/longhorn-role", nil)), `{`+base+`,"policies":["longhorn-r2-policy"],`+
 		`"token_bound_cidrs":[],"token_explicit_max_ttl":0,"token_max_ttl":0,"token_no_default_policy":false,"token_num_uses":0,"token_period":0,`+
@@ -35,10 +35,10 @@ func TestRole(t *testing.T) {
 	if resp := f.must(t, engine.Update, "role/longhorn-role", object{"token_ttl": 60, "token_policies": []string{"B", "a", "b"}, "audience": "vault", "period": "1h"}); resp != nil {
 		t.Errorf("warnings: %v", resp.Warnings)
 	}
-	if got, want := enginetest.JSON(t, f.must(t, engine.Read, "role/longhorn-role", nil)), `{"alias_name_source":"serviceaccount_uid","audience":"vault",`+
-		base[len(`"alias_name_source":"serviceaccount_uid",`):]+`,"period":3600,`+
+	if got, want := enginetest.JSON(t, f.must(t, engine.Read, "role/longhorn-role", nil)), `{"alias_metadata":{},"alias_name_source":"serviceaccount_uid","audience":"vault",`+
+		base[len(`"alias_metadata":{},"alias_name_source":"serviceaccount_uid",`):]+`,"period":3600,`+
 		`"token_bound_cidrs":[],"token_explicit_max_ttl":0,"token_max_ttl":0,"token_no_default_policy":false,"token_num_uses":0,"token_period":3600,`+
-		`"token_policies":["b","a"],"token_ttl":60,"token_type":"default"}`; got != want {
+		`"token_policies":["B","a","b"],"token_ttl":60,"token_type":"default"}`; got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 
@@ -69,7 +69,7 @@ func TestRoleErrors(t *testing.T) {
 		{object{"bound_service_account_namespaces": []string{}}, `"bound_service_account_namespaces" can not be empty`},
 		{object{"bound_service_account_names": "*,a"}, `can not mix "*" with values`},
 		{object{"bound_service_account_namespaces": "a,*"}, `can not mix "*" with values`},
-		{object{"bound_service_account_namespace_selector": `{"matchLabels":{"a":"b"}}`}, "not supported yet; list the namespaces"},
+		{object{"bound_service_account_namespace_selector": `{"matchLabel":{"a":"b"}}`}, "no fields but matchLabels"},
 		{object{"alias_name_source": "name"}, `invalid alias_name_source "name"; it must be serviceaccount_uid or serviceaccount_name`},
 		{object{"token_type": "root"}, `invalid 'token_type' value "root"`},
 		{object{"token_type": "batch", "num_uses": 1}, "cannot be 'batch' with 'token_num_uses'"},

@@ -36,7 +36,7 @@ type config struct {
 	UsernameAlias bool       `json:"username_as_alias" help:"Know users by the name they log in with, though userattr is another."`
 	CaseSensitive bool       `json:"case_sensitive_names" help:"Tell Ada from ada in groups/ and users/."`
 	DenyNullBind  bool       `json:"deny_null_bind" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
-	Schema        string     `json:"schema,omitempty" param:",omitempty" enum:"openldap" help:"Only openldap: config/rotate-root uses LDAP's password change operation."`
+	Schema        string     `json:"schema,omitempty" enum:"openldap" help:"Only openldap: config/rotate-root uses LDAP's password change operation."`
 	Rotation      rotation   `json:"-"`
 	Token         auth.Token `json:"token" old:"-"`
 }
@@ -104,13 +104,17 @@ func (r *rotation) check() error {
 // configInfo names the configuration's answer in the OpenAPI document.
 type configInfo config
 
-const anyGroup = "(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))"
+// The default filters.
+const (
+	byUserAttr = "({{.UserAttr}}={{.Username}})"
+	anyGroup   = "(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))"
+)
 
 // fresh is the configuration before anything was given.
 func fresh() *config {
 	return &config{
 		server:      server{URL: "ldap://127.0.0.1", TLSMin: "tls12", TLSMax: "tls12", ConnectTimeout: 30, RequestTimeout: 90},
-		people:      people{UserAttr: "cn"},
+		people:      people{UserAttr: "cn", UserFilter: byUserAttr},
 		membership:  membership{GroupFilter: anyGroup, GroupAttr: "cn"},
 		Dereference: "never", DenyNullBind: true,
 	}
@@ -143,7 +147,9 @@ func (m *Method) readConfig(ctx context.Context, req *engine.Request) (*engine.R
 		c = fresh() // as Vault, whose clients take a 404 for a method that is not there
 		c.Token.Type = "default"
 	}
-	return &engine.Response{Data: param.Show(c)}, nil
+	shown := *c
+	shown.Schema, shown.UserAttr = openLDAP, strings.ToLower(c.UserAttr) // Terraform expects Vault's lower case
+	return &engine.Response{Data: param.Show(&shown)}, nil
 }
 
 // writeConfig changes what the caller gives of the configuration.
@@ -156,13 +162,14 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	if old != nil {
 		*c = *old
 	}
+	before := c.Token
 	if err := c.update(req.Data); err != nil {
 		return nil, err
 	}
 	if err := storage.PutJSON(req.Storage, configKey, c); err != nil {
 		return nil, err
 	}
-	warnings := append(c.warnings(), c.Token.Warnings(m.mount)...)
+	warnings := append(c.warnings(), c.Token.Warnings(m.mount, before)...)
 	if c.UserDN != "" {
 		warnings = append(warnings, m.tryOut(ctx, c)...)
 	}
@@ -207,7 +214,7 @@ func (c *config) validate() error {
 		}
 	}
 	if c.TLSMax < c.TLSMin {
-		return engine.Invalidf("'tls_max_version' must be greater than or equal to 'tls_min_version'")
+		return engine.Invalidf("tls_min_version is %s, so tls_max_version cannot be %s: raise it", c.TLSMin, c.TLSMax)
 	}
 	if _, err := c.tls(""); err != nil {
 		return engine.Invalidf("%v", err)
@@ -266,7 +273,7 @@ func loopback(u *url.URL) bool {
 	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// urls are the servers in the order in which they are asked.
+// urls returns the servers, first choice first.
 func (c *config) urls() ([]*url.URL, error) {
 	var out []*url.URL
 	for text := range strings.SplitSeq(c.URL, ",") {

@@ -30,11 +30,11 @@ func TestConfig(t *testing.T) {
 	}
 	want := object{
 		"url": "ldap://ldap.example.com", "starttls": false, "insecure_tls": false, "certificate": "", "client_tls_cert": "", "tls_min_version": "tls12", "tls_max_version": "tls12",
-		"connection_timeout": int64(5), "request_timeout": int64(120), "binddn": "cn=x", "userdn": "", "userattr": "cn", "userfilter": "", "upndomain": "", "enable_samaccountname_login": false,
+		"connection_timeout": int64(5), "request_timeout": int64(120), "binddn": "cn=x", "userdn": "", "userattr": "cn", "userfilter": byUserAttr, "upndomain": "", "enable_samaccountname_login": false,
 		"discoverdn": false, "deny_null_bind": true, "groupdn": "", "groupfilter": "(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))", "groupattr": "cn",
 		"anonymous_group_search": false, "use_token_groups": false, "dereference_aliases": "never", "max_page_size": int64(0), "username_as_alias": false, "case_sensitive_names": false,
 		"token_policies": []string{"p"}, "token_ttl": int64(0), "token_max_ttl": int64(0), "token_explicit_max_ttl": int64(0), "token_period": int64(0), "token_no_default_policy": false,
-		"token_num_uses": int64(0), "token_bound_cidrs": []string{}, "token_type": "default",
+		"alias_metadata": map[string]string{}, "schema": "openldap", "token_num_uses": int64(0), "token_bound_cidrs": []string{}, "token_type": "default",
 	}
 	if got := f.must(engine.Read, "config", nil); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v\nwant %v", got, want)
@@ -47,7 +47,7 @@ func TestConfig(t *testing.T) {
 		{object{"url": "ldap://x/dc=example"}, "without a DN"},
 		{object{"url": "ldap://a,"}, "url: each must be as"},
 		{object{"tls_min_version": "ssl3"}, "tls10, tls11, tls12 or tls13"},
-		{object{"tls_min_version": "tls13"}, "greater than or equal"},
+		{object{"tls_min_version": "tls13"}, "cannot be tls12"},
 		{object{"certificate": "x"}, "certificate: no PEM certificate"},
 		{object{"client_tls_cert": "x"}, "not a PEM certificate and its key"},
 		{object{"userdn": "people"}, "userdn must be a DN"},
@@ -125,6 +125,7 @@ func TestLessonAnswersAreBounded(t *testing.T) {
 // TestStored holds the stored forms to docs/format/ldap.md.
 func TestStored(t *testing.T) {
 	c := fresh()
+	c.UserFilter = "" // as earlier releases stored the default
 	c.URL, c.Certificate, c.BindDN, c.BindPass, c.NextPass = "ldaps://ldap.example.com", "PEM", "cn=reader,dc=example,dc=com", "s3cret", "n3xt"
 	c.UserDN, c.UserAttr, c.GroupDN = "ou=people,dc=example,dc=com", "uid", "ou=groups,dc=example,dc=com"
 	c.Token = auth.Token{Policies: []string{"app"}, TTL: 60, BoundCIDRs: []string{}, Type: "default"}

@@ -55,7 +55,8 @@ func (f folder) name(ctx context.Context, req *engine.Request) (string, error) {
 	if err != nil || c == nil || !c.CaseSensitive {
 		return req.Data.String(f.param), err
 	}
-	return req.Path[strings.LastIndexByte(req.Path, '/')+1:], nil
+	_, name, _ := strings.Cut(req.Path, "/")
+	return name, nil
 }
 
 func (f folder) load(ctx context.Context, req *engine.Request) (string, *entry, error) {
@@ -65,6 +66,26 @@ func (f folder) load(ctx context.Context, req *engine.Request) (string, *entry, 
 	}
 	e, err := f.entries.Load(ctx, req, name)
 	return name, e, err
+}
+
+// list responds with whole names: a slash is part of a name, not a folder.
+func (f folder) list(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	var names []string
+	after, limit := req.Data.String("after"), int(req.Data.Int("limit"))
+	for key, err := range req.Storage.Keys(ctx, f.prefix, "") {
+		if err != nil {
+			return nil, err
+		}
+		if name := strings.TrimPrefix(key, f.prefix); name > after {
+			if names = append(names, name); len(names) == limit {
+				break
+			}
+		}
+	}
+	if len(names) == 0 {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }
 
 func (f folder) exists(ctx context.Context, req *engine.Request) (bool, error) {
@@ -80,9 +101,9 @@ func (f folder) read(ctx context.Context, req *engine.Request) (*engine.Response
 	if e == nil {
 		return nil, engine.ErrNotFound
 	}
-	data := map[string]any{"policies": auth.Shown(e.Policies)}
+	data := map[string]any{"policies": auth.Shown(slices.Sorted(slices.Values(e.Policies)))}
 	if f.prefix == userFolder {
-		data["groups"] = strings.Join(e.Groups, ",")
+		data["groups"] = strings.Join(slices.Compact(slices.Sorted(slices.Values(e.Groups))), ",")
 	}
 	return &engine.Response{Data: data}, nil
 }
@@ -95,6 +116,9 @@ func (f folder) write(ctx context.Context, req *engine.Request) (*engine.Respons
 	}
 	if len(name) > maxName || tidy(name) != name { // what is not tidy, no name of the directory comes to
 		return nil, engine.Invalidf("a name has at most %d bytes, no space at its ends, single ones within, and plain characters (Unicode's form NFKC)", maxName)
+	}
+	if strings.HasSuffix(name, "/") {
+		return nil, engine.Invalidf("a name cannot end with a slash: remove it from the path")
 	}
 	e := &entry{Policies: []string{}}
 	if old != nil {

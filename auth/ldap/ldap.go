@@ -52,15 +52,15 @@ func (m *Method) Routes() []engine.Route {
 	return []engine.Route{
 		{Path: "config", Help: "Which directory is asked, and how.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		rotate, alias,
-		{Path: "groups", Help: "List the groups that have policies.", List: m.groups.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "groups", Help: "List the groups that have policies.", List: groups.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "groups/{name}", Help: "Policies of a group of the directory.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Path: "groups/{name...}", Help: "Policies of a group of the directory.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the group, as groupattr has it."}, policies},
 			Exists: groups.exists, Read: groups.read, Write: groups.write, Delete: groups.delete,
 		},
-		{Path: "users", Help: "List the users who have policies or groups of their own.", List: m.users.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "users", Help: "List the users who have policies or groups of their own.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "users/{username}", Help: "Policies and groups that a user has besides those of the directory.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Path: "users/{username...}", Help: "Policies and groups that a user has besides those of the directory.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups that the user is in besides those of the directory."}},
 			Exists: users.exists, Read: users.read, Write: users.write, Delete: users.delete,
 		},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 )
 
@@ -131,7 +132,7 @@ type entitlement struct {
 
 // entitle adds up the policies of a user who is in groups of the directory.
 func (m *Method) entitle(ctx context.Context, req *engine.Request, c *config, name string, groups []string) (*entitlement, error) {
-	out := &entitlement{policies: slices.Clone(c.Token.Policies), groups: slices.Clone(groups)}
+	out := &entitlement{policies: auth.FoldPolicies(c.Token.Policies), groups: slices.Clone(groups)}
 	u, err := m.users.Load(ctx, req, c.key(name))
 	if err != nil {
 		return nil, err

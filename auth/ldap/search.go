@@ -47,7 +47,7 @@ var byName = regexp.MustCompile(`(?i)\(\s*(?:\{\{-?\s*\.UserAttr\s*-?\}\}|userPr
 
 // userFilter finds the user called name.
 func (c *config) userFilter(name string) (string, error) {
-	template := cmp.Or(c.UserFilter, "({{.UserAttr}}={{.Username}})")
+	template := cmp.Or(c.UserFilter, byUserAttr)
 	if c.UPNDomain != "" { // there, people are known by a name in the domain
 		full := "(userPrincipalName={{.Username}}@" + ldap.EscapeFilter(c.UPNDomain) + ")"
 		if c.SAMAccountName {

@@ -55,10 +55,11 @@ func (m *Method) writeUser(ctx context.Context, req *engine.Request) (*engine.Re
 		if !p.given() && u.Hash == "" {
 			return nil, errNoPassword()
 		}
+		before := u.Token
 		if err := u.update(req.Data); err != nil {
 			return nil, err
 		}
-		warnings := u.Token.Warnings(m.mount)
+		warnings := u.Token.Warnings(m.mount, before)
 		if !p.given() {
 			return warnings, nil
 		}

@@ -60,7 +60,7 @@ func TestUser(t *testing.T) {
 	f := mount(t)
 	f.must(engine.Create, "users/Ada", object{"password": "s3cret", "policies": "p", "ttl": "1h", "token_bound_cidrs": "192.0.2.0/24"})
 	want := object{
-		"policies": []string{"p"}, "token_policies": []string{"p"}, "ttl": int64(3600), "token_ttl": int64(3600), "token_max_ttl": int64(0), "token_type": "default",
+		"alias_metadata": map[string]string{}, "policies": []string{"p"}, "token_policies": []string{"p"}, "ttl": int64(3600), "token_ttl": int64(3600), "token_max_ttl": int64(0), "token_type": "default",
 		"token_bound_cidrs": []string{"192.0.2.0/24"}, "token_explicit_max_ttl": int64(0), "token_no_default_policy": false, "token_num_uses": int64(0), "token_period": int64(0),
 	}
 	if got := f.must(engine.Read, "users/ada", nil); !reflect.DeepEqual(got, want) {

@@ -85,7 +85,7 @@ func (s *fullServer) createFixtures() string {
 func TestUnsupportedParametersMayBeUnset(t *testing.T) {
 	s := startFullServer(t)
 	for _, value := range []any{nil, "", map[string]any{}, []any{}, false, 0} {
-		s.write("auth/approle/role/x", map[string]any{"alias_metadata": value})
+		s.write("auth/token/roles/x", map[string]any{"alias_metadata": value})
 	}
 	s.write("auth/ldap/config", map[string]any{"schema": "openldap"})
 	s.write("kv/x", map[string]any{"alias_metadata": "a user's own key"})

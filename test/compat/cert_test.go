@@ -110,7 +110,7 @@ func TestCertificateLogin(t *testing.T) {
 		other := tlsClient(t, s.addr, dir, name)
 		other.SetToken(a.ClientToken)
 		_, err := other.Auth().Token().RenewSelf(0)
-		refused(t, err, 400, "client identity during renewal not matching client identity used during login")
+		refused(t, err, 400, "issued for another client certificate")
 	}
 	_, err := tlsClient(t, s.addr, dir, "").Logical().Write("auth/cert/login", nil)
 	refused(t, err, 400, "client certificate must be supplied")

@@ -114,8 +114,11 @@ func TestMirrorWithholds(t *testing.T) {
 			}
 		}
 	}
-	withheld("auth/approle/role/held", "auth/token/roles/held", "auth/jwt/role/held", "auth/held-cert/certs/app", "auth/held-ldap/config", "auth/held-userpass/users/ann",
+	withheld("auth/approle/role/held", "auth/token/roles/held", "auth/held-cert/certs/app", "auth/held-ldap/config", "auth/held-userpass/users/ann",
 		"identity/entity/name/held-by-policy", "identity/entity/name/held-by-id", "identity/entity/name/held-by-group")
+	if got := v.copied("auth/jwt/role/held"); fmt.Sprint(got["alias_metadata"]) != "map[team:a]" {
+		t.Errorf("the role is not copied with its alias_metadata: %v", got)
+	}
 	for _, at := range []string{"sys/mounts/ldap", "sys/mounts/kubernetes", "database/roles/mysql"} {
 		if v.copied(at) != nil || !strings.Contains(report.Losses(100), strings.TrimPrefix(at, "sys/mounts/")) {
 			t.Errorf("%s is copied, or not reported", at)

@@ -19,6 +19,9 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 			return err
 		}
 	}
+	if err := s.indexExternalID(ctx, tx, nil, e); err != nil {
+		return err
+	}
 	tx.Put(s.nameKey(e.Name), []byte(e.ID))
 	for _, a := range e.Aliases {
 		s.pointAlias(tx, a, e.ID)

@@ -95,6 +95,9 @@ func (s *Entities) PutEntity(ctx context.Context, tx *storage.Tx, old, e *Entity
 		}
 		tx.Put(s.nameKey(e.Name), []byte(e.ID))
 	}
+	if err := s.indexExternalID(ctx, tx, old, e); err != nil {
+		return err
+	}
 	return s.save(tx, e)
 }
 
@@ -115,6 +118,9 @@ func (s *Entities) DeleteEntity(tx *storage.Tx, e *Entity) {
 	for _, id := range e.Merged {
 		tx.Delete(s.mergedKey(id))
 	}
+	if e.ExternalID != "" {
+		tx.Delete(s.externalKey(e.ExternalID))
+	}
 	tx.Delete(s.nameKey(e.Name))
 	tx.Delete(s.idKey(e.ID))
 }
@@ -131,7 +137,7 @@ func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, 
 		}
 		seen[id] = true
 		if id == to.ID {
-			return engine.Invalidf("to_entity_id should not be present in from_entity_ids")
+			return engine.Invalidf("an entity cannot be merged into itself: remove %s from from_entity_ids", id)
 		}
 		e, err := s.Entity(ctx, tx, id)
 		if err != nil {
@@ -184,9 +190,15 @@ func (s *Entities) EntityIDs(ctx context.Context, tx *storage.Tx) ([]string, err
 	return s.list(ctx, tx, "id/")
 }
 
-// EntityNames lists the names of all entities, folded.
+// EntityNames lists the names of all entities.
 func (s *Entities) EntityNames(ctx context.Context, tx *storage.Tx) ([]string, error) {
-	return s.list(ctx, tx, "name/")
+	return s.listNames(ctx, tx, func(id string) (string, error) {
+		e, err := s.Entity(ctx, tx, id)
+		if err != nil || e == nil {
+			return "", err
+		}
+		return e.Name, nil
+	})
 }
 
 // EntityAliasIDs lists all aliases of entities.

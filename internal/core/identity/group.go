@@ -101,13 +101,15 @@ func (s *Groups) PutGroup(ctx context.Context, tx *storage.Tx, old, g *Group) er
 	g.Children = slices.Compact(g.Children)
 	var before []string
 	if old != nil {
-		before = old.Children
+		before, g.ModifyIndex = old.Children, old.nextIndex()
 	}
 	if err := s.adopt(ctx, tx, g, before); err != nil {
 		return err
 	}
 	return s.saveGroup(tx, g)
 }
+
+func (g *Group) nextIndex() uint64 { return max(g.ModifyIndex, 1) + 1 }
 
 func (s *Groups) saveGroup(tx *storage.Tx, g *Group) error {
 	g.Updated = now()
@@ -159,6 +161,7 @@ func (s *Groups) relate(ctx context.Context, tx *storage.Tx, id string, change f
 	}
 	next := g.Clone()
 	change(next)
+	next.ModifyIndex = g.nextIndex()
 	return s.saveGroup(tx, next)
 }
 
@@ -266,9 +269,15 @@ func (s *Groups) GroupIDs(ctx context.Context, tx *storage.Tx) ([]string, error)
 	return s.list(ctx, tx, "id/")
 }
 
-// GroupNames lists the names of all groups, folded.
+// GroupNames lists the names of all groups.
 func (s *Groups) GroupNames(ctx context.Context, tx *storage.Tx) ([]string, error) {
-	return s.list(ctx, tx, "name/")
+	return s.listNames(ctx, tx, func(id string) (string, error) {
+		g, err := s.Group(ctx, tx, id)
+		if err != nil || g == nil {
+			return "", err
+		}
+		return g.Name, nil
+	})
 }
 
 // GroupAliasIDs lists all aliases of groups.

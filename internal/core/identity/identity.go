@@ -36,6 +36,10 @@ type Entity struct {
 	// gone may still stand here.
 	Groups []string `json:"groups,omitempty"`
 	Merged []string `json:"merged,omitempty"` // IDs of the entities that became this one
+	// ExternalID is its unique ID in another system, by which a write can find it.
+	ExternalID string `json:"external_id,omitempty"`
+	// Written is Policies as the caller spelled them, if that differs. It is only shown.
+	Written []string `json:"written_policies,omitempty"`
 }
 
 // Alias is an entity's name in an auth method, or a group's.
@@ -48,6 +52,9 @@ type Alias struct {
 	Created    int64             `json:"created"`
 	Updated    int64             `json:"updated"`
 	MergedFrom []string          `json:"merged_from,omitempty"` // entities it belonged to
+	// ExternalID and Issuer name the caller in another system. They are set at creation, and only shown.
+	ExternalID string `json:"external_id,omitempty"`
+	Issuer     string `json:"issuer,omitempty"`
 }
 
 // Group is a set of entities and groups. Its members by entity are keys of their
@@ -63,8 +70,10 @@ type Group struct {
 	Children []string          `json:"children,omitempty"` // IDs of the groups that are members
 	Parents  []string          `json:"parents,omitempty"`  // IDs of the groups it is a member of
 	Alias    *Alias            `json:"alias,omitempty"`    // of an external one
-	// ModifyIndex is how often the server that it was imported from had written it. It is only shown.
+	// ModifyIndex counts the writes of the record; 0 stands for 1. It is only shown.
 	ModifyIndex uint64 `json:"modify_index,omitempty"`
+	// Written is Policies as the caller spelled them, if that differs. It is only shown.
+	Written []string `json:"written_policies,omitempty"`
 }
 
 // Clone is a copy of e to change and put.
@@ -121,12 +130,7 @@ func open(ns string, entities *storage.Cache[*Entity], groups *storage.Cache[*Gr
 // the spelling at a login could be another caller at will.
 func Fold(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
 
-const (
-	maxName     = 512
-	maxMetadata = 64  // keys, as in Vault
-	maxKey      = 128 // bytes of a metadata key
-	maxValue    = 512 // bytes of a metadata value
-)
+const maxName = 512 // bytes
 
 // CheckName refuses what cannot be the name of an entity or a group.
 func CheckName(name string) error {
@@ -135,23 +139,12 @@ func CheckName(name string) error {
 		return engine.Invalidf("the name is empty")
 	case len(name) > maxName:
 		return engine.Invalidf("the name is over %d bytes", maxName)
-	case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r == '/' || !unicode.IsPrint(r) }):
-		return engine.Invalidf("a name must be printable text without '/'")
+	case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }):
+		return engine.Invalidf("a name must consist of printable characters")
+	case strings.HasSuffix(Fold(name), "/"):
+		return engine.Invalidf("a name cannot end with a slash")
 	case Fold(name) == "." || Fold(name) == "..":
 		return engine.Invalidf("the name cannot be %q", name)
-	}
-	return nil
-}
-
-// CheckMetadata refuses more metadata than an entity, a group or an alias may have.
-func CheckMetadata(m map[string]string) error {
-	if len(m) > maxMetadata {
-		return engine.Invalidf("metadata contains %d keys; at most %d are allowed", len(m), maxMetadata)
-	}
-	for k, v := range m {
-		if k == "" || len(k) > maxKey || len(v) > maxValue {
-			return engine.Invalidf("metadata: a key has 1 to %d bytes, and a value at most %d", maxKey, maxValue)
-		}
 	}
 	return nil
 }
@@ -171,6 +164,15 @@ func CheckPolicies(names []string) ([]string, error) {
 	}
 	slices.Sort(out)
 	return slices.Compact(out), nil
+}
+
+// Spelling returns the value of Written for policies that were given as names and are stored as folded.
+func Spelling(names, folded []string) []string {
+	written := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(n string) bool { return Fold(n) == "" })
+	if slices.Equal(written, slices.Compact(slices.Sorted(slices.Values(folded)))) {
+		return nil
+	}
+	return written
 }
 
 func newID() string { return uuid.NewString() }

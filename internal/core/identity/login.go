@@ -13,6 +13,7 @@ type Login struct {
 	Accessor string            // of the mount
 	Name     string            // of the caller in the method
 	Metadata map[string]string // of the alias
+	Custom   map[string]string // of a new alias. An existing one keeps its own, which an administrator may have set
 	Groups   []string          // the names of the caller's groups in the method
 }
 
@@ -55,7 +56,7 @@ func (s *Store) Bind(ctx context.Context, tx *storage.Tx, l Login) (*Entity, err
 func (s *Store) found(ctx context.Context, tx *storage.Tx, l Login) (*Entity, error) {
 	e := NewEntity("")
 	a := NewAlias(l.Accessor, l.Name)
-	a.Metadata, a.Updated = l.Metadata, a.Created
+	a.Metadata, a.Custom, a.Updated = l.Metadata, l.Custom, a.Created
 	e.Aliases = []Alias{a}
 	s.Entities.pointAlias(tx, a, e.ID)
 	groups, err := s.external(ctx, tx, e, l)

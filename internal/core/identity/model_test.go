@@ -360,7 +360,7 @@ func (b *bench) clear() {
 
 func TestNames(t *testing.T) {
 	for name, ok := range map[string]bool{
-		"ada": true, "Ada Lovelace": true, "über": true, "a.b-c_d@e": true, "": false, "  ": false, "a/b": false, "a\nb": false, "..": false, " . ": false,
+		"ada": true, "Ada Lovelace": true, "über": true, "a.b-c_d@e": true, "": false, "  ": false, "a/b": true, "a/": false, "a\nb": false, "..": false, " . ": false,
 		"a\xff": false, strings.Repeat("x", 513): false,
 	} {
 		if err := CheckName(name); (err == nil) != ok {

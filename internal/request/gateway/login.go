@@ -83,7 +83,7 @@ func bind(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
 	if identity.Fold(grant.Alias) == "" {
 		return "", nil
 	}
-	e, err := v.Realm.Identities.Bind(ctx, v.Tx, identity.Login{Accessor: v.Mount.Entry.Accessor, Name: grant.Alias, Metadata: grant.MetadataOfAlias(), Groups: grant.Groups})
+	e, err := v.Realm.Identities.Bind(ctx, v.Tx, identity.Login{Accessor: v.Mount.Entry.Accessor, Name: grant.Alias, Metadata: grant.MetadataOfAlias(), Custom: grant.CustomMetadata, Groups: grant.Groups})
 	if err != nil {
 		return "", err
 	}

@@ -19,7 +19,7 @@ type unsupportedParameter struct {
 func unsupportedParameters() []unsupportedParameter {
 	on := func(types ...string) []string { return types }
 	return []unsupportedParameter{
-		{nil, []string{"alias_metadata"}, "", "set custom_metadata on the entity alias instead"},
+		{on("token"), []string{"alias_metadata"}, "", "set custom_metadata on the entity alias instead"},
 		{nil, []string{"read_snapshot_id", "recover_snapshot_id"}, "", "restore the snapshot on another server, and read it there"},
 		{on("cert"), []string{"lease"}, "", "use token_ttl"},
 		{on("jwt", "oidc"), []string{"distributed_claim_access_token"}, "", "have the provider put the groups into the token"},
@@ -28,7 +28,7 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "write to rotate-root on your own schedule"},
 		{on("database"), []string{"skip_import_rotation", "skip_static_role_import_rotation"}, "", "a new static role always gets a new password"},
 		{on("database"), []string{"self_managed_password"}, "", "give the connection a user that may change the role's password"},
-		{on("identity"), []string{"external_id", "issuer", "scim_client_id"}, "", "store it in the metadata instead"},
+		{on("identity"), []string{"scim_client_id"}, "", "store it in the metadata instead"},
 		{on("transit"), []string{"iv"}, "", "there are no AES-CBC keys"},
 		{on("transit"), []string{"hybrid_key_type_ec", "hybrid_key_type_pqc"}, "", "there are no hybrid keys"},
 		{on("transit"), []string{"mac_length"}, "", "there are no CMAC keys"},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/identity"
@@ -16,8 +17,20 @@ type aliasInput struct {
 	ID   string `param:"id" help:"ID."`
 	Name string `param:"name" help:"The caller's name in the auth method."`
 	aliasTarget
-	Entity string             `param:"entity_id" help:"ID of the entity, by its old name." of:"canonical_id"`
-	Custom *map[string]string `param:"custom_metadata" help:"Keys and values, for templates of policies."`
+	Entity     string             `param:"entity_id" help:"ID of the entity, by its old name." of:"canonical_id"`
+	Custom     *map[string]string `param:"custom_metadata" help:"Keys and values, for templates of policies."`
+	ExternalID string             `param:"external_id" help:"The caller's ID in another system; set at creation only."`
+	Issuer     string             `param:"issuer" help:"That system; set at creation only."`
+}
+
+// takeExternal sets the external ID and issuer of a new alias, and refuses to change those of an existing one.
+func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
+	id, issuer := cmp.Or(in.ExternalID, a.ExternalID), cmp.Or(in.Issuer, a.Issuer)
+	if exists && (id != a.ExternalID || issuer != a.Issuer) {
+		return engine.Invalidf("an alias keeps its external_id and issuer: delete it, and create another")
+	}
+	a.ExternalID, a.Issuer = id, issuer
+	return cmp.Or(identity.CheckExternal("external_id", id), identity.CheckExternal("issuer", issuer))
 }
 
 // personaInput is aliasInput as clients of identity/persona send it.
@@ -63,10 +76,13 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if err != nil {
 		return nil, err
 	}
+	if err := in.takeExternal(&a, owner != nil); err != nil {
+		return nil, err
+	}
 	before := a
 	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
 	if in.Custom != nil {
-		if err := identity.CheckMetadata(*in.Custom); err != nil {
+		if err := auth.CheckMetadata("custom_metadata", *in.Custom); err != nil {
 			return nil, err
 		}
 		if a.Custom = *in.Custom; len(a.Custom) == 0 {
@@ -142,9 +158,7 @@ func readAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 		return nil, engine.ErrNotFound
 	}
 	a, _ := e.Find(id)
-	out := describeAlias(c.Routing, e.ID, a)
-	out["namespace_id"] = c.Namespace
-	return &engine.Response{Data: out}, nil
+	return readAliasResponse(c, e.ID, a), nil
 }
 
 func deleteAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -159,8 +173,6 @@ func listAliases(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.
 			return nil, err
 		}
 		a, _ := e.Find(id)
-		path, kind := aliasMount(c.Routing, a.Accessor)
-		return map[string]any{"canonical_id": e.ID, "custom_metadata": nullable(a.Custom), "local": isLocal(c.Routing, a.Accessor), "mount_accessor": a.Accessor, "mount_path": path,
-			"mount_type": kind, "name": a.Name}, nil
+		return listedAlias(c.Routing, e.ID, a), nil
 	})
 }

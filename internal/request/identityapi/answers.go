@@ -22,11 +22,14 @@ type aliasInfo struct {
 type entityAlias struct {
 	aliasInfo
 	NamespaceID string `json:"namespace_id"`
+	ExternalID  string `json:"external_id"`
+	Issuer      string `json:"issuer"`
 }
 
 type entityInfo struct {
 	ID                string            `json:"id"`
 	Name              string            `json:"name"`
+	ExternalID        string            `json:"external_id"`
 	Disabled          bool              `json:"disabled"`
 	Policies          []string          `json:"policies"`
 	Metadata          map[string]string `json:"metadata" api:"null"`
@@ -48,8 +51,8 @@ type groupInfo struct {
 	Metadata        map[string]string `json:"metadata" api:"null"`
 	Alias           groupAlias        `json:"alias"`
 	MemberEntityIDs []string          `json:"member_entity_ids" api:"null"`
-	MemberGroupIDs  []string          `json:"member_group_ids"`
-	ParentGroupIDs  []string          `json:"parent_group_ids"`
+	MemberGroupIDs  []string          `json:"member_group_ids" api:"null"`
+	ParentGroupIDs  []string          `json:"parent_group_ids" api:"null"`
 	ModifyIndex     int               `json:"modify_index"`
 	CreationTime    string            `json:"creation_time"`
 	LastUpdateTime  string            `json:"last_update_time"`
@@ -114,6 +117,7 @@ type groupAliasListed struct {
 
 type entityAliasListed struct {
 	groupAliasListed
+	Metadata       map[string]string `json:"metadata" api:"null"`
 	CustomMetadata map[string]string `json:"custom_metadata" api:"null"`
 	Local          bool              `json:"local"`
 }

@@ -1,9 +1,9 @@
 package identityapi
 
 import (
+	"cmp"
 	"context"
 
-	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/identity"
@@ -14,7 +14,8 @@ import (
 // entityInput has the parameters of an entity, except its ID and name.
 type entityInput struct {
 	traits
-	Disabled *bool `param:"disabled" help:"Refuse its tokens, without ending them."`
+	Disabled   *bool  `param:"disabled" help:"Refuse its tokens, without ending them."`
+	ExternalID string `param:"external_id" help:"Its unique ID in another system. A write without id updates the entity that has it."`
 }
 
 // merger has the parameters of entity/merge.
@@ -37,7 +38,7 @@ func entityRoutes() []engine.Route {
 		{Path: "entity/id", Help: "List the entities by ID.", AnyNode: true, Answers: listed(entityListed{}), Read: call.Handle(listEntities), List: call.Handle(listEntities)},
 		{Path: "entity/id/{id}", Help: "An entity.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByID)), Write: call.Handle(writeEntity), Delete: call.Handle(deleteEntity(entityByID))},
 		{Path: "entity/name", Help: "List the entities by name.", AnyNode: true, Answers: names(), Read: call.Handle(listEntityNames), List: call.Handle(listEntityNames)},
-		{Path: "entity/name/{name}", Help: "An entity.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByName)), Write: call.Handle(writeEntityByName), Delete: call.Handle(deleteEntity(entityByName))},
+		{Path: "entity/name/{name...}", Help: "An entity.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByName)), Write: call.Handle(writeEntityByName), Delete: call.Handle(deleteEntity(entityByName))},
 		{Path: "entity/batch-delete", Help: "Delete entities.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Fields: []engine.Field{{Name: "entity_ids", Type: engine.StringList, Help: "Their IDs."}}, Write: call.Handle(deleteEntities)},
 		{Path: "entity/merge", Help: "Make one entity of several.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Fields: param.Fields[merger](), Write: call.Handle(mergeEntities)},
 	}
@@ -70,12 +71,17 @@ func writeEntity(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	var e *identity.Entity
 	var err error
 	id, name := req.Data.String("id"), req.Data.String("name")
+	if external := req.Data.String("external_id"); id == "" && external != "" {
+		if e, err = c.Identities.EntityByExternalID(ctx, c.Tx, external); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case id != "":
 		if e, err = entityByID(ctx, c, req); err == nil && e == nil {
 			err = engine.Invalidf("entity not found from id")
 		}
-	case name != "":
+	case name != "" && e == nil:
 		e, err = c.Identities.EntityByName(ctx, c.Tx, name)
 	}
 	if err != nil {
@@ -111,10 +117,14 @@ func putEntity(ctx context.Context, c *call.Call, req *engine.Request, old *iden
 	} else {
 		e = old.Clone()
 	}
-	if err := in.take(&e.Metadata, &e.Policies); err != nil {
+	if err := in.take(&e.Metadata, &e.Policies, &e.Written); err != nil {
 		return nil, err
 	}
 	e.Name = renamed(e.Name, req.Data.String("name"), old != nil && name != "")
+	if err := identity.CheckExternal("external_id", in.ExternalID); err != nil {
+		return nil, err
+	}
+	e.ExternalID = cmp.Or(in.ExternalID, e.ExternalID)
 	if in.Disabled != nil {
 		e.Disabled = *in.Disabled
 	}
@@ -159,7 +169,7 @@ func showEntity(ctx context.Context, c *call.Call, e *identity.Entity) (*engine.
 	return &engine.Response{Data: map[string]any{
 		"aliases": aliases, "creation_time": instant(e.Created), "direct_group_ids": direct, "disabled": e.Disabled, "group_ids": ids, "id": e.ID,
 		"inherited_group_ids": inherited, "last_update_time": instant(e.Updated), "merged_entity_ids": e.Merged, "metadata": nullable(e.Metadata),
-		"name": e.Name, "namespace_id": c.Namespace, "policies": auth.Shown(e.Policies),
+		"name": e.Name, "namespace_id": c.Namespace, "policies": shownPolicies(e.Policies, e.Written), "external_id": e.ExternalID,
 	}}, nil
 }
 

@@ -3,7 +3,6 @@ package identityapi
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/identity"
@@ -30,7 +29,7 @@ func groupRoutes() []engine.Route {
 		{Path: "group/id", Help: "List the groups by ID.", AnyNode: true, Answers: listed(groupListed{}), Read: call.Handle(listGroups), List: call.Handle(listGroups)},
 		{Path: "group/id/{id}", Help: "A group.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByID)), Write: call.Handle(writeGroup), Delete: call.Handle(deleteGroup(groupByID))},
 		{Path: "group/name", Help: "List the groups by name.", AnyNode: true, Answers: names(), Read: call.Handle(listGroupNames), List: call.Handle(listGroupNames)},
-		{Path: "group/name/{name}", Help: "A group.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByName)), Write: call.Handle(writeGroupByName), Delete: call.Handle(deleteGroup(groupByName))},
+		{Path: "group/name/{name...}", Help: "A group.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByName)), Write: call.Handle(writeGroupByName), Delete: call.Handle(deleteGroup(groupByName))},
 	}
 }
 
@@ -118,12 +117,12 @@ func (in *groupInput) group(old *identity.Group, name string) (*identity.Group, 
 		g = old.Clone()
 	}
 	if g.External && in.Entities != nil && len(*in.Entities) > 0 {
-		return nil, engine.Invalidf("member entities can't be set manually for external groups")
+		return nil, engine.Invalidf("an external group gets its members from logins: leave member_entity_ids out, or use an internal group")
 	}
 	if in.Groups != nil {
 		g.Children = *in.Groups
 	}
-	return g, in.take(&g.Metadata, &g.Policies)
+	return g, in.take(&g.Metadata, &g.Policies, &g.Written)
 }
 
 func readGroup(find groupFinder) call.Handler {
@@ -145,19 +144,23 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
-	var entities any // null without members, as Vault: Terraform takes [] for a change
-	if len(members) > 0 {
-		entities = members
-	}
 	alias := map[string]any{}
 	if g.Alias != nil {
 		alias = describeAlias(c.Routing, g.ID, *g.Alias)
 	}
 	return &engine.Response{Data: map[string]any{
-		"alias": alias, "creation_time": instant(g.Created), "id": g.ID, "last_update_time": instant(g.Updated), "member_entity_ids": entities,
-		"member_group_ids": auth.Shown(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
-		"parent_group_ids": auth.Shown(g.Parents), "policies": auth.Shown(g.Policies), "type": groupType(g),
+		"alias": alias, "creation_time": instant(g.Created), "id": g.ID, "last_update_time": instant(g.Updated), "member_entity_ids": nullableList(members),
+		"member_group_ids": nullableList(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
+		"parent_group_ids": nullableList(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
 	}}, nil
+}
+
+// nullableList is null for an empty list, as in Vault: Terraform takes [] for a change.
+func nullableList(ids []string) any {
+	if len(ids) == 0 {
+		return nil
+	}
+	return ids
 }
 
 func groupType(g *identity.Group) string {

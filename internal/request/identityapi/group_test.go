@@ -21,7 +21,7 @@ func TestMergeEntities(t *testing.T) {
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+to, `{"policies":"a"}`)
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+from, `{"policies":"b"}`)
 	group := created(s, "group", `{"policies":"g","member_entity_ids":["`+from+`"]}`)
-	s.Fails(engine.Invalid, "should not be present", s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["`+to+`"],"to_entity_id":"`+to+`"}`)
+	s.Fails(engine.Invalid, "merged into itself", s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["`+to+`"],"to_entity_id":"`+to+`"}`)
 	s.Fails(engine.Invalid, "to merge from is invalid", s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["x"],"to_entity_id":"`+to+`"}`)
 	s.Must(s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["`+from+`","`+from+`"],"to_entity_id":"`+to+`"}`)
 	got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/entity/id/"+to, ""))
@@ -81,10 +81,10 @@ func TestGroupsHaveNoCircles(t *testing.T) {
 	s.Must(s.Root, engine.Update, "identity/group/name/c", `{"member_group_ids":[]}`)
 	s.Must(s.Root, engine.Update, "identity/group/name/a", `{"member_group_ids":["`+c+`"]}`)
 	s.Must(s.Root, engine.Delete, "identity/group/name/a", "")
-	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/b", "")); len(got["member_group_ids"].([]any)) != 0 {
+	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/b", "")); got["member_group_ids"] != nil {
 		t.Errorf("b keeps a deleted member: %v", got)
 	}
-	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/c", "")); len(got["parent_group_ids"].([]any)) != 0 {
+	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/c", "")); got["parent_group_ids"] != nil {
 		t.Errorf("c keeps a deleted parent: %v", got)
 	}
 	// Nor when many try at once: each puts one edge of a circle.

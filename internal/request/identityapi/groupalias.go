@@ -22,10 +22,10 @@ type groupAliasInput struct {
 func groupAliasRoutes() []engine.Route {
 	fields := param.Fields[groupAliasInput]()
 	return []engine.Route{
-		{Path: "group-alias", Help: "Give an external group its alias, or change one.", Fields: fields, Answers: engine.Answers{engine.Update: aliasMade{}}, Write: call.Handle(writeGroupAlias)},
-		{Path: "group-alias/id", Help: "List the aliases of groups.", AnyNode: true, Answers: listed(groupAliasListed{}), Read: call.Handle(listGroupAliases), List: call.Handle(listGroupAliases)},
+		{Path: "group-alias", Help: "Create or update the alias of an external group. Without canonical_id, a new alias gets a new group.", Fields: fields, Answers: engine.Answers{engine.Update: aliasMade{}}, Write: call.Handle(writeGroupAlias)},
+		{Path: "group-alias/id", Help: "List the aliases of groups.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listGroupAliases), List: call.Handle(listGroupAliases)},
 		{Path: "group-alias/id/{id}", Help: "An alias of a group.", Fields: fields, AnyNode: true,
-			Answers: engine.Answers{engine.Read: aliasInfo{}, engine.Update: aliasMade{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readGroupAlias), Write: call.Handle(writeGroupAlias), Delete: call.Handle(deleteGroupAlias)},
+			Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: aliasMade{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readGroupAlias), Write: call.Handle(writeGroupAlias), Delete: call.Handle(deleteGroupAlias)},
 	}
 }
 
@@ -52,12 +52,19 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if g != nil {
 		a, into = *g.Alias, cmp.Or(into, g.ID)
 	}
+	if g != nil && in.ID == "" && into != g.ID { // moving it would silently take the group's policies from its members
+		return nil, engine.Invalidf("group alias name %q is already in use by the group %s: to move it, write to identity/group-alias/id/%s", a.Name, g.ID, a.ID)
+	}
 	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
 	if err := checkAccessor(c.Routing, a.Accessor); err != nil {
 		return nil, err
 	}
 	if into == "" {
-		return nil, engine.Invalidf("missing canonical_id: the ID of the external group")
+		own := identity.NewGroup("", true)
+		if err := c.Identities.PutGroup(ctx, c.Tx, nil, own); err != nil {
+			return nil, err
+		}
+		into = own.ID
 	}
 	if err := c.Identities.PutGroupAlias(ctx, c.Tx, into, a); err != nil {
 		return nil, err
@@ -73,7 +80,7 @@ func readGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if g == nil {
 		return nil, engine.ErrNotFound
 	}
-	return &engine.Response{Data: describeAlias(c.Routing, g.ID, *g.Alias)}, nil
+	return readAliasResponse(c, g.ID, *g.Alias), nil
 }
 
 func deleteGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -87,7 +94,6 @@ func listGroupAliases(ctx context.Context, c *call.Call, _ *engine.Request) (*en
 		if err != nil || g == nil {
 			return nil, err
 		}
-		path, kind := aliasMount(c.Routing, g.Alias.Accessor)
-		return map[string]any{"canonical_id": g.ID, "mount_accessor": g.Alias.Accessor, "mount_path": path, "mount_type": kind, "name": g.Alias.Name}, nil
+		return listedAlias(c.Routing, g.ID, *g.Alias), nil
 	})
 }

@@ -5,9 +5,11 @@ import (
 	"context"
 	"time"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/request/call"
 )
 
 // Routes serve identity/ (https://developer.hashicorp.com/vault/api-docs/secret/identity).
@@ -38,12 +40,12 @@ type traits struct {
 }
 
 // take changes the given ones.
-func (t *traits) take(metadata *map[string]string, policies *[]string) error {
+func (t *traits) take(metadata *map[string]string, policies, written *[]string) error {
 	if t.Metadata != nil {
 		if *metadata = *t.Metadata; len(*metadata) == 0 {
 			*metadata = nil
 		}
-		if err := identity.CheckMetadata(*metadata); err != nil {
+		if err := auth.CheckMetadata("metadata", *metadata); err != nil {
 			return err
 		}
 	}
@@ -52,8 +54,17 @@ func (t *traits) take(metadata *map[string]string, policies *[]string) error {
 		if *policies, err = identity.CheckPolicies(*t.Policies); err != nil {
 			return err
 		}
+		*written = identity.Spelling(*t.Policies, *policies)
 	}
 	return nil
+}
+
+// shownPolicies returns policies as they were written, because Terraform compares them.
+func shownPolicies(policies, written []string) []string {
+	if written != nil {
+		policies = written
+	}
+	return auth.Shown(policies)
 }
 
 // renamed returns the new name of an entity or group that is called have. An empty name changes nothing. A name that
@@ -72,7 +83,7 @@ var (
 	foldedField = engine.Field{Name: "name", Type: engine.Name, Help: "Name, in any case."}
 )
 
-// pathName returns the name in the last segment of the path as the caller wrote it. The route's parameter has it in
+// pathName returns the name at the end of the path as the caller wrote it. The route's parameter has it in
 // lower case, because policies are checked against that.
 func pathName(req *engine.Request, prefix string) (string, error) {
 	name := req.Path[len(prefix):]
@@ -148,4 +159,20 @@ func describeAlias(r *mount.Routing, owner string, a identity.Alias) map[string]
 		"local": isLocal(r, a.Accessor), "merged_from_canonical_ids": a.MergedFrom, "metadata": nullable(a.Metadata), "mount_accessor": a.Accessor, "mount_path": path,
 		"mount_type": kind, "name": a.Name,
 	}
+}
+
+// readAliasResponse responds to a read of an entity's or a group's alias.
+func readAliasResponse(c *call.Call, owner string, a identity.Alias) *engine.Response {
+	out := describeAlias(c.Routing, owner, a)
+	out["namespace_id"], out["external_id"], out["issuer"] = c.Namespace, a.ExternalID, a.Issuer
+	return &engine.Response{Data: out}
+}
+
+// listedAlias describes an entity's or a group's alias in a list.
+func listedAlias(r *mount.Routing, owner string, a identity.Alias) map[string]any {
+	out := describeAlias(r, owner, a)
+	for _, name := range []string{"id", "creation_time", "last_update_time", "merged_from_canonical_ids"} {
+		delete(out, name)
+	}
+	return out
 }

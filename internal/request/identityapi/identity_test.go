@@ -115,7 +115,7 @@ func TestIdentityAPI(t *testing.T) {
 	}
 	s.Fails(engine.Invalid, "blank", s.Root, engine.Read, "identity/entity/name/ bob smith", "") // one spelling a path, for policies
 	s.Fails(engine.Invalid, "entity not found from id", s.Root, engine.Update, "identity/entity/id/none", `{"name":"x"}`)
-	s.Fails(engine.Invalid, "without '/'", s.Root, engine.Update, "identity/entity", `{"name":"a/b"}`)
+	s.Fails(engine.Invalid, "end with a slash", s.Root, engine.Update, "identity/entity", `{"name":"a/"}`)
 	s.Fails(engine.Invalid, "metadata", s.Root, engine.Update, "identity/entity", `{"metadata":{"a":"`+strings.Repeat("x", 513)+`"}}`)
 	second := created(s, "entity", `{"name":"second"}`)
 	s.Fails(engine.Invalid, "already in use", s.Root, engine.Update, "identity/entity/id/"+second, `{"name":" BOB SMITH "}`)
@@ -124,7 +124,7 @@ func TestIdentityAPI(t *testing.T) {
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/entity/name/third", "")); got["name"] != "Third" {
 		t.Errorf("made by name: %v", got)
 	}
-	if got := activetest.Data(t, s.Must(s.Root, engine.List, "identity/entity/name", "")); fmt.Sprint(got["keys"]) != "[bob smith second third]" {
+	if got := activetest.Data(t, s.Must(s.Root, engine.List, "identity/entity/name", "")); fmt.Sprint(got["keys"]) != "[bob smith Second Third]" {
 		t.Errorf("names: %v", got)
 	}
 
@@ -178,13 +178,14 @@ func TestIdentityAPI(t *testing.T) {
 	s.Fails(engine.Invalid, "invalid entity ID", s.Root, engine.Update, "identity/group/name/ops", `{"member_entity_ids":"none"}`)
 	s.Fails(engine.Invalid, "internal group", s.Root, engine.Update, "identity/group-alias", `{"name":"x","canonical_id":"`+group+`","mount_accessor":"`+sso+`"}`)
 	ext := created(s, "group", `{"name":"ext","type":"external"}`)
-	s.Fails(engine.Invalid, "can't be set manually", s.Root, engine.Update, "identity/group/id/"+ext, `{"member_entity_ids":"`+id+`"}`)
+	s.Fails(engine.Invalid, "members from logins", s.Root, engine.Update, "identity/group/id/"+ext, `{"member_entity_ids":"`+id+`"}`)
 	galias := created(s, "group-alias", `{"name":"X","canonical_id":"`+ext+`","mount_accessor":"`+sso+`"}`)
 	if g := activetest.Data(t, s.Must(s.Root, engine.Update, "identity/lookup/group", `{"alias_name":"x","alias_mount_accessor":"`+sso+`"}`)); g["id"] != ext || g["alias"].(map[string]any)["id"] != galias {
 		t.Errorf("lookup: %v", g)
 	}
 	ext2 := created(s, "group", `{"name":"ext2","type":"external"}`)
-	if moved := created(s, "group-alias", `{"name":"x","canonical_id":"`+ext2+`","mount_accessor":"`+sso+`"}`); moved != galias {
+	s.Fails(engine.Invalid, "already in use", s.Root, engine.Update, "identity/group-alias", `{"name":"x","canonical_id":"`+ext2+`","mount_accessor":"`+sso+`"}`)
+	if moved := created(s, "group-alias/id/"+galias, `{"name":"x","canonical_id":"`+ext2+`","mount_accessor":"`+sso+`"}`); moved != galias {
 		t.Errorf("the alias is another: %s", moved)
 	}
 	s.Must(s.Root, engine.Delete, "identity/group-alias/id/"+galias, "")

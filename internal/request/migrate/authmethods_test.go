@@ -48,7 +48,9 @@ func TestImportedCredentialsKeepTheirLimits(t *testing.T) {
 			}
 		}
 		v.s.Fails(engine.Invalid, "not configured", "", engine.Update, "auth/lossy-ldap/login/ada", `{"password":"Secret-1-ada"}`)
-		v.s.Fails(engine.NotFound, "", v.s.Root, engine.Read, "auth/lossy-approle/role/tagged", "")
+		if got := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, "auth/lossy-approle/role/tagged", "")); fmt.Sprint(got["alias_metadata"]) != "map[team:a]" {
+			t.Errorf("alias_metadata: %v", got)
+		}
 		if got := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, "auth/lossy-rotation/config", "")); got["userdn"] == "" {
 			t.Error("a setting of rotate-root has cost the LDAP configuration")
 		}
@@ -65,7 +67,7 @@ func TestAuthLossesAreTheRealOnes(t *testing.T) {
 		}
 		slices.Sort(got)
 		want := []string{
-			"auth/lossy-approle/role/tagged true", "auth/lossy-cert/certs/web true", "auth/lossy-cert/crls/fetched true",
+			"auth/lossy-cert/certs/web true", "auth/lossy-cert/crls/fetched true",
 			"auth/lossy-ldap/config true", "auth/lossy-ldap/groups/two  spaces false", "auth/lossy-rotation/config false", "auth/lossy-rotation/config false",
 			"auth/token false", "auth/token true", // a token with an inline policy, and its child
 		}

@@ -230,16 +230,19 @@ func readEntity(b []byte) (*oldEntity, error) {
 		case 7:
 			e.Merged = append(e.Merged, string(f.Bytes))
 		case 8:
-			e.Policies = append(e.Policies, strings.ToLower(string(f.Bytes)))
+			e.Policies, e.Written = append(e.Policies, strings.ToLower(string(f.Bytes))), append(e.Written, string(f.Bytes))
 		case 10:
 			method, settings, err := readSecret(f.Bytes)
 			e.secrets[method] = settings
 			return err
 		case 11:
 			e.Disabled = f.Number != 0
+		case 13:
+			e.ExternalID = string(f.Bytes)
 		}
 		return err
 	})
+	e.Written = identity.Spelling(e.Written, e.Policies)
 	return e, err
 }
 
@@ -263,6 +266,10 @@ func readAlias(b []byte) (identity.Alias, error) {
 			a.MergedFrom = append(a.MergedFrom, string(f.Bytes))
 		case 12:
 			err = put(a.Custom, f)
+		case 16:
+			a.ExternalID = string(f.Bytes)
+		case 17:
+			a.Issuer = string(f.Bytes)
 		}
 		return err
 	})
@@ -278,7 +285,7 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 		case 2:
 			g.Name = string(f.Bytes)
 		case 3:
-			g.Policies = append(g.Policies, strings.ToLower(string(f.Bytes)))
+			g.Policies, g.Written = append(g.Policies, strings.ToLower(string(f.Bytes))), append(g.Written, string(f.Bytes))
 		case 4:
 			g.Parents = append(g.Parents, string(f.Bytes))
 		case 5:
@@ -300,6 +307,7 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 		}
 		return err
 	})
+	g.Written = identity.Spelling(g.Written, g.Policies)
 	return g, members, err
 }
 

@@ -133,7 +133,7 @@ func TestImportedLoginsAreCheckedAtRenewal(t *testing.T) {
 		refused("cert", "", "same certificate")
 		refused("cert", "other", "same certificate") // of the same CA and name
 		v.s.Must(v.s.Root, engine.Update, "auth/cert/certs/web", `{"allowed_organizations":"Theirs"}`)
-		refused("cert", "web", "no chain matching")
+		refused("cert", "web", "no role accepts")
 
 		v.s.Must(v.s.Root, engine.Update, "auth/ldap/config", fmt.Sprintf(`{"url":%q}`, directory.URL))
 		resp, err := v.renew("ldap", "")

@@ -1,0 +1,23 @@
+package auth
+
+import "github.com/strongroom/strongroom/engine"
+
+// Limits of the metadata of an entity, a group or an alias, as in Vault.
+const (
+	maxMetadata = 64  // keys
+	maxKey      = 128 // bytes
+	maxValue    = 512 // bytes
+)
+
+// CheckMetadata refuses metadata that is too large for an entity, a group or an alias. name is the parameter that holds it.
+func CheckMetadata(name string, m map[string]string) error {
+	if len(m) > maxMetadata {
+		return engine.Invalidf("%s contains %d keys; at most %d are allowed", name, len(m), maxMetadata)
+	}
+	for k, v := range m {
+		if k == "" || len(k) > maxKey || len(v) > maxValue {
+			return engine.Invalidf("%s: a key has 1 to %d bytes, and a value at most %d", name, maxKey, maxValue)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+package kube
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+)
+
+// NamespaceLabels returns the labels of a namespace. bearer is the token to send; "" is the client's own. It needs the verb get on namespaces.
+func (c *Client) NamespaceLabels(ctx context.Context, bearer, name string) (map[string]string, error) {
+	var out struct {
+		Kind     string `json:"kind"`
+		Metadata struct {
+			Name   string            `json:"name"`
+			Labels map[string]string `json:"labels"`
+		} `json:"metadata"`
+	}
+	err := c.ask(ctx, question{method: http.MethodGet, path: "/api/v1/namespaces/" + url.PathEscape(name), bearer: bearer, limit: maxPage, what: "read namespaces",
+		role: "bind a ClusterRole with the verb get on namespaces to its service account"}, &out)
+	if err == nil && (out.Kind != "Namespace" || out.Metadata.Name != name) { // no labels at all would satisfy NotIn and DoesNotExist
+		err = ErrNotKube
+	}
+	return out.Metadata.Labels, err
+}
