@@ -81,7 +81,7 @@ Success! Moved auth method auth/a/ to auth/b/. Update the policies that name the
 }
 
 func TestAbsentCommands(t *testing.T) {
-	for _, command := range []string{"pki health-check", "transform", "operator usage", "operator migrate"} {
+	for _, command := range []string{"transform", "operator usage", "operator migrate"} {
 		got := newTerminal(t, nil).run(strings.Fields(command)...)
 		if got.code != 1 || got.stdout != "" || !strings.Contains(got.stderr, "is a Vault command that this release does not have yet") {
 			t.Errorf("%s: %+v", command, got)

@@ -49,8 +49,8 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These are read as arguments: -field\n"},
 		{[]string{"server"}, 1, "", "This build has no server in it.\n"},
 		{[]string{"tls", "ensure"}, 1, "", "This build has no tls in it.\n"},
-		{[]string{"pki"}, 1, "", "\"vault pki\" is a Vault command that this release does not have yet.\n"},
-		{[]string{"pki", "x"}, 1, "", "does not have yet"},
+		{[]string{"transform"}, 1, "", "\"vault transform\" is a Vault command that this release does not have yet.\n"},
+		{[]string{"transform", "x"}, 1, "", "does not have yet"},
 	} {
 		t.Run(strings.Join(tc.args, " "), func(t *testing.T) {
 			term := newTerminal(t, server)

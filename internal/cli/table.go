@@ -11,7 +11,7 @@ func commands(program string, build Build) *command {
 		auditGroup(), authGroup(), eventsGroup(), injectorCommand(), kvGroup(), leaseGroup(), monitorCommand(), namespaceGroup(), operatorGroup(), patchCommand(), pathHelpCommand(), policyGroup(),
 		printGroup(), proxyCommand(), runCommand(), scanCommand(), secretsGroup(), sshCommand(), tlsCommand(), tokenGroup(), transitGroup(), unwrapCommand(), versionCommand(build),
 		pluginGroup(), versionHistoryCommand(), debugCommand(), driverCommand(), providerCommand(),
-		absent("pki"), absent("transform"), absent("hcp"),
+		pkiGroup(), absent("transform"), absent("hcp"),
 	}
 	return root
 }

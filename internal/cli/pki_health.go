@@ -1,0 +1,118 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cli/pkihealth"
+	"github.com/strongroom/strongroom/usertext"
+)
+
+type healthOptions struct {
+	file, indicator       string
+	list, defaultDisabled bool
+}
+
+func pkiHealthCommand() *command {
+	return &command{
+		name: "health-check", synopsis: "Check a PKI mount for expiring CAs and risky settings",
+		usage: "[options] MOUNT", max: 1, output: formatted,
+		help: `
+Checks the issuers, CRLs, roles and settings of a PKI mount, and changes nothing.
+
+    $ {cmd} pki_int
+
+The exit code is that of the worst finding: 0 none, 2 informational, 3 warning, 4 critical,
+5 the server is too old for a check, 6 the token lacks a permission. Errors exit with 1.`,
+		setup: func(f *flag.FlagSet) action {
+			var o healthOptions
+			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the form that -list prints.")
+			f.BoolVar(&o.list, "list", false, "Print the checks with their default settings, and run none.")
+			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that -health-config enables.")
+			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission.")
+			return o.run
+		},
+	}
+}
+
+func (o *healthOptions) run(ctx context.Context, c *call) error {
+	lowest, known := map[string]pkihealth.Status{"default": pkihealth.Informational, "informational": pkihealth.Informational,
+		"warning": pkihealth.Warning, "critical": pkihealth.Critical, "permission": pkihealth.InvalidVersion}[o.indicator]
+	switch {
+	case !known:
+		return usagef("-return-indicator must be default, informational, warning, critical or permission")
+	case o.list:
+		return c.print(pkihealth.Defaults(), func() string {
+			text, _ := json.MarshalIndent(pkihealth.Defaults(), "", "  ") // strings and numbers always encode
+			return "Default health check config:\n" + string(text)
+		})
+	case len(c.args) == 0:
+		return usagef("Name the mount to check, such as pki")
+	}
+	config, err := o.config(c)
+	if err != nil {
+		return usagef("Error reading %s: %w", o.file, err)
+	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	results, err := config.Run(ctx, client, cleanPath(c.args[0]))
+	if err != nil {
+		return usagef("Error checking the mount: %w", err)
+	}
+	byCheck, worst := map[string][]pkihealth.Finding{}, pkihealth.OK
+	for _, r := range results {
+		byCheck[r.Check] = r.Findings
+		for _, f := range r.Findings {
+			worst = max(worst, f.Code)
+		}
+	}
+	if err := c.print(byCheck, func() string { return healthTables(results) }); err != nil || worst < lowest {
+		return err
+	}
+	return silent(int(worst))
+}
+
+func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
+	config := pkihealth.Defaults()
+	if o.defaultDisabled {
+		config.DisableAll()
+	}
+	if o.file == "" {
+		return config, nil
+	}
+	content, err := os.ReadFile(o.file)
+	if err != nil {
+		return nil, err
+	}
+	text, err := usertext.Decode(content)
+	if err != nil {
+		return nil, err
+	}
+	file, err := usertext.Object(text)
+	if err != nil {
+		return nil, err
+	}
+	unknown, err := config.Merge(file)
+	for _, name := range unknown {
+		c.complain(ansiYellow, fmt.Sprintf("WARNING! %s: there is no check %q. -list shows their names.", o.file, name))
+	}
+	return config, err
+}
+
+func healthTables(results []pkihealth.Result) string {
+	var tables []string
+	for _, r := range results {
+		rows := []string{row("status", "endpoint", "message")}
+		for _, f := range r.Findings {
+			rows = append(rows, row(f.Status, f.Endpoint, f.Message))
+		}
+		tables = append(tables, r.Check+"\n"+strings.Repeat("-", len(r.Check))+"\n"+table(rows))
+	}
+	return strings.Join(tables, "\n\n\n")
+}

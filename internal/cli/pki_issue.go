@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/pem"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// intermediate is an intermediate CA that pki issue or reissue creates.
+type intermediate struct {
+	parent, mount string
+	keySource     string
+	name          string
+	data          map[string]any
+}
+
+func (i *intermediate) declare(f *flag.FlagSet) {
+	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: internal generates one (the default), existing uses key_ref, kms uses a managed key of Vault.")
+	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
+}
+
+func pkiIssueCommand() *command {
+	return &command{
+		name: "issue", synopsis: "Create an intermediate CA",
+		usage: "[options] PARENT CHILD_MOUNT K=V...", min: 3, max: -1, output: fielded,
+		help: `
+Generates a key in CHILD_MOUNT, has the issuer PARENT sign it, imports the certificate with its chain, and prints
+the new issuer. K=V are the parameters of intermediate/generate and sign-intermediate.
+
+    $ {cmd} -issuer_name=web pki/issuer/root pki_int common_name="Web CA" key_type=ec ttl=43800h`,
+		setup: func(f *flag.FlagSet) action {
+			var i intermediate
+			i.declare(f)
+			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[1])
+				if i.data, err = c.data(2); err != nil {
+					return err
+				}
+				return i.create(ctx, c, client)
+			}).action()
+		},
+	}
+}
+
+// check finds what would fail halfway, before anything is created. It returns the parent's certificate.
+func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCertificate, error) {
+	if !slices.Contains([]string{"internal", "existing", "kms"}, i.keySource) {
+		return nil, usagef("-type must be internal, existing or kms. To get the private key, write to %s/intermediate/generate/exported", i.mount)
+	}
+	if issuerPath(i.parent) == "" {
+		return nil, usagef("PARENT must be an issuer, such as pki/issuer/default, not %q", i.parent)
+	}
+	i.parent = issuerPath(i.parent)
+	if name, ok := i.data["issuer_name"].(string); ok {
+		i.name = cmp.Or(i.name, name)
+	}
+	_, names, err := listIssuers(ctx, client, i.mount)
+	if err != nil {
+		return nil, err
+	}
+	if i.name != "" && slices.Contains(slices.Collect(maps.Values(names)), i.name) {
+		return nil, usagef("%s already has an issuer named %s: choose another -issuer_name", i.mount, i.name)
+	}
+	return readPKICertificate(ctx, client, i.parent)
+}
+
+// split divides the parameters between the CSR and its signing. Signing gets all unknown ones, so the server warns of a typo once.
+func (i *intermediate) split() (generate, sign map[string]any) {
+	keyOnly := strings.Fields("key_type key_bits key_name key_ref managed_key_name managed_key_id add_basic_constraints")
+	both := strings.Fields(`common_name alt_names ip_sans uri_sans other_sans exclude_cn_from_sans serial_number key_usage
+		ou organization country locality province street_address postal_code`)
+	generate, sign = map[string]any{}, map[string]any{}
+	for name, value := range i.data {
+		if slices.Contains(keyOnly, name) || slices.Contains(both, name) {
+			generate[name] = value
+		}
+		if !slices.Contains(keyOnly, name) && name != "format" && name != "issuer_name" { // the import needs PEM
+			sign[name] = value
+		}
+	}
+	return generate, sign
+}
+
+func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) error {
+	parent, err := i.check(ctx, client)
+	if err != nil {
+		return err
+	}
+	generate, sign := i.split()
+	csr, err := writeForData(ctx, client, i.mount+"/intermediate/generate/"+i.keySource, generate)
+	if err != nil {
+		return usagef("Error generating a CSR in %s: %w", i.mount, err)
+	}
+	sign["csr"] = csr.Data["csr"]
+	signed, err := writeForData(ctx, client, i.parent+"/sign-intermediate", sign)
+	if err != nil && i.keySource == "existing" {
+		return usagef("Error signing with %s: %w", i.parent, err)
+	} else if err != nil {
+		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused: delete it, or try again with -type=existing and its key_ref.", i.parent, err, i.mount, csr.Data["key_id"])
+	}
+	c.warnings(signed.Warnings)
+	id, err := i.importIssuer(ctx, client, pemChain(signed)[0])
+	if err != nil {
+		return usagef("Error importing into %s: %w\n\nThe parent signed this certificate. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
+	}
+	if err := i.rename(ctx, client, id, i.name); err != nil {
+		return usagef("Error naming the new issuer: %w\n\nIt works as %s/issuer/%s. Patch its issuer_name, and import the parent's chain.", err, i.mount, id)
+	}
+	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
+		return usagef("Error importing the parent's chain: %w\n\nThe new issuer works as %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
+	}
+	issuer, err := client.Logical().ReadWithContext(ctx, i.mount+"/issuer/"+id)
+	if err != nil || issuer == nil {
+		return usagef("Created %s/issuer/%s, but cannot read it: %w", i.mount, id, cmp.Or(err, errNoData))
+	}
+	return c.printSecret(issuer)
+}
+
+var errNoData = errors.New("the response has no data")
+
+func writeForData(ctx context.Context, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
+	secret, err := client.Logical().WriteWithContext(ctx, path, data)
+	if err == nil && (secret == nil || secret.Data == nil) {
+		err = errNoData
+	}
+	return secret, err
+}
+
+// importIssuer imports one certificate, and returns the ID of its issuer if that is new.
+func (i *intermediate) importIssuer(ctx context.Context, client *api.Client, cert string) (string, error) {
+	secret, err := writeForData(ctx, client, i.mount+"/issuers/import/cert", map[string]any{"pem_bundle": cert})
+	if err != nil {
+		return "", err
+	}
+	if ids, _ := secret.Data["imported_issuers"].([]any); len(ids) > 0 {
+		return fmt.Sprint(ids[0]), nil
+	}
+	return "", nil
+}
+
+func (i *intermediate) rename(ctx context.Context, client *api.Client, id, name string) error {
+	if id == "" || name == "" {
+		return nil
+	}
+	_, err := client.Logical().JSONMergePatch(ctx, i.mount+"/issuer/"+id, map[string]any{"issuer_name": name})
+	return err
+}
+
+// importChain imports the CAs above the new issuer. The parent keeps its name if it can.
+func (i *intermediate) importChain(ctx context.Context, client *api.Client, parent *pkiCertificate, chain []string) error {
+	for _, cert := range chain {
+		id, err := i.importIssuer(ctx, client, cert)
+		if err != nil {
+			return err
+		}
+		if block, _ := pem.Decode([]byte(cert)); block != nil && bytes.Equal(block.Bytes, parent.Raw) {
+			_ = i.rename(ctx, client, id, parent.name) // the name may be taken, and nothing depends on it
+		}
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/ecdsa"
+	"crypto/rsa"
+	"crypto/x509"
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+func pkiReissueCommand() *command {
+	return &command{
+		name: "reissue", synopsis: "Create an intermediate CA like an existing one",
+		usage: "[options] PARENT TEMPLATE CHILD_MOUNT [K=V...]", min: 3, max: -1, output: fielded,
+		help: `
+Works like pki issue, but copies subject, names, constraints, lifetime and key type from the issuer TEMPLATE.
+K=V override them. With -type=existing the new issuer has TEMPLATE's key.
+
+    $ {cmd} -issuer_name=web-2 pki/issuer/root pki_int/issuer/web pki_int`,
+		setup: func(f *flag.FlagSet) action {
+			var i intermediate
+			i.declare(f)
+			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[2])
+				if i.data, err = c.data(3); err != nil {
+					return err
+				}
+				if err := i.copyTemplate(ctx, c, client, cleanPath(c.args[1])); err != nil {
+					return err
+				}
+				return i.create(ctx, c, client)
+			}).action()
+		},
+	}
+}
+
+// copyTemplate adds the template's values for the parameters that the user left out.
+func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Client, path string) error {
+	template, err := readPKICertificate(ctx, client, path)
+	if err != nil {
+		return err
+	}
+	if len(template.ExtKeyUsage)+len(template.UnknownExtKeyUsage)+len(template.Policies) > 0 {
+		c.complain(ansiYellow, "WARNING! "+path+" is limited by extended key usages or policies. The new issuer will not be: sign-intermediate cannot set them.")
+	}
+	data := certificateParameters(template.Certificate)
+	if i.data["not_after"] != nil {
+		delete(data, "ttl")
+	}
+	switch {
+	case i.keySource == "internal" && i.data["key_type"] == nil:
+		data["key_type"], data["key_bits"] = keyParameters(template.PublicKey)
+	case i.keySource == "existing" && i.data["key_ref"] == nil:
+		issuer, err := client.Logical().ReadWithContext(ctx, cmp.Or(issuerPath(path), path))
+		if err != nil {
+			return usagef("Error reading the key ID of %s (you can set key_ref instead): %w", path, err)
+		}
+		if issuer == nil || issuer.Data["key_id"] == nil || issuer.Data["key_id"] == "" {
+			return usagef("%s has no key on this server: set key_ref, or leave out -type=existing", path)
+		}
+		data["key_ref"] = issuer.Data["key_id"]
+	}
+	maps.Copy(data, i.data)
+	i.data = data
+	return nil
+}
+
+// certificateParameters returns the parameters of sign-intermediate that give a certificate like cert.
+func certificateParameters(cert *x509.Certificate) map[string]any {
+	subject, names := cert.Subject, slices.Concat(cert.DNSNames, cert.EmailAddresses)
+	data := map[string]any{
+		"common_name": subject.CommonName, "serial_number": subject.SerialNumber, "exclude_cn_from_sans": !slices.Contains(names, subject.CommonName),
+		"alt_names": strings.Join(names, ","), "ttl": cert.NotAfter.Sub(cert.NotBefore).String(),
+	}
+	for name, values := range map[string][]string{
+		"ou": subject.OrganizationalUnit, "organization": subject.Organization, "country": subject.Country, "locality": subject.Locality,
+		"province": subject.Province, "street_address": subject.StreetAddress, "postal_code": subject.PostalCode,
+		"ip_sans": asStrings(cert.IPAddresses), "uri_sans": asStrings(cert.URIs),
+		"permitted_dns_domains": cert.PermittedDNSDomains, "excluded_dns_domains": cert.ExcludedDNSDomains,
+		"permitted_ip_ranges": asStrings(cert.PermittedIPRanges), "excluded_ip_ranges": asStrings(cert.ExcludedIPRanges),
+		"permitted_email_addresses": cert.PermittedEmailAddresses, "excluded_email_addresses": cert.ExcludedEmailAddresses,
+		"permitted_uri_domains": cert.PermittedURIDomains, "excluded_uri_domains": cert.ExcludedURIDomains,
+	} {
+		if len(values) > 0 {
+			data[name] = values
+		}
+	}
+	if cert.MaxPathLen > 0 || cert.MaxPathLenZero {
+		data["max_path_length"] = cert.MaxPathLen
+	}
+	if cert.KeyUsage&x509.KeyUsageDigitalSignature != 0 {
+		data["key_usage"] = []string{"DigitalSignature"}
+	}
+	var bits int
+	if _, err := fmt.Sscanf(cert.SignatureAlgorithm.String(), "SHA%d-RSA", &bits); err == nil && bits >= 256 {
+		data["signature_bits"], data["use_pss"] = bits, strings.HasSuffix(cert.SignatureAlgorithm.String(), "PSS")
+	}
+	return data
+}
+
+func keyParameters(public any) (keyType string, bits int) {
+	switch key := public.(type) {
+	case *rsa.PublicKey:
+		return "rsa", key.N.BitLen()
+	case *ecdsa.PublicKey:
+		return "ec", key.Params().BitSize
+	}
+	return "ed25519", 0
+}
+
+func asStrings[T fmt.Stringer](values []T) (out []string) {
+	for _, v := range values {
+		out = append(out, v.String())
+	}
+	return out
+}

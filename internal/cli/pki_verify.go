@@ -1,0 +1,160 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/x509"
+	"flag"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+func pkiVerifyCommand() *command {
+	return &command{
+		name: "verify-sign", synopsis: "Show whether one CA signed a certificate",
+		usage: "[options] PARENT CHILD", min: 2, max: 2, output: formatted,
+		help: `
+Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. It exits with 0 whatever the results are.
+
+    $ {cmd} pki/issuer/root pki_int/issuer/default
+
+  signature_match  PARENT's key signed CHILD
+  subject_match    CHILD names PARENT's subject as its issuer
+  key_id_match     CHILD names PARENT's key ID
+  path_match       PARENT is in CHILD's ca_chain
+  trust_match      a client that trusts PARENT accepts CHILD with that chain`,
+		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+			parent, err := readPKICertificate(ctx, client, cleanPath(c.args[0]))
+			if err != nil {
+				return err
+			}
+			child, err := readPKICertificate(ctx, client, cleanPath(c.args[1]))
+			if err != nil {
+				return err
+			}
+			matches := compareIssuer(parent, child)
+			return c.print(matches, func() string {
+				return "issuer:" + cleanPath(c.args[0]) + "\nissued:" + cleanPath(c.args[1]) + "\n\n" + matchTable("field", "value", matches)
+			})
+		}),
+	}
+}
+
+// compareIssuer returns the ways in which parent may be the issuer of child.
+func compareIssuer(parent, child *pkiCertificate) map[string]bool {
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	options.Roots.AddCert(parent.Certificate)
+	for _, cert := range child.chain {
+		options.Intermediates.AddCert(cert)
+	}
+	_, untrusted := child.Verify(options)
+	return map[string]bool{
+		"signature_match": child.CheckSignatureFrom(parent.Certificate) == nil,
+		"subject_match":   bytes.Equal(child.RawIssuer, parent.RawSubject),
+		"key_id_match":    len(parent.SubjectKeyId) > 0 && bytes.Equal(child.AuthorityKeyId, parent.SubjectKeyId),
+		"path_match":      slices.ContainsFunc(child.chain, parent.Equal),
+		"trust_match":     untrusted == nil,
+	}
+}
+
+func matchTable(left, right string, matches map[string]bool) string {
+	rows := []string{row(left, right)}
+	for _, name := range sortedKeys(matches) {
+		rows = append(rows, row(name, matches[name]))
+	}
+	return table(rows)
+}
+
+func pkiListCommand() *command {
+	return &command{
+		name: "list-intermediates", synopsis: "List the issuers that a CA signed",
+		usage: "[options] PARENT [CHILD...]", min: 1, max: -1, output: formatted,
+		help: `
+Shows for each issuer whether PARENT signed it. A CHILD is an issuer or a whole mount. Without one, the command
+searches all PKI mounts, and the token must be able to read sys/mounts.
+
+    $ {cmd} -use_names pki/issuer/root`,
+		setup: func(f *flag.FlagSet) action {
+			required := map[string]*bool{
+				"subject_match":   f.Bool("subject_match", true, "Require that the child names PARENT's subject as its issuer. On by default."),
+				"key_id_match":    f.Bool("key_id_match", true, "Require that the child names PARENT's key ID. On by default."),
+				"signature_match": f.Bool("direct_sign", true, "Require that PARENT's key signed the child. On by default."),
+				"trust_match":     f.Bool("indirect_sign", true, "Require that a client that trusts PARENT accepts the child. On by default."),
+				"path_match":      f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),
+			}
+			useNames := f.Bool("use_names", false, "Show issuers by name, where they have one, and not by ID.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				return listIntermediates(ctx, c, client, required, *useNames)
+			}).action()
+		},
+	}
+}
+
+func listIntermediates(ctx context.Context, c *call, client *api.Client, required map[string]*bool, useNames bool) error {
+	parent, err := readPKICertificate(ctx, client, cleanPath(c.args[0]))
+	if err != nil {
+		return err
+	}
+	paths, err := childIssuers(ctx, c, client, useNames)
+	if err != nil {
+		return err
+	}
+	signed := map[string]bool{}
+	for _, path := range paths {
+		child, err := readPKICertificate(ctx, client, path)
+		if err != nil {
+			return err
+		}
+		signed[path] = true
+		for name, matches := range compareIssuer(parent, child) {
+			signed[path] = signed[path] && (matches || !*required[name])
+		}
+	}
+	return c.print(signed, func() string { return matchTable("intermediate", "match?", signed) })
+}
+
+// childIssuers returns the paths of the issuers that the arguments after PARENT name.
+func childIssuers(ctx context.Context, c *call, client *api.Client, useNames bool) (paths []string, err error) {
+	children := c.args[1:]
+	if len(children) == 0 {
+		if children, err = pkiMounts(ctx, client); err != nil {
+			return nil, err
+		}
+	}
+	for _, child := range children {
+		if child = cleanPath(child); issuerPath(child) != "" {
+			paths = append(paths, child)
+			continue
+		}
+		ids, names, err := listIssuers(ctx, client, child)
+		if err != nil {
+			return nil, err
+		}
+		if len(ids) == 0 && len(c.args) > 1 {
+			c.complain(ansiYellow, "WARNING! "+child+" is not a PKI mount with issuers.")
+		}
+		for _, ref := range ids {
+			if useNames {
+				ref = cmp.Or(names[ref], ref)
+			}
+			paths = append(paths, child+"/issuer/"+ref)
+		}
+	}
+	return paths, nil
+}
+
+func pkiMounts(ctx context.Context, client *api.Client) (paths []string, err error) {
+	mounts, err := client.Sys().ListMountsWithContext(ctx)
+	if err != nil {
+		return nil, usagef("Error listing the mounts (you can name them after PARENT instead): %w", err)
+	}
+	for _, path := range sortedKeys(mounts) {
+		if mounts[path].Type == "pki" {
+			paths = append(paths, strings.TrimSuffix(path, "/"))
+		}
+	}
+	return paths, nil
+}

@@ -1,0 +1,104 @@
+package pkihealth
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/strongroom/strongroom/usertext"
+)
+
+func checkIssuerExpiry(_ context.Context, r *run) {
+	for _, i := range r.issuers {
+		kind, left, day := "intermediate", time.Until(i.cert.NotAfter), i.cert.NotAfter.Format(time.DateOnly)
+		if i.root {
+			kind = "root"
+		}
+		switch status := grade(r.settings, kind+"_expiry", func(d duration) bool { return left <= d.value() }); {
+		case left <= 0:
+			r.report(Critical, i.path, "The %s %s expired on %s. Replace it, then delete it.", kind, i.name, day)
+		case status == OK:
+			r.report(OK, i.path, "The %s %s is valid until %s.", kind, i.name, day)
+		default:
+			r.report(status, i.path, "The %s %s expires on %s, in %d days. Create its successor and give that to clients.", kind, i.name, day, left/(24*time.Hour))
+		}
+	}
+}
+
+func checkCRLExpiry(ctx context.Context, r *run) {
+	config, _ := r.read(ctx, r.at("config/crl")) // the CRLs are public, so go on without it
+	for _, i := range r.issuers {
+		if i.keyID == "" {
+			continue
+		}
+		r.checkCRL(ctx, i.path+"/crl", "crl_expiry_pct_critical", config["disable"] == true)
+		r.checkCRL(ctx, i.path+"/crl/delta", "delta_crl_expiry_pct_critical", config["disable"] == true || config["enable_delta"] == false)
+	}
+}
+
+// checkCRL checks how much of a CRL's validity has passed. A stale CRL that is turned off is only worth a note.
+func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
+	data, _ := r.get(ctx, path, false)
+	if data.text("crl") == "" { // the issuer may not sign CRLs
+		return
+	}
+	lists, err := usertext.CRLs(data.text("crl"))
+	if err != nil {
+		r.report(Critical, path, "Clients cannot read this CRL: %v.", err)
+		return
+	}
+	from, until := lists[0].ThisUpdate, lists[0].NextUpdate
+	limit, _ := strconv.Atoi(fmt.Sprint(r.settings[setting])) // set has checked it
+	switch expiry := until.Format(time.RFC3339); {
+	case time.Since(from) < until.Sub(from)/100*time.Duration(limit):
+		r.report(OK, path, "The CRL is valid until %s.", expiry)
+	case off:
+		r.report(Informational, path, "The CRL is only valid until %s, but config/crl turns it off.", expiry)
+	default:
+		r.report(Critical, path, "The CRL is only valid until %s. Read %s to renew it, and set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
+	}
+}
+
+func checkRootKeys(ctx context.Context, r *run) {
+	for _, i := range r.issuers {
+		if !i.root || i.keyID == "" {
+			continue
+		}
+		switch key, ok := r.read(ctx, r.at("key/"+i.keyID)); {
+		case !ok:
+		case key.text("managed_key_id") != "":
+			r.report(OK, i.path, "The key of the root %s is in an HSM or KMS.", i.name)
+		default:
+			r.report(Informational, i.path, "The server stores the key of the root %s. A root in an HSM or offline is safer: import only its intermediates.", i.name)
+		}
+	}
+}
+
+func checkRootLeaves(ctx context.Context, r *run) {
+	serials, ok := r.keys(ctx, r.at("certs"))
+	if !ok {
+		return
+	}
+	sample := serials[:min(len(serials), r.settings["certs_to_fetch"].(int))]
+	reported := map[string]bool{}
+	for _, serial := range sample {
+		data, ok := r.get(ctx, r.at("cert/"+serial), false)
+		if !ok {
+			return
+		}
+		certs, err := usertext.Certificates(data.text("certificate"), usertext.AnyPurpose)
+		if err != nil || certs[0].IsCA { // tidy may have removed it since
+			continue
+		}
+		for _, i := range r.issuers {
+			if i.root && !reported[i.path] && i.signed(certs[0]) {
+				reported[i.path] = true
+				r.report(Warning, i.path, "The root %s signed the leaf %s. Issue from an intermediate, which is easier to replace.", i.name, serial)
+			}
+		}
+	}
+	if len(reported) == 0 {
+		r.report(OK, r.at("certs"), "No root signed a leaf. Checked %d of %d certificates.", len(sample), len(serials))
+	}
+}

@@ -1,0 +1,156 @@
+package pkihealth
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// mount is the engine under test. It sends each request once, however many checks need the response.
+type mount struct {
+	client    *api.Client
+	path      string
+	issuers   []issuer
+	responses map[string]response
+}
+
+type response struct {
+	data object // nil: not found
+	err  error
+}
+
+// object is the data of a response.
+type object map[string]any
+
+func (o object) text(name string) string {
+	s, _ := o[name].(string)
+	return s
+}
+
+func (o object) list(name string) (out []string) {
+	items, _ := o[name].([]any)
+	for _, item := range items {
+		out = append(out, fmt.Sprint(item))
+	}
+	return out
+}
+
+func (o object) hasHeader(list, header string) bool {
+	return slices.ContainsFunc(o.list(list), func(h string) bool { return strings.EqualFold(h, header) })
+}
+
+type issuer struct {
+	path, name string
+	keyID      string // empty: the key is elsewhere
+	cert       *x509.Certificate
+	root       bool
+}
+
+func (m *mount) at(path string) string { return m.path + "/" + path }
+
+// tunePath is the path of the mount's settings.
+func (m *mount) tunePath() string { return "sys/mounts/" + m.path + "/tune" }
+
+func (m *mount) fetch(ctx context.Context, path string, list bool) (object, error) {
+	if r, ok := m.responses[path]; ok {
+		return r.data, r.err
+	}
+	send := m.client.Logical().ReadWithContext
+	if list {
+		send = m.client.Logical().ListWithContext
+	}
+	secret, err := send(ctx, path)
+	r := response{err: err}
+	if secret != nil {
+		r.data = secret.Data
+	}
+	m.responses[path] = r
+	return r.data, r.err
+}
+
+// loadIssuers needs no permissions: issuers are public.
+func (m *mount) loadIssuers(ctx context.Context) error {
+	listed, err := m.fetch(ctx, m.at("issuers"), true)
+	if err != nil {
+		return err
+	}
+	all, _ := listed["key_info"].(map[string]any)
+	for _, id := range listed.list("keys") {
+		info, _ := all[id].(map[string]any)
+		i := issuer{path: m.at("issuer/" + id), name: object(info).text("issuer_name"), keyID: object(info).text("key_id")}
+		data, err := m.fetch(ctx, i.path+"/json", false)
+		if err != nil {
+			return err
+		}
+		certs, err := usertext.Certificates(data.text("certificate"), usertext.AnyPurpose)
+		if err != nil {
+			return fmt.Errorf("%s: %w", i.path, err)
+		}
+		if i.cert = certs[0]; i.name == "" {
+			i.name = i.cert.Subject.String()
+		}
+		i.root = i.signed(i.cert)
+		m.issuers = append(m.issuers, i)
+	}
+	if len(m.issuers) == 0 {
+		return fmt.Errorf("%s/ has no issuers: check that it is a PKI mount, and generate or import a CA", m.path)
+	}
+	return nil
+}
+
+func (i issuer) signed(cert *x509.Certificate) bool {
+	return bytes.Equal(cert.RawIssuer, i.cert.RawSubject) && cert.CheckSignatureFrom(i.cert) == nil
+}
+
+// run is one check in progress.
+type run struct {
+	*mount
+	settings settings
+	findings []Finding
+	err      error // the first failure that is not a finding
+}
+
+func (r *run) report(status Status, path, format string, args ...any) {
+	r.findings = append(r.findings, Finding{status, status.String(), "/" + path, fmt.Sprintf(format, args...)})
+}
+
+// get reads or lists a path that may not exist. If the request fails, it records why and returns false.
+func (r *run) get(ctx context.Context, path string, list bool) (object, bool) {
+	data, err := r.fetch(ctx, path, list)
+	refusal, refused := errors.AsType[*api.ResponseError](err)
+	switch {
+	case err == nil:
+	case refused && refusal.StatusCode == http.StatusForbidden:
+		capability := "read"
+		if list {
+			capability = "list"
+		}
+		r.report(InsufficientPermissions, path, "Not checked: use a valid token that has the %s capability on %s.", capability, path)
+	case r.err == nil:
+		r.err = err
+	}
+	return data, err == nil
+}
+
+// read reads a path that every current server has.
+func (r *run) read(ctx context.Context, path string) (object, bool) {
+	data, ok := r.get(ctx, path, false)
+	if ok && data == nil {
+		r.report(InvalidVersion, path, "Not checked: the server has no %s. Upgrade it, or disable this check.", path)
+	}
+	return data, data != nil
+}
+
+func (r *run) keys(ctx context.Context, path string) ([]string, bool) {
+	data, ok := r.get(ctx, path, true)
+	return data.list("keys"), ok
+}

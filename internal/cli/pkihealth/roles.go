@@ -1,0 +1,58 @@
+package pkihealth
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// eachRole calls check for every role, and reports allFine if there are roles and nothing was found.
+func (r *run) eachRole(ctx context.Context, allFine string, check func(name, path string, role object)) {
+	names, _ := r.keys(ctx, r.at("roles"))
+	for _, name := range names {
+		path := r.at("roles/" + name)
+		if role, _ := r.get(ctx, path, false); role != nil {
+			check(name, path, role)
+		}
+	}
+	if len(names) > 0 && len(r.findings) == 0 {
+		r.report(OK, r.at("roles"), "%s", allFine)
+	}
+}
+
+func checkLocalhost(ctx context.Context, r *run) {
+	r.eachRole(ctx, "No role allows localhost beside its allowed_domains.", func(_, path string, role object) {
+		if role["allow_localhost"] == true && len(role.list("allowed_domains")) > 0 {
+			r.report(Warning, path, "The role allows localhost beside its allowed_domains. Set allow_localhost=false.")
+		}
+	})
+}
+
+func checkGlobWildcards(ctx context.Context, r *run) {
+	r.eachRole(ctx, "No role combines globs with wildcard certificates.", func(_, path string, role object) {
+		domains := role.list("allowed_domains")
+		glob := slices.IndexFunc(domains, func(d string) bool { return strings.Contains(d, "*") })
+		if role["allow_glob_domains"] == true && role["allow_wildcard_certificates"] == true && glob >= 0 {
+			r.report(Warning, path, "The glob %s also matches wildcard names, at any depth. Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
+		}
+	})
+}
+
+func checkNoStore(ctx context.Context, r *run) {
+	var crl object
+	asked := false
+	r.eachRole(ctx, "No role stores certificates, except those in allowed_roles.", func(name, path string, role object) {
+		if role["no_store"] == true || slices.Contains(r.settings["allowed_roles"].([]string), name) {
+			return
+		}
+		if !asked {
+			crl, _ = r.read(ctx, r.at("config/crl"))
+			asked = true
+		}
+		if crl["auto_rebuild"] == true {
+			r.report(Informational, path, "The role stores its certificates. If it issues many short-lived ones, set no_store=true.")
+		} else {
+			r.report(Warning, path, "The role stores its certificates, and each revocation rebuilds the CRL. Set no_store=true, or auto_rebuild=true at config/crl.")
+		}
+	})
+}

@@ -1,0 +1,61 @@
+package pkihealth
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+)
+
+func checkAutoTidy(ctx context.Context, r *run) {
+	path := r.at("config/auto-tidy")
+	config, ok := r.read(ctx, path)
+	if !ok {
+		return
+	}
+	if config["enabled"] != true {
+		r.report(Informational, path, "Auto-tidy is off, so expired certificates pile up. Set enabled=true, tidy_cert_store=true and tidy_revoked_certs=true.")
+		return
+	}
+	for _, name := range []string{"interval_duration", "pause_duration"} {
+		value := duration(fmt.Sprint(config[name])).value()
+		if status := grade(r.settings, name, func(d duration) bool { return value >= d.value() }); status != OK {
+			r.report(status, path, "With %s=%s, auto-tidy may fall behind. Lower it.", name, value)
+		}
+	}
+	if len(r.findings) == 0 {
+		r.report(OK, path, "Auto-tidy is on.")
+	}
+}
+
+func checkLastTidy(ctx context.Context, r *run) {
+	path := r.at("tidy-status")
+	status, ok := r.read(ctx, path)
+	if !ok {
+		return
+	}
+	last, err := time.Parse(time.RFC3339, cmp.Or(status.text("time_finished"), status.text("time_started")))
+	if err != nil {
+		r.report(Critical, path, "No tidy is on record. Write to %s, or turn on auto-tidy.", r.at("tidy"))
+		return
+	}
+	switch severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() }); {
+	case status.text("state") == "Error":
+		r.report(max(severity, Warning), path, "The last tidy failed: %s.", status.text("error"))
+	case severity == OK:
+		r.report(OK, path, "The last tidy ran on %s.", last.Format(time.DateOnly))
+	default:
+		r.report(severity, path, "No tidy has run since %s. Write to %s, or check config/auto-tidy.", last.Format(time.DateOnly), r.at("tidy"))
+	}
+}
+
+func checkCertCount(ctx context.Context, r *run) {
+	serials, ok := r.keys(ctx, r.at("certs"))
+	switch status := grade(r.settings, "count", func(limit int) bool { return len(serials) >= limit }); {
+	case !ok:
+	case status == OK:
+		r.report(OK, r.at("certs"), "Stored certificates: %d.", len(serials))
+	default:
+		r.report(status, r.at("certs"), "Stored certificates: %d. Run tidy, shorten their TTLs, or set no_store=true in busy roles.", len(serials))
+	}
+}

@@ -1,0 +1,87 @@
+package pkihealth
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+func checkAuditKeys(ctx context.Context, r *run) {
+	tune, ok := r.read(ctx, r.tunePath())
+	if !ok {
+		return
+	}
+	ignored := r.settings["ignored_parameters"].([]string)
+	lists := []struct{ name, public string }{
+		{"audit_non_hmac_request_keys", `csr certificate issuer_ref common_name alt_names other_sans ip_sans uri_sans ttl not_after serial_number key_type
+			private_key_format managed_key_name managed_key_id ou organization country locality province street_address postal_code
+			permitted_dns_domains policy_identifiers ext_key_usage_oids`},
+		{"audit_non_hmac_response_keys", "certificate issuing_ca serial_number error ca_chain"},
+	}
+	for _, list := range lists {
+		for _, key := range strings.Fields(list.public) {
+			if !slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
+				r.report(Informational, r.tunePath(), "Audit logs hide %s, which is not secret. To see it, add it to %s.", key, list.name)
+			}
+		}
+	}
+	for _, list := range lists {
+		for _, key := range []string{"private_key", "pem_bundle"} {
+			if slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
+				r.report(Warning, r.tunePath(), "Audit logs show %s, which contains private keys. Remove it from %s.", key, list.name)
+			}
+		}
+	}
+	if len(r.findings) == 0 {
+		r.report(OK, r.tunePath(), "Audit logs show the public parameters and hide private keys.")
+	}
+}
+
+func checkCacheHeaders(ctx context.Context, r *run) {
+	switch tune, ok := r.read(ctx, r.tunePath()); {
+	case !ok:
+	case tune.hasHeader("passthrough_request_headers", "If-Modified-Since") && tune.hasHeader("allowed_response_headers", "Last-Modified"):
+		r.report(OK, r.tunePath(), "The mount allows If-Modified-Since and Last-Modified.")
+	default:
+		r.report(Informational, r.tunePath(), "Vault skips downloads of unchanged CRLs if passthrough_request_headers has If-Modified-Since, and allowed_response_headers has Last-Modified. "+
+			"Strongroom always sends them, so disable this check there.")
+	}
+}
+
+func checkACMEHeaders(ctx context.Context, r *run) {
+	config, ok := r.read(ctx, r.at("config/acme"))
+	if !ok {
+		return
+	}
+	if config["enabled"] != true {
+		r.report(NotApplicable, r.at("config/acme"), "ACME is off.")
+		return
+	}
+	tune, ok := r.read(ctx, r.tunePath())
+	missing := slices.DeleteFunc([]string{"Replay-Nonce", "Link", "Location"}, func(h string) bool { return tune.hasHeader("allowed_response_headers", h) })
+	switch {
+	case !ok:
+	case len(missing) == 0:
+		r.report(OK, r.tunePath(), "The mount allows the headers that ACME needs.")
+	default:
+		r.report(Warning, r.tunePath(), "ACME clients will fail. Add %s to allowed_response_headers.", strings.Join(missing, ", "))
+	}
+}
+
+// checkACME never connects to the address in config/cluster: a mount's setting should not direct the operator's machine.
+func checkACME(ctx context.Context, r *run) {
+	path := r.at("config/acme")
+	switch config, ok := r.read(ctx, path); {
+	case !ok:
+	case !slices.ContainsFunc(r.issuers, func(i issuer) bool { return !i.root }):
+		r.report(NotApplicable, path, "The mount has only roots, which should not issue to ACME clients.")
+	case config["enabled"] != true:
+		r.report(Informational, path, "ACME is off. With it, clients renew their own certificates.")
+	default:
+		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
+			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
+		} else if ok {
+			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. Set path to the https:// URL of this mount.")
+		}
+	}
+}
