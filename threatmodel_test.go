@@ -99,6 +99,9 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 	public := map[string]string{
 		"engine/pki/issuer.go":                       "names of certificates' subjects",
 		"engine/pki/trust.go":                        "names of certificates' subjects",
+		"internal/cli/pki_issue.go":                  "certificates",
+		"internal/cli/pki_verify.go":                 "names and key IDs of certificates",
+		"internal/cli/pkihealth/mount.go":            "names of certificates' subjects",
 		"internal/agent/session/session.go":          "configurations, which name files",
 		"internal/cluster/node/snapshots.go":         "checksums of a file",
 		"internal/cluster/ceremony/rewrite.go":       "a stored record, encrypted, with itself",

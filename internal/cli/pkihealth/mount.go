@@ -102,9 +102,21 @@ func (m *mount) loadIssuers(ctx context.Context) error {
 		m.issuers = append(m.issuers, i)
 	}
 	if len(m.issuers) == 0 {
-		return fmt.Errorf("%s/ has no issuers: check that it is a PKI mount, and generate or import a CA", m.path)
+		return m.whyNoIssuers(ctx)
 	}
 	return nil
+}
+
+// whyNoIssuers asks again without the client library's parsing, which hides the error of a 404, such as a missing mount.
+func (m *mount) whyNoIssuers(ctx context.Context) error {
+	resp, err := m.client.Logical().ReadRawWithDataWithContext(ctx, m.at("issuers"), map[string][]string{"list": {"true"}})
+	if resp != nil {
+		resp.Body.Close()
+	}
+	if refusal, ok := errors.AsType[*api.ResponseError](err); ok && len(refusal.Errors) > 0 {
+		return err
+	}
+	return fmt.Errorf("%s/ has no issuers: check that it is a PKI mount, and generate or import a CA", m.path)
 }
 
 func (i issuer) signed(cert *x509.Certificate) bool {
