@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"cmp"
-	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -103,9 +102,8 @@ func escapeLength(s []byte) (written, decoded int) {
 	if len(s) < 6 || s[1] != 'u' {
 		return min(2, len(s)), 1
 	}
-	code, _ := strconv.ParseUint(string(s[2:6]), 16, 16) // the JSON parser refuses a bad one
-	if utf16.IsSurrogate(rune(code)) {
-		return 6, 2 // half of a character of four bytes
+	if r := escapedRune(s); !utf16.IsSurrogate(r) {
+		return 6, utf8.RuneLen(r)
 	}
-	return 6, utf8.RuneLen(rune(code))
+	return 6, 2 // half of a character of four bytes
 }

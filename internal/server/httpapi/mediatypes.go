@@ -19,23 +19,20 @@ import (
 var oidcForms = regexp.MustCompile(`/oidc/callback$|(^|/)identity/oidc/provider/[^/]+/(authorize|token|userinfo)$`)
 
 // bodyAsJSON converts an OCSP request or a form to JSON, so that policies, audit devices and handlers all see the same parameters.
-// It returns any other body without its byte-order mark.
 func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
-	body = bytes.TrimPrefix(body, []byte("\uFEFF"))
-	if !isWrite(x.r.Method) {
-		return body, nil
-	}
 	var fields map[string]string
 	switch kind, _, _ := strings.Cut(header(x.r, "Content-Type"), ";"); {
+	case !isWrite(x.r.Method):
+		return plainJSON(body), nil
 	case kind == "application/ocsp-request" && strings.HasSuffix(x.path, "ocsp"):
 		fields = map[string]string{"request": base64.StdEncoding.EncodeToString(body)}
 	case strings.EqualFold(strings.TrimSpace(kind), "application/x-www-form-urlencoded") && looksLikeForm(body):
 		var err error
-		if fields, err = parseForm(string(body), oidcForms.MatchString(x.path)); err != nil {
+		if fields, err = parseForm(strings.TrimPrefix(string(body), byteOrderMark), oidcForms.MatchString(x.path)); err != nil {
 			return nil, err
 		}
 	default:
-		return body, nil
+		return plainJSON(body), nil
 	}
 	x.r.Header.Set("Content-Type", "application/json") // for the leader, if this node forwards the request
 	return json.Marshal(fields)

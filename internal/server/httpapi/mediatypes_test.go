@@ -49,3 +49,12 @@ func TestStringLimitCountsDecodedBytes(t *testing.T) {
 		s.want(400, "", "POST", "cubbyhole/a", s.root, `{"v":"`+strings.Repeat(`\n`, 100)+end)
 	}
 }
+
+func TestEscapesDoNotCountAgainstASecretsSize(t *testing.T) {
+	t.Parallel()
+	s := alone(t, httpapi.Config{}, hclog.NewNullLogger())
+	s.want(204, "", "POST", "cubbyhole/a", s.root, `{"v":"`+strings.Repeat(`\u044f`, 200_000)+`"}`)
+	if w := s.ask("GET", "cubbyhole/a", s.root, ""); !strings.Contains(w.Body.String(), `{"v":"`+strings.Repeat("я", 200_000)+`"}`) {
+		t.Errorf("read back %.100s", w.Body)
+	}
+}
