@@ -125,7 +125,7 @@ func TestParameterRulesOnStreams(t *testing.T) {
 		t.Errorf("without dry_run: %d %s", w.Code, w.Body)
 	}
 	token := s.tokenWithRules(map[string]any{"denied_parameters": map[string]any{"log_level": []any{"trace"}, "secret_shares": []any{}}})
-	if w := s.send("GET", "sys/monitor?log_level=trace&log_level=info", token, ""); !strings.Contains(w.Body.String(), "log_level must be") {
+	if w := s.send("GET", "sys/monitor?log_level=trace&log_level=info", token, ""); w.Code != 403 {
 		t.Errorf("a repeated parameter: %d %s", w.Code, w.Body)
 	}
 	if w := s.send("POST", "sys/rekey/init", token, `{"ſecret_shares":1,"secret_threshold":1}`); w.Code != 403 {

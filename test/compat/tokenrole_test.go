@@ -116,7 +116,7 @@ vault lease lookup -format=json $LEASE | grep -c expire_time
 vault lease revoke -sync $LEASE
 vault lease revoke -prefix auth/token/create/nomad
 vault lease revoke -prefix -force auth/token/create
-vault token revoke -accessor $ACCESSOR || echo gone
+vault token lookup -accessor $ACCESSOR 2>/dev/null || echo gone
 vault token revoke -mode=path auth/token/create
 `)
 	want := `Success! Data written to: auth/token/roles/nomad

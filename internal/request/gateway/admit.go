@@ -63,7 +63,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 		return v, engine.ErrUnsupported
 	}
 	if v.unwrapsByCubbyhole() {
-		v.handler = v.unwrapCaller
+		v.handler = unwrapCaller(&v.Call)
 	}
 	return v, refuseUnsupported(v)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/call"
 )
 
 // cubbyholeResponse is where Vault stores a wrapped response. Some clients, such as vault-ruby, unwrap by reading it with the wrapping token.
@@ -18,10 +19,12 @@ func (v *visit) unwrapsByCubbyhole() bool {
 	return v.Token != nil && v.Token.Wraps && readsCubbyholeResponse(v.req.Operation, v.path)
 }
 
-// unwrapCaller is the handler of such a read. It takes the same steps as sys/wrapping/unwrap, so only one of them can succeed.
-func (v *visit) unwrapCaller(ctx context.Context, _ *engine.Request) (_ *engine.Response, err error) {
-	_, v.Wrap.Unwrapped, err = v.Home.Tokens.Unwrap(ctx, v.Tx, v.RawToken, v.Home.Issuers)
-	return nil, err
+// unwrapCaller returns the handler of such a read. It takes the same steps as sys/wrapping/unwrap, so only one of them can succeed.
+func unwrapCaller(c *call.Call) engine.Handler {
+	return func(ctx context.Context, _ *engine.Request) (_ *engine.Response, err error) {
+		_, c.Wrap.Unwrapped, err = c.Home.Tokens.Unwrap(ctx, c.Tx, c.RawToken, c.Home.Issuers)
+		return nil, err
+	}
 }
 
 // embed marks out to be sent as a JSON string. A body that is not JSON gets the form in which Vault stores it.
