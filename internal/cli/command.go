@@ -192,7 +192,7 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		return report(sys, err)
 	}
 	carried := &call{screen: screen{sys, opts}, args: flags.Args(), flags: flags}
-	err := carried.describe(ctx, body(ctx, carried))
+	err := describe(ctx, carried, body(ctx, carried))
 	var refused *api.ResponseError
 	if carried.anonymous && errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden {
 		err = anonymous{err}

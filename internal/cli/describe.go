@@ -20,12 +20,12 @@ func described(err error) bool {
 }
 
 // describe prints the request that err stands for. It returns any other error unchanged.
-func (c *call) describe(ctx context.Context, err error) error {
+func describe(ctx context.Context, c *call, err error) error {
 	var text string
 	if curl, ok := errors.AsType[*api.OutputStringError](err); ok {
-		text, err = c.curlCommand(curl)
+		text, err = curlCommand(c, curl)
 	} else if policy, ok := errors.AsType[*api.OutputPolicyError](err); ok {
-		text, err = c.policyFor(ctx, policy)
+		text, err = policyFor(ctx, c, policy)
 	} else {
 		return err
 	}
@@ -37,7 +37,7 @@ func (c *call) describe(ctx context.Context, err error) error {
 }
 
 // curlCommand is a shell line that sends the request. The client library's own leaves "&" in the URL and "$" in headers unquoted.
-func (c *call) curlCommand(r *api.OutputStringError) (string, error) {
+func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 	body, err := r.BodyBytes()
 	if err != nil {
 		return "", err
@@ -91,7 +91,7 @@ func (r policyRule) String() string {
 }
 
 // alsoNeeds records a later request of this command for -output-policy, which stops at the first request.
-func (c *call) alsoNeeds(path string, capabilities ...string) {
+func alsoNeeds(c *call, path string, capabilities ...string) {
 	c.laterRules = append(c.laterRules, policyRule{path, capabilities})
 }
 
@@ -105,14 +105,14 @@ var (
 )
 
 // policyFor returns the policy that the command needs.
-func (c *call) policyFor(ctx context.Context, request *api.OutputPolicyError) (string, error) {
+func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (string, error) {
 	text, err := request.HCLString()
 	match := libraryRule.FindStringSubmatch(text)
 	if err != nil || match == nil {
 		return text, err
 	}
 	first := policyRule{match[1], strings.Split(match[2], `", "`)}
-	if !slices.Contains(first.capabilities, "sudo") && c.needsSudo(ctx, first.path) {
+	if !slices.Contains(first.capabilities, "sudo") && needsSudo(ctx, c, first.path) {
 		first.capabilities = append(first.capabilities, "sudo")
 	}
 	var later strings.Builder
@@ -126,7 +126,7 @@ func (c *call) policyFor(ctx context.Context, request *api.OutputPolicyError) (s
 	return first.String() + later.String(), nil
 }
 
-func (c *call) needsSudo(ctx context.Context, path string) bool {
+func needsSudo(ctx context.Context, c *call, path string) bool {
 	if !pkiSudoPaths.MatchString(path) {
 		return sudoPaths.MatchString(path)
 	}

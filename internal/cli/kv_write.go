@@ -62,7 +62,7 @@ func kvData(c *call) (map[string]any, error) {
 	if len(c.args) < 2 {
 		return nil, usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
-	return c.secretData()
+	return secretData(c)
 }
 
 // versioned is the body of a write to a version 2 engine. A negative cas is none.
@@ -119,7 +119,7 @@ func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target k
 	if p.method != "" && p.method != "patch" && p.method != "rw" {
 		return usagef("-method must be patch or rw, not %q", p.method)
 	}
-	data, err := c.secretData()
+	data, err := secretData(c)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target k
 
 func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
 	if p.method == "rw" {
-		c.alsoNeeds(path, "update")
+		alsoNeeds(c, path, "update")
 		return p.readThenWrite(ctx, client, path, data)
 	}
 	patch := maps.Clone(data)
@@ -230,7 +230,7 @@ Stores an older version again as the newest one. Version 2 only.
 }
 
 func rollbackKV(ctx context.Context, c *call, client *api.Client, path string, version int) error {
-	c.alsoNeeds(path, "update")
+	alsoNeeds(c, path, "update")
 	_, current, err := readVersion(ctx, client, path, 0)
 	if err != nil {
 		return apiError("Error reading "+path, err)

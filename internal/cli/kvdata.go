@@ -169,17 +169,17 @@ func (p *kvParser) addJSON(source string, text []byte) error {
 
 // data parses the arguments after the first n as settings or parameters.
 func (c *call) data(n int) (map[string]any, error) {
-	return c.parseData(n, func() bool { return false })
+	return parseData(c, n, func() bool { return false })
 }
 
 // secretData parses the arguments after the first as the values of a secret.
-func (c *call) secretData() (map[string]any, error) {
-	return c.parseData(1, func() bool { return true })
+func secretData(c *call) (map[string]any, error) {
+	return parseData(c, 1, func() bool { return true })
 }
 
 // dataFor parses the arguments after the first as the body of a write to path, which may or may not hold a secret.
-func (c *call) dataFor(ctx context.Context, client *api.Client, path string) (map[string]any, error) {
-	return c.parseData(1, sync.OnceValue(func() bool { return storesSecrets(ctx, client, path) }))
+func dataFor(ctx context.Context, c *call, client *api.Client, path string) (map[string]any, error) {
+	return parseData(c, 1, sync.OnceValue(func() bool { return storesSecrets(ctx, client, path) }))
 }
 
 // storesSecrets reports whether the server returns what is written to path unchanged. If the mount's type is unknown it
@@ -200,7 +200,7 @@ func mountType(ctx context.Context, client *api.Client, path string) string {
 	return textField(mount, "type")
 }
 
-func (c *call) parseData(n int, isSecret func() bool) (map[string]any, error) {
+func parseData(c *call, n int, isSecret func() bool) (map[string]any, error) {
 	parser := kvParser{stdin: c.Stdin, isSecret: isSecret}
 	data, err := parser.parse(c.args[n:])
 	if err != nil {

@@ -116,7 +116,7 @@ func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error 
 	if err != nil {
 		return err
 	}
-	data, err := c.dataFor(ctx, client, path)
+	data, err := dataFor(ctx, c, client, path)
 	if err != nil {
 		return err
 	}

@@ -135,11 +135,11 @@ func (f *oidcLogin) open(ctx context.Context, c *call, where string, byHand bool
 		fmt.Fprintf(c.Stderr, "To log in, open this link in a browser within five minutes:\n\n    %s\n\n", where)
 		return
 	}
-	c.openBrowser(ctx, "Log in at your identity provider within five minutes.", where)
+	openBrowser(ctx, c, "Log in at your identity provider within five minutes.", where)
 }
 
 // openBrowser prints why the page is needed, and opens it.
-func (c *call) openBrowser(ctx context.Context, why, page string) {
+func openBrowser(ctx context.Context, c *call, why, page string) {
 	fmt.Fprintf(c.Stderr, "%s Opening a browser at:\n\n    %s\n\n", why, page)
 	if err := browse(ctx, page); err != nil {
 		fmt.Fprintf(c.Stderr, "No browser started (%s). Open the link above yourself; this command keeps waiting.\n", err)

@@ -15,7 +15,7 @@ func rotateCommand() *command {
 Generates a new key for encrypting future writes. Older keys still decrypt existing data, and the unseal keys do
 not change. It needs sudo on sys/rotate. The server also rotates on the schedule in sys/rotate/config.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			c.alsoNeeds("sys/key-status", "read")
+			alsoNeeds(c, "sys/key-status", "read")
 			if err := client.Sys().RotateWithContext(ctx); err != nil {
 				return apiError("Error rotating key", err)
 			}

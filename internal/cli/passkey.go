@@ -50,7 +50,7 @@ func (c *call) passkey(ctx context.Context, client *api.Client, request string, 
 	}
 	state := rand.Text()
 	page := siteOf(client.Address(), asked.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
-	c.openBrowser(ctx, "This login needs your passkey.", page)
+	openBrowser(ctx, c, "This login needs your passkey.", page)
 	return awaitPasskey(ctx, listener, state)
 }
 

@@ -148,7 +148,7 @@ Moves a secrets engine with its data and settings. Its leases are revoked, becau
 
 // moveMount moves what is mounted at a path and waits until it has arrived.
 func moveMount(ctx context.Context, c *call, client *api.Client, what, from, to string) error {
-	c.alsoNeeds("sys/remount/status/*", "read")
+	alsoNeeds(c, "sys/remount/status/*", "read")
 	started, err := client.Sys().StartRemountWithContext(ctx, from, to)
 	if err != nil {
 		return apiError(fmt.Sprintf("Error moving %s %s to %s", what, from, to), err)

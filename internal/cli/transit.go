@@ -70,7 +70,7 @@ func importKey(ctx context.Context, c *call, client *api.Client, endpoint string
 		return usagef("KEY must be the base64 of a key; for one in a file, write @ and the file's name")
 	}
 	defer clear(key)
-	c.alsoNeeds(path+"/"+endpoint, "create", "update")
+	alsoNeeds(c, path+"/"+endpoint, "create", "update")
 	to, err := wrappingKey(ctx, client, mount)
 	if err != nil {
 		return apiError("Error reading "+mount+"/wrapping_key", err)
