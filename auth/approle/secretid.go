@@ -307,7 +307,7 @@ func (ids *secretIDs) byAccessor(ctx context.Context, req *engine.Request) (foun
 	}
 	f, err := loadSecretID(ctx, req, r.UID, string(e.Value))
 	if err == nil && f.secretID == nil {
-		err = engine.Errorf(engine.NotFound, "failed to find accessor entry: the secret ID has expired, was destroyed, or belongs to another role")
+		err = engine.Errorf(engine.NotFound, "failed to find accessor entry for secret_id_accessor: it has expired, was destroyed, or belongs to another role") // clients match the first part
 	}
 	return f, err
 }

@@ -184,7 +184,7 @@ func TestOIDCLoginDirect(t *testing.T) {
 		}
 	}
 	page, out, complaint, code := loginByBrowser(t, p, standby, t.TempDir(), "callbackmode=direct")
-	if code != 0 || !strings.Contains(page, "Signed in via your OIDC provider") || !strings.Contains(out, "You are now authenticated") {
+	if code != 0 || !strings.Contains(page, "You are signed in") || !strings.Contains(out, "You are now authenticated") {
 		t.Errorf("login: %d\n%s\n%s\npage: %s", code, out, complaint, page)
 	}
 	p.Refuse("access_denied")

@@ -311,6 +311,27 @@ func TestSelfEnrolment(t *testing.T) {
 	})
 }
 
+// A misspelled type or ID would leave logins without a second factor.
+func TestEnforcementTargetsMustExist(t *testing.T) {
+	inBubble(t, func(t *testing.T, p *person) {
+		const at = "identity/mfa/login-enforcement/e"
+		with := func(name, value string) string {
+			return `{"mfa_method_ids":"` + p.method + `","` + name + `":"` + value + `"}`
+		}
+		for _, name := range []string{"auth_method_types", "identity_group_ids", "identity_entity_ids"} {
+			p.s.Fails(engine.Invalid, name+`: "userpas" does not exist`, p.s.Root, engine.Update, at, with(name, "userpas"))
+		}
+		p.s.Must(p.s.Root, engine.Update, "sys/namespaces/team", "{}")
+		below, err := p.s.In("team", p.s.Root, engine.Update, "identity/entity", "{}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.s.Must(p.s.Root, engine.Update, at, with("identity_entity_ids", activetest.Data(t, below)["id"].(string)+","+p.entity))
+		p.s.Must(p.s.Root, engine.Delete, "identity/entity/id/"+p.entity, "")
+		p.s.Must(p.s.Root, engine.Update, at, with("identity_entity_ids", p.entity))
+	})
+}
+
 func TestBadInput(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		for _, c := range []struct{ path, body, want string }{
