@@ -34,7 +34,7 @@ func snapshotSaveCommand() *command {
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all data of the cluster, encrypted as it is stored, to a file. The file gets its name when all of it
-has arrived and been checked; one of that name is replaced.
+has arrived and been checked; one of that name is replaced. A pipe, such as /dev/stdout, gets the snapshot after the same check.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -51,7 +51,7 @@ has arrived and been checked; one of that name is replaced.
 
 // saveSnapshot has take write a snapshot, and gives it its name when it is good.
 func saveSnapshot(name string, take func(io.Writer) error) error {
-	return saveWhole(name, "snapshot", func(file *os.File) error {
+	fill := func(file *os.File) error {
 		if err := take(file); err != nil {
 			return err
 		}
@@ -62,7 +62,36 @@ func saveSnapshot(name string, take func(io.Writer) error) error {
 			return answerf("Error checking the snapshot, which was not kept: %w", err)
 		}
 		return nil
-	})
+	}
+	if info, err := os.Stat(name); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+		return saveToPipe(name, fill)
+	}
+	return saveWhole(name, "snapshot", fill)
+}
+
+// saveToPipe has fill write a temporary file, and copies that to the pipe. The reader gets nothing if fill fails.
+func saveToPipe(name string, fill func(*os.File) error) error {
+	pipe, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return usagef("Error saving the snapshot: %w", err)
+	}
+	defer pipe.Close()
+	spool, err := os.CreateTemp("", "snapshot-")
+	if err != nil {
+		return usagef("Error saving the snapshot: set TMPDIR to a writable directory: %w", err)
+	}
+	defer spool.Close()
+	os.Remove(spool.Name())
+	if err := fill(spool); err != nil {
+		return err
+	}
+	if _, err = spool.Seek(0, io.SeekStart); err == nil {
+		_, err = io.Copy(pipe, spool)
+	}
+	if err != nil {
+		return usagef("Error saving the snapshot: %w", err)
+	}
+	return nil
 }
 
 // saveWhole has fill write a file, and gives it its name when that has succeeded. what is what people call its content.

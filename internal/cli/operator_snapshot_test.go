@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -130,6 +131,27 @@ func TestSnapshotSaveElsewhere(t *testing.T) {
 	}
 	if saved, err := os.ReadFile(file); err != nil || !bytes.Equal(saved, good) {
 		t.Errorf("%d bytes: %v", len(saved), err)
+	}
+}
+
+// A pipe gets a whole snapshot or nothing.
+func TestSnapshotSaveToPipe(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	good := testSnapshot(t)
+	for sent, want := range map[string]string{string(good): string(good), string(good[:len(good)/2]): ""} {
+		reader, err := os.OpenFile(pipe, os.O_RDONLY|syscall.O_NONBLOCK, 0) // the snapshot fits into the pipe's buffer
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = saveSnapshot(pipe, func(w io.Writer) error { _, err := io.WriteString(w, sent); return err })
+		got, _ := io.ReadAll(reader)
+		reader.Close()
+		if string(got) != want || (err == nil) != (want != "") {
+			t.Errorf("sent %d bytes, read %d: %v", len(sent), len(got), err)
+		}
 	}
 }
 

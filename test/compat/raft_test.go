@@ -79,7 +79,7 @@ func TestRaftCalls(t *testing.T) {
 	if _, err := sys.RaftJoin(&api.RaftJoinRequest{LeaderAPIAddr: leader.Addr}); err == nil || !strings.Contains(err.Error(), "belongs to a cluster already") {
 		t.Errorf("a member joins: %v", err)
 	}
-	if _, err := client.Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": "nobody"}); err == nil || !strings.Contains(err.Error(), "is no peer") {
+	if _, err := client.Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": "nobody"}); err == nil || !strings.Contains(err.Error(), "is not a member") {
 		t.Errorf("nobody is removed: %v", err)
 	}
 }

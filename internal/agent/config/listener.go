@@ -3,13 +3,14 @@ package config
 import (
 	"crypto/tls"
 	"errors"
+	"maps"
 	"net"
 	"os"
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/settings/socket"
 )
 
 // Listener is an address at which the agent passes requests on to the server.
@@ -20,7 +21,7 @@ type Listener struct {
 	CipherSuites           []uint16
 	ClientCAFile           string // empty: the CAs of the system
 	RequireClientCert      bool
-	Socket                 files.Options // of a unix listener
+	Socket                 socket.Access // of a unix listener
 	NeedHeader             bool          // require_request_header
 	Quit                   bool          // whoever reaches it may end the agent
 	OnlyMetrics            bool          // role = "metrics_only"
@@ -38,17 +39,17 @@ func (d *decoder) listener(f settings.Field) error {
 	if err != nil {
 		return err
 	}
-	l := Listener{Network: kind, MinVersion: tls.VersionTLS12, Socket: files.Options{Mode: 0o600, Owner: -1, Group: -1}}
+	l := Listener{Network: kind, MinVersion: tls.VersionTLS12, Socket: socket.OwnerOnly()}
 	plain, role := kind == "unix", "default"
 	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.Quit)})
 	known := settings.Setters{
 		"address": settings.Text(&l.Address), "tls_disable": settings.Boolean(&plain), "tls_cert_file": settings.Text(&l.CertFile),
 		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.NeedHeader),
-		"socket_mode": d.Mode(&l.Socket.Mode), "socket_user": settings.Parsed(&l.Socket.Owner, files.User), "socket_group": settings.Parsed(&l.Socket.Group, files.Group),
 		"role": settings.OneOf(&role, "default", "metrics_only"), "agent_api": api, "proxy_api": api,
 	}
 	known["tls_max_version"], known["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), settings.CipherSuites(&l.CipherSuites)
 	known["tls_client_ca_file"], known["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
+	maps.Copy(known, l.Socket.Settings(&d.Decoder))
 	if err := d.Decode(body, known); err != nil {
 		return err
 	}

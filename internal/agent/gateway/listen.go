@@ -4,37 +4,27 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"net"
-	"os"
 	"sync/atomic"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// listen binds an address. The socket of an agent that was killed is in nobody's way.
-func listen(l config.Listener) (net.Listener, error) {
+// listen binds an address.
+func listen(l config.Listener) (listener net.Listener, err error) {
 	if l.Network == "unix" {
-		if conn, err := net.DialTimeout("unix", l.Address, time.Second); err == nil {
-			_ = conn.Close()
-			return nil, fmt.Errorf("listener: something serves at %s already", l.Address)
-		}
-		if info, err := os.Lstat(l.Address); err == nil && info.Mode()&os.ModeSocket != 0 {
-			_ = os.Remove(l.Address)
-		}
+		listener, err = socket.Listen(l.Address, l.Socket)
+	} else {
+		listener, err = new(net.ListenConfig).Listen(context.Background(), l.Network, l.Address)
 	}
-	listener, err := new(net.ListenConfig).Listen(context.Background(), l.Network, l.Address)
 	if err != nil {
-		return nil, fmt.Errorf("listener: %w", err)
+		return nil, fmt.Errorf("listener %s: %w", l.Address, err)
 	}
-	if l.Network == "unix" {
-		err = errors.Join(os.Chown(l.Address, l.Socket.Owner, l.Socket.Group), os.Chmod(l.Address, l.Socket.Mode))
-	}
-	if err != nil || l.CertFile == "" {
-		return listener, err
+	if l.CertFile == "" {
+		return listener, nil
 	}
 	secure, err := tlsConfig(l)
 	if err != nil {

@@ -73,7 +73,7 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	}
 	servers := m.Store.Servers()
 	if !slices.ContainsFunc(servers, isServer(id)) {
-		return engine.Invalidf("%q is no peer of this cluster: \"operator raft list-peers\" shows the ones there are", id)
+		return engine.Invalidf("%q is not a member of this cluster: \"operator raft list-peers\" lists the node IDs", id)
 	}
 	if id == r.id {
 		if err := m.HandOver(ctx, member.CanServe); err != nil {

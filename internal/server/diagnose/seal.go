@@ -1,8 +1,8 @@
 package diagnose
 
 import (
-	"bytes"
 	"context"
+	"crypto/subtle"
 	"errors"
 	"strings"
 
@@ -65,7 +65,7 @@ func roundTrip(ctx context.Context, auto seal.Auto) error {
 		return err
 	}
 	back, err := auto.Unwrap(ctx, wrapped)
-	if err == nil && !bytes.Equal(back, key) {
+	if err == nil && subtle.ConstantTimeCompare(back, key) != 1 {
 		return errors.New("it decrypts to another value than it encrypted")
 	}
 	return err

@@ -19,7 +19,7 @@ import (
 func TestRemovePeer(t *testing.T) {
 	t.Parallel()
 	peers, shares, root := three(t)
-	peers[0].want(400, "is no peer", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"n9"}`)
+	peers[0].want(400, "is not a member", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"n9"}`)
 	peers[0].want(400, "server_id", "POST", "sys/storage/raft/remove-peer", root, `{}`)
 	gone := peers[2]
 	peers[1].want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"n2"}`) // forwarded

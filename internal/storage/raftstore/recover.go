@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
+	"net"
+	"strconv"
 	"strings"
 
 	"github.com/hashicorp/raft"
@@ -86,7 +89,10 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 	d := json.NewDecoder(strings.NewReader(usertext.DropTrailingCommas(text)))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&peers); err != nil {
-		return c, fmt.Errorf("it is not a list of {\"id\", \"address\", \"non_voter\"}: %w", err)
+		if _, wrongType := errors.AsType[*json.UnmarshalTypeError](err); wrongType { // its text describes Go's types
+			err = errors.New("a value has the wrong type")
+		}
+		return c, fmt.Errorf(`it is not a list such as [{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]: %w`, err)
 	}
 	if _, err := d.Token(); err != io.EOF {
 		return c, errors.New("something follows the list")
@@ -98,6 +104,8 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 			return c, fmt.Errorf("entry %d has no id", i+1)
 		case p.Address == "":
 			return c, fmt.Errorf("%q has no address (host:port of its cluster listener)", p.ID)
+		case !isHostPort(p.Address):
+			return c, fmt.Errorf("the address of %q must be the host and port of its cluster listener, without https://, such as 10.0.0.1:8201", p.ID)
 		case ids[p.ID]:
 			return c, fmt.Errorf("%q is there twice", p.ID)
 		case addresses[p.Address]:
@@ -115,6 +123,12 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		return c, errors.New("nobody in it has a vote")
 	}
 	return c, nil
+}
+
+func isHostPort(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	n, _ := strconv.ParseUint(port, 10, 64)
+	return err == nil && host != "" && !strings.ContainsAny(host, "/ ") && n > 0 && n <= math.MaxUint16
 }
 
 func replaceMembers(h *home, f *fsm, log raft.LogStore, members raft.Configuration) error {

@@ -43,7 +43,7 @@ func lay(t *testing.T, dir, text string) {
 func TestRecoverPeers(t *testing.T) {
 	t.Parallel()
 	dir := threesome(t)
-	lay(t, dir, `[{"id": "n1", "address": "n1", "non_voter": false}, {"id": "n3", "address": "n3:1", "non_voter": true}]`)
+	lay(t, dir, `[{"id": "n1", "address": "n1:1", "non_voter": false}, {"id": "n3", "address": "n3:1", "non_voter": true}]`)
 	for round := range 2 {
 		s := lead(t, Config{Dir: dir})
 		if got := len(s.Servers()); got != 2 || s.Servers()[0].ID != "n1" || s.Servers()[1].Voter {
@@ -69,18 +69,20 @@ func TestRecoverRefuses(t *testing.T) {
 	t.Parallel()
 	good := threesome(t)
 	for text, want := range map[string]string{
-		``:                              "no list",
-		`{}`:                            "no list",
-		`[]`:                            "nobody in it has a vote",
-		`[{"id":"n1"}]`:                 `"n1" has no address`,
-		`[{"address":"n1"}]`:            "entry 1 has no id",
-		`[{"id":"n1","address":"a"}] x`: "follows",
-		`[{"id":"n1","address":"a","voter":true}]`:                    "voter",
-		`[{"id":"n1","address":"a"},{"id":"n1","address":"b"}]`:       `"n1" is there twice`,
-		`[{"id":"n1","address":"a"},{"id":"n2","address":"a"}]`:       `address "a" is there twice`,
-		`[{"id":"n1","address":"a","non_voter":true}]`:                "nobody in it has a vote",
-		`[{"id":"n2","address":"a"}]`:                                 `does not name this node, "n1"`,
-		`[{"id":"n1","address":"a"},{"id":"n2","address":"b"}` + "\n": "no list",
+		``:                                      "not a list",
+		`{}`:                                    "not a list",
+		`[]`:                                    "nobody in it has a vote",
+		`[{"id":"n1"}]`:                         `"n1" has no address`,
+		`[{"id":"n1","address":"https://a:1"}]`: "without https://",
+		`[{"id":"n1","address":"10.0.0.1"}]`:    "host and port",
+		`[{"address":"n1:1"}]`:                  "entry 1 has no id",
+		`[{"id":"n1","address":"a:1"}] x`:       "follows",
+		`[{"id":"n1","address":"a:1","voter":true}]`:                      "voter",
+		`[{"id":"n1","address":"a:1"},{"id":"n1","address":"b:1"}]`:       `"n1" is there twice`,
+		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"a:1"}]`:       `address "a:1" is there twice`,
+		`[{"id":"n1","address":"a:1","non_voter":true}]`:                  "nobody in it has a vote",
+		`[{"id":"n2","address":"a:1"}]`:                                   `does not name this node, "n1"`,
+		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"b:1"}` + "\n": "not a list",
 	} {
 		dir := image(t, good)
 		lay(t, dir, text)
@@ -103,7 +105,7 @@ func TestRecoverRefuses(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	lay(t, dir, `[{"id":"n1","address":"a"}]`)
+	lay(t, dir, `[{"id":"n1","address":"a:1"}]`)
 	if _, err := Open(Config{Dir: dir, NodeID: "n1"}); err == nil || !strings.Contains(err.Error(), "no data") {
 		t.Errorf("an empty node: %v", err)
 	}
@@ -126,7 +128,7 @@ func TestRecoverWithAStateAheadOfTheLog(t *testing.T) {
 	if err := receive(f, source(t, applied), applied-10); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(h.writeFile("/node/"+peersName, `[{"id":"n1","address":"n1"}]`), h.close()); err != nil {
+	if err := errors.Join(h.writeFile("/node/"+peersName, `[{"id":"n1","address":"n1:1"}]`), h.close()); err != nil {
 		t.Fatal(err)
 	}
 	s := openOn(t, fs, 5)
@@ -166,7 +168,7 @@ func TestExhaustiveCrashesWhileRecovering(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := home{fs: w.fs}
-	if err := h.writeFile("/node/"+peersName, `[{"id":"n1","address":"n1"}]`); err != nil {
+	if err := h.writeFile("/node/"+peersName, `[{"id":"n1","address":"n1:1"}]`); err != nil {
 		t.Fatal(err)
 	}
 	if err := syncDir(w.fs, "/node"); err != nil {
