@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"net"
 	"sync/atomic"
@@ -48,8 +47,8 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("listener: tls_client_ca_file: %w", err)
 		}
-		if c.ClientCAs = x509.NewCertPool(); !c.ClientCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("listener: tls_client_ca_file: %s contains no PEM certificate", l.ClientCAFile)
+		if c.ClientCAs, err = usertext.CertPool(string(text), usertext.Clients); err != nil {
+			return nil, fmt.Errorf("listener: tls_client_ca_file: %s: %w", l.ClientCAFile, err)
 		}
 	}
 	return c, nil
