@@ -34,7 +34,8 @@ func snapshotSaveCommand() *command {
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all data of the cluster, encrypted as it is stored, to a file. The file gets its name when all of it
-has arrived and been checked; one of that name is replaced. A pipe, such as /dev/stdout, gets the snapshot after the same check.
+has arrived and been checked; one of that name is replaced.
+A pipe, such as /dev/stdout, gets the snapshot after the same check.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
