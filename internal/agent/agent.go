@@ -61,7 +61,7 @@ func newAgent(ctx context.Context, name string, c *config.Config, before *Agent,
 		a.session.Remember(a.kept)
 		host.Login = a.session
 		if c.ExitOnce {
-			if err := a.session.CheckSinks(); err != nil {
+			if err := a.session.CheckSinks(c.Files); err != nil {
 				return nil, err
 			}
 		}
@@ -93,7 +93,9 @@ func (a *Agent) prepare(ctx context.Context, before *Agent, logger hclog.Logger)
 			return err
 		}
 	}
-	a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set)
+	if a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set); err == nil && before.renderer != nil {
+		a.renderer.Inherit(before.renderer)
+	}
 	return err
 }
 
@@ -107,7 +109,10 @@ func (a *Agent) fail(err error) {
 
 // run works until ctx ends, something fails that ends the agent, its process ends, or, with exit_after_auth, all is done.
 func (a *Agent) run(ctx context.Context) error {
-	work, stop := context.WithCancel(ctx)
+	// The renderer stops first. Its last commands may be slow, and the token and the listeners are needed until then.
+	rendering, stopRendering := context.WithCancel(ctx)
+	defer stopRendering()
+	work, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	if a.session != nil {
 		a.running.Go(func() {
@@ -126,10 +131,10 @@ func (a *Agent) run(ctx context.Context) error {
 	if a.gateway != nil {
 		a.running.Go(func() { a.gateway.Run(work) })
 	}
-	var rendered sync.WaitGroup
+	var rendered, renderer sync.WaitGroup
 	if a.renderer != nil {
 		rendered.Add(1)
-		a.running.Go(func() { a.renderer.Run(work, rendered.Done) })
+		renderer.Go(func() { a.renderer.Run(rendering, rendered.Done) })
 	}
 	if a.renderer != nil && !a.config.ExitOnce {
 		a.running.Go(func() { a.store.Follow(work) })
@@ -153,6 +158,8 @@ func (a *Agent) run(ctx context.Context) error {
 	case <-complete:
 		a.logger.Info("every file is written: ending, as exit_after_auth says")
 	}
+	stopRendering()
+	renderer.Wait()
 	stop()
 	a.running.Wait()
 	return err

@@ -173,7 +173,15 @@ func (o *options) work(ctx context.Context, c *config.Config, hangup <-chan os.S
 		next, err := newAgent(life, o.name, c, a, logger)
 		if err != nil {
 			end()
-			return err
+			if a.config == nil || c == a.config {
+				a.leave()
+				return err
+			}
+			// Some faults show only now, such as a port that is in use.
+			c = a.config
+			logger.SetLevel(hclog.LevelFromString(c.Log.Level))
+			logger.Error("the new configuration cannot be applied; the old one stays", "error", err)
+			continue
 		}
 		a = next
 		work, stop := context.WithCancel(life)

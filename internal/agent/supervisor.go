@@ -87,7 +87,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-done:
 			s.logger.Info("the process has ended", "code", process.Code())
-			if !interrupted.IsZero() { // what it has started must not outlive it
+			if !interrupted.IsZero() || process.Code() > 128 { // after a signal, what it has started must not outlive it
 				process.Stop(syscall.SIGTERM)
 			}
 			return exit(process.Code())

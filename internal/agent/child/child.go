@@ -28,6 +28,10 @@ type Process struct {
 	shell   bool // it is a shell, which passes no signal on
 	done    chan struct{}
 	code    int
+
+	signalled   tree // as it was before the last forwarded signal, which may have orphaned its members
+	signalledAt time.Time
+	treeHeard   bool // every process of the tree was told to exit
 }
 
 // Options say how a process is started.
@@ -47,7 +51,7 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	cmd := exec.Command(command[0], command[1:]...) //nolint:gosec // it is what the user asks to run
 	cmd.Env = Environment(variables)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Stderr, os.Stderr)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: o.Tree && !inForeground()}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: o.Tree && !inForeground() && !stdinIsTerminal()}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("the command cannot be started: %w", err)
 	}
@@ -92,8 +96,9 @@ func (p *Process) Code() int { return p.code }
 
 // Signal passes a signal on, unless the process has exited.
 func (p *Process) Signal(s os.Signal) {
-	if number, ok := s.(syscall.Signal); ok && p.shell && !p.exited() {
+	if number, ok := s.(syscall.Signal); ok && p.isShell() {
 		newTree(p.cmd.Process.Pid, p.grouped).signal(number)
+		p.treeHeard = p.treeHeard || number == syscall.SIGTERM || number == syscall.SIGINT
 		return
 	}
 	_ = p.cmd.Process.Signal(s)
@@ -101,9 +106,27 @@ func (p *Process) Signal(s os.Signal) {
 
 // Forward passes on a signal that this process got, unless the terminal has sent it to the child too.
 func (p *Process) Forward(s os.Signal) {
-	if p.grouped || !Heard(s) {
+	if !p.exited() {
+		p.signalled, p.signalledAt = newTree(p.cmd.Process.Pid, p.grouped), time.Now()
+	}
+	switch {
+	case !p.grouped && Heard(s):
+		p.treeHeard = p.treeHeard || p.shell && s == syscall.SIGINT
+	case (s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2) && p.isShell():
+		// These ask a program to reload. They would kill the shell, and the program's workers.
+		recipients(p.cmd.Process.Pid, s.(syscall.Signal)).signal(s.(syscall.Signal))
+	default:
 		p.Signal(s)
 	}
+}
+
+// isShell reports whether the process is the shell of a shell line, and has not replaced itself with a program.
+func (p *Process) isShell() bool {
+	if !p.shell || p.exited() {
+		return false
+	}
+	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.cmd.Process.Pid))
+	return len(line) == 0 || string(line) == strings.Join(p.cmd.Args, "\x00")+"\x00"
 }
 
 func (p *Process) exited() bool {
@@ -118,11 +141,13 @@ func (p *Process) exited() bool {
 // Stop sends s, and waits until the process and all that it has started have exited. A program gets the signal first, so that
 // it can stop its own workers. What is left after the grace period is killed.
 func (p *Process) Stop(s syscall.Signal) {
-	if p.exited() && !p.grouped {
-		return // its ID may belong to another process by now
+	all := p.signalled
+	if !p.exited() || p.grouped {
+		all = newTree(p.cmd.Process.Pid, p.grouped)
+	} else if time.Since(p.signalledAt) > Grace {
+		return // the IDs may belong to other processes by now
 	}
-	all := newTree(p.cmd.Process.Pid, p.grouped)
-	signalled := p.shell // a second signal would cut a graceful shutdown short
+	signalled := p.isShell() || p.treeHeard // a second signal would cut a graceful shutdown short
 	p.Signal(s)
 	for deadline := time.Now().Add(Grace); time.Now().Before(deadline); time.Sleep(pollInterval) {
 		if !p.exited() {
@@ -166,6 +191,12 @@ func inForeground() bool {
 	defer terminal.Close()
 	foreground, err := unix.IoctlGetInt(int(terminal.Fd()), unix.TIOCGPGRP)
 	return err == nil && foreground == syscall.Getpgrp()
+}
+
+// stdinIsTerminal reports whether a child could read from our terminal. After fg, it can do so only in our process group.
+func stdinIsTerminal() bool {
+	_, err := unix.IoctlGetInt(syscall.Stdin, unix.TIOCGPGRP)
+	return err == nil
 }
 
 // ParseSignal reads a name such as SIGTERM, TERM or HUP.

@@ -32,3 +32,61 @@ func TestStopReachesGrandchildren(t *testing.T) {
 		}
 	}
 }
+
+// startScript starts a shell line in a directory with the script "app", which has a worker and records SIGHUP in the file
+// "hup". It returns once the worker runs.
+func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns func() bool) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	const app = "trap 'echo app >> hup' HUP\nsh -c 'echo $$ > worker; exec sleep 100' &\nuntil wait; do :; done\n"
+	if err := os.WriteFile("app", []byte(app), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p, err := StartWith([]string{"/bin/sh", "-c", line}, nil, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { p.Stop(syscall.SIGTERM) })
+	pid, _ := strconv.Atoi(awaitLine("worker"))
+	return p, func() bool { return slices.ContainsFunc(processes(), func(s procStat) bool { return s.pid == pid }) }
+}
+
+func awaitLine(file string) string {
+	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		if text, _ := os.ReadFile(file); len(text) > 0 {
+			return strings.TrimSpace(string(text))
+		}
+	}
+	return ""
+}
+
+// SIGHUP reaches whoever handles it in a shell line, and kills neither the shell nor a worker.
+func TestForwardToAShellLine(t *testing.T) {
+	for line, want := range map[string]string{
+		"sh app; true": "app",
+		"exec sh app":  "app",
+		"trap 'echo shell >> hup' HUP; sh app & until wait; do :; done": "shell",
+	} {
+		t.Run(line, func(t *testing.T) {
+			p, workerRuns := startScript(t, line, Options{Tree: true, Shell: true})
+			p.Forward(syscall.SIGHUP)
+			got := awaitLine("hup")
+			time.Sleep(200 * time.Millisecond) // a slow machine can only make the test pass
+			if got != want || p.exited() || !workerRuns() {
+				t.Errorf("%q got the signal, want %q; the process exited: %t; the worker runs: %t", got, want, p.exited(), workerRuns())
+			}
+		})
+	}
+}
+
+// Without a process group, as in a terminal, Stop finds the orphans of a wrapper that a forwarded signal has killed.
+func TestStopAfterAForwardedSignal(t *testing.T) {
+	p, workerRuns := startScript(t, "sh app; true", Options{})
+	before := workerRuns()
+	p.Forward(syscall.SIGTERM)
+	<-p.Done()
+	p.Stop(syscall.SIGTERM)
+	if !before || workerRuns() {
+		t.Errorf("the worker ran before the signal: %t, and after Stop: %t", before, workerRuns())
+	}
+}

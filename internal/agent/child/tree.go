@@ -6,11 +6,12 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 )
 
-// tree is a process with all that it has started. Usually that is a process group. In the foreground of a terminal the
-// process stays in our group, so that it can read from the terminal; its descendants are then taken from /proc.
+// tree is a process with all that it has started. Usually that is a process group. In a terminal the
+// process stays in our group, so that it can read from it; its descendants are then taken from /proc.
 type tree struct {
 	group int   // 0: the process has no group of its own
 	pids  []int // without a group
@@ -31,6 +32,24 @@ func newTree(pid int, grouped bool) tree {
 		}
 	}
 	return tree{pids: pids}
+}
+
+// recipients returns the processes for which a signal to a shell line is meant: the shell if it has a trap for the signal,
+// and otherwise the programs that it runs.
+func recipients(shell int, s syscall.Signal) tree {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", shell))
+	_, mask, _ := strings.Cut(string(status), "\nSigCgt:")
+	var caught uint64
+	if _, err := fmt.Sscanf(mask, "%x", &caught); err != nil || caught&(1<<(s-1)) != 0 {
+		return tree{pids: []int{shell}}
+	}
+	var programs tree
+	for _, p := range processes() {
+		if p.parent == shell {
+			programs.pids = append(programs.pids, p.pid)
+		}
+	}
+	return programs
 }
 
 // signal ignores errors: a process may have exited.

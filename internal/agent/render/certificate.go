@@ -1,13 +1,17 @@
 package render
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/consul-template/dependency"
@@ -23,8 +27,11 @@ var errUnusable = errors.New("the response is not a usable certificate")
 // destination if it is still good. A new login does not replace a certificate.
 func (s *Store) certify(client *api.Client, from *source) error {
 	pems, due := s.present(from)
+	reused := time.Until(due) > 0
 	if before, ok := s.inherit(from, ""); ok {
 		pems, due = before.value.(dependency.PemEncoded), before.due
+	} else if reused && revoked(from.life, client, from.path, pems) {
+		due, reused = time.Time{}, false
 	}
 	if time.Until(due) <= 0 {
 		secret, err := client.Logical().WriteWithContext(from.life, from.path, from.sent(false))
@@ -43,6 +50,12 @@ func (s *Store) certify(client *api.Client, from *source) error {
 		due = time.Now().Add(s.share(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
 	s.publishIssued(from, issued{value: pems, due: due})
+	// The server revokes the leases of the last agent's token in the background, so one check is not enough.
+	for pause := (remote.Pause{Least: time.Second, Most: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
+		if !remote.Sleep(from.life, min(pause.Next(), time.Until(due))) || revoked(from.life, client, from.path, pems) {
+			return nil
+		}
+	}
 	remote.Sleep(from.life, time.Until(due))
 	return nil
 }
@@ -72,6 +85,28 @@ func (s *Store) present(from *source) (pems dependency.PemEncoded, due time.Time
 	}
 	return pems, leaf.NotBefore.Add(s.share(leaf.NotAfter.Sub(leaf.NotBefore)))
 }
+
+// revoked reports whether the engine that issues at path has revoked a certificate. With generate_lease, the exit of the
+// last agent did that. If the server does not say, the certificate is taken to be valid.
+func revoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
+	_, leaf, err := parsePEM([]byte(pems.Cert))
+	if err != nil {
+		return false
+	}
+	if client, err = remote.As(client, client.Namespace(), ""); err != nil { // certificates are public
+		return false
+	}
+	serial := strings.ReplaceAll(fmt.Sprintf("% x", leaf.SerialNumber.Bytes()), " ", "-")
+	secret, err := client.Logical().ReadWithContext(ctx, issuePath.ReplaceAllString(path, "")+"/cert/"+serial)
+	if err != nil || secret == nil {
+		return false
+	}
+	at, _ := secret.Data["revocation_time"].(json.Number)
+	return at != "" && at != "0"
+}
+
+// issuePath matches what follows the mount in the path that issues a certificate.
+var issuePath = regexp.MustCompile(`(/issuer/[^/]+)?/issue/[^/]+$`)
 
 // bundle is everything PEM in an answer.
 func bundle(secret *api.Secret) []byte {

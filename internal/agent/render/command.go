@@ -22,6 +22,7 @@ type command struct {
 	limiter   throttle.Limiter
 	due       bool
 	postponed bool // and that was logged
+	inherited bool // it was due before a reload, and is due again once one of its templates is rendered
 }
 
 func (r *Renderer) addCommand(p *page, server config.Server) {
@@ -37,6 +38,13 @@ func (r *Renderer) addCommand(p *page, server config.Server) {
 	p.command = r.commands[i]
 	p.command.pages = append(p.command.pages, p)
 	p.command.timeout = max(p.command.timeout, p.CommandLimit)
+}
+
+// Inherit takes over the commands that the renderer before a reload could not run. Their files will not change again.
+func (r *Renderer) Inherit(before *Renderer) {
+	for _, c := range r.commands {
+		c.inherited = slices.ContainsFunc(before.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
+	}
 }
 
 // runCommands runs the commands that are due, in the order of the configuration. One that has run too often is postponed.

@@ -117,8 +117,8 @@ func (r *Renderer) render(p *page) {
 // write puts p.pending in place, or schedules another attempt.
 func (r *Renderer) write(p *page) {
 	changed, err := p.pending.write(&p.Template)
-	if changed && p.command != nil {
-		p.command.due = true
+	if c := p.command; c != nil && (changed || c.inherited) {
+		c.due, c.inherited = true, false
 	}
 	if err != nil {
 		p.failedWrites++

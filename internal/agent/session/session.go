@@ -39,6 +39,7 @@ type Session struct {
 	current  *api.Secret // the last login; nil: none, or its token must be replaced
 	life     *lease.Life // of its token
 	reloaded bool        // the session before a reload has decided whether its token is kept
+	inSinks  bool        // every sink has the current login
 	shared   bool        // a sink of this or an earlier configuration has the token
 
 	mu      sync.Mutex
@@ -46,7 +47,6 @@ type Session struct {
 	changed chan struct{} // closed with the next token
 
 	filled chan struct{} // closed when every sink has the first token
-	once   sync.Once
 }
 
 // New prepares the login that c names. before is the session before a reload, or nil. If it has the same credentials, its
@@ -88,6 +88,7 @@ func (s *Session) inherit(before *Session) {
 		return // a wrapped token can be used once, so a new sink needs a new login
 	}
 	s.current, s.life, s.shared = before.current, before.life, s.shared || before.shared
+	s.inSinks = s.current.Auth == nil && before.inSinks // a wrapped token may have been used, so it is not written again
 	if before.address != s.address {
 		s.Doubt() // it may be another cluster
 	}
@@ -119,7 +120,7 @@ func (s *Session) Doubt() {
 
 // Run logs in, again and again, until ctx ends. It returns an error only if the configuration says that one ends the agent.
 func (s *Session) Run(ctx context.Context) error {
-	delivered := s.current != nil && s.current.Auth == nil // a wrapped token from before a reload, which may have been used
+	markFilled := sync.OnceFunc(func() { close(s.filled) })
 	if s.current == nil && !s.reloaded {
 		s.adopt(s.resume(ctx))
 	}
@@ -137,9 +138,11 @@ func (s *Session) Run(ctx context.Context) error {
 		}
 		life, end := context.WithCancel(ctx)
 		var sinks sync.WaitGroup
-		if !delivered {
-			sinks.Go(func() { s.fill(life, secret) })
-		}
+		sinks.Go(func() {
+			if s.inSinks = s.inSinks || s.fill(life, secret); s.inSinks {
+				markFilled()
+			}
+		})
 		if secret.Auth == nil {
 			s.awaitCredentials(ctx, nil)
 		} else {
@@ -149,7 +152,7 @@ func (s *Session) Run(ctx context.Context) error {
 		end()
 		sinks.Wait()
 		if ctx.Err() == nil {
-			s.current, delivered = nil, false
+			s.current, s.inSinks = nil, false
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -24,8 +25,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// fill gives a login to every sink, and tries again where it cannot: the key of a reader may come later.
-func (s *Session) fill(ctx context.Context, secret *api.Secret) {
+// fill writes a login to every sink, and retries where it cannot: the key of a reader may come later. It reports whether all have it.
+func (s *Session) fill(ctx context.Context, secret *api.Secret) bool {
 	pause := remote.Pause{Least: time.Second, Most: lease.LongestOutage}
 	waiting := s.auth.Sinks
 	for {
@@ -37,22 +38,26 @@ func (s *Session) fill(ctx context.Context, secret *api.Secret) {
 			}
 		}
 		if ctx.Err() != nil {
-			return
+			return false
 		}
 		if waiting = failed; len(waiting) == 0 {
-			s.once.Do(func() { close(s.filled) })
-			return
+			return true
 		}
 		if !remote.Sleep(ctx, pause.Next()) {
-			return
+			return false
 		}
 	}
 }
 
 // CheckSinks returns an error if a sink cannot be written. An agent that runs once asks before it uses up its secret ID.
-func (s *Session) CheckSinks() error {
+// A missing directory is accepted if one of the templates creates it.
+func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
-		if err := files.Writable(sink.Path); err != nil {
+		created := slices.ContainsFunc(templates, func(t config.Template) bool {
+			below, err := filepath.Rel(filepath.Dir(sink.Path), t.Destination)
+			return t.File.Folders && err == nil && filepath.IsLocal(below)
+		})
+		if err := files.Writable(sink.Path); err != nil && (!created || !errors.Is(err, os.ErrNotExist)) {
 			return fmt.Errorf("sink: %w", err)
 		}
 	}

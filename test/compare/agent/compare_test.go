@@ -74,7 +74,7 @@ func TestAgents(t *testing.T) {
 	server := newServer(t)
 	slots := make(chan struct{}, parallel)
 	var running sync.WaitGroup
-	cases := slices.Concat(reloadCases(), commandCases(), processCases(), exitCases(), fileCases(), functionCases(), loginCases(), proxyCases())
+	cases := slices.Concat(reloadCases(), reloadFaultCases(), commandCases(), processCases(), exitCases(), fileCases(), functionCases(), loginCases(), proxyCases())
 	for _, c := range cases {
 		for product, binary := range binaries {
 			want := c.want

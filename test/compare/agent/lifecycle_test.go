@@ -81,6 +81,30 @@ func reloadCases() []testCase {
 	}}
 }
 
+// reloadFaultCases are about SIGHUP and restarts when something is slow or broken.
+func reloadFaultCases() []testCase {
+	const keepsConfig = "Vault reloads only the log level and the certificates of listeners."
+	const badListener = `listener "tcp" { address = "127.0.0.1:0", tls_cert_file = "none", tls_key_file = "none" }`
+	held := template("a", password, `command = "echo a >> ran"`)
+	return []testCase{{
+		name: "SIGHUP with a listener that cannot be opened", config: pollQuickly + template("a", password),
+		steps: []step{
+			singleUseSecretID, start, await("a", "one"), configure(pollQuickly + template("a", password) + badListener), reload,
+			setPassword("two"), await("a", "two"), pause(time.Second), stop,
+		},
+		want: outcome{files: files{"a": "0644 two"}},
+	}, {
+		name: "SIGHUP keeps a command that waits for a failed write", config: held + template("none/b", password, "create_dest_dirs = false"),
+		steps:   []step{start, await("a", "one"), configure(held + template("b", password)), reload, ifOurs(await("ran", "a\n")), stop},
+		want:    outcome{files: files{"a": "0644 one", "b": "0644 one"}, commands: "a\n"},
+		differs: keepsConfig, vault: outcome{files: files{"a": "0644 one"}},
+	}, {
+		name: "a restart does not reuse a certificate that the exit has revoked", config: template("cert", strings.Replace(certificate, "/web", "/leased", 1)),
+		steps: []step{start, note("cert"), stop, ifOurs(start, awaitChange("cert"), stop), compare("cert")}, want: outcome{files: files{"cert": certAndKey}, commands: "cert replaced\n"},
+		differs: "Vault revokes nothing at the exit.", vault: outcome{files: files{"cert": certAndKey}, commands: "cert kept\n"},
+	}}
+}
+
 // exitCases are about failures.
 func exitCases() []testCase {
 	const missing = `{{ with secret "KV/none" }}x{{ end }}`

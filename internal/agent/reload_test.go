@@ -1,0 +1,105 @@
+package agent
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/agent/agenttest"
+	"github.com/strongroom/strongroom/internal/agent/config"
+)
+
+// launch runs an agent in the current directory, in place of before. method and rest continue its method block. stop ends
+// it as a reload does.
+func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
+	t.Helper()
+	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest
+	if err := os.WriteFile("agent.hcl", []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, _, err := config.Load([]string{"agent.hcl"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Server.Connections = server
+	if a, err = newAgent(t.Context(), "agent", c, before, hclog.NewNullLogger()); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error)
+	go func() { done <- a.run(ctx) }()
+	return a, func() {
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(30 * time.Second); !ok(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Errorf("timed out waiting for %s", what)
+			return
+		}
+	}
+}
+
+func exists(path string) func() bool {
+	return func() bool { _, err := os.Stat(path); return err == nil }
+}
+
+// The token must not expire while a reload waits for a slow command.
+func TestReloadKeepsTheLoginWorkingDuringACommand(t *testing.T) {
+	t.Chdir(t.TempDir())
+	server := &agenttest.Server{}
+	a, stop := launch(t, server, &Agent{}, "", "}\n"+`template {
+destination = "a"
+contents = "{{ secret \"db/a\" }}"
+command = "touch begun; until [ -e go ]; do sleep 0.05; done"
+command_timeout = "2m"
+}`)
+	eventually(t, "the command", exists("begun"))
+	stopped := make(chan struct{})
+	go func() { stop(); close(stopped) }()
+	time.Sleep(200 * time.Millisecond) // a slow machine can only make the test pass
+	a.session.Doubt()
+	eventually(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
+	if err := os.WriteFile("go", nil, 0o600); err != nil {
+		t.Error(err)
+	}
+	<-stopped
+}
+
+// A wrapped token that has not reached its sink is delivered after a reload.
+func TestReloadDeliversAWrappedToken(t *testing.T) {
+	t.Chdir(t.TempDir())
+	server := &agenttest.Server{Fault: agenttest.Fault{Login: func() (int, any) { return http.StatusOK, `{"wrap_info":{"token":"wrapped"}}` }}}
+	const method, sink = `wrap_ttl = "5m"`, `sink "file" { config = { path = "late/token" } } }`
+	first, stop := launch(t, server, &Agent{}, method, sink)
+	eventually(t, "the login", func() bool { logins, _, _ := server.Counts(); return logins > 0 })
+	stop()
+	if err := os.Mkdir("late", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, stop = launch(t, server, first, method, sink)
+	defer stop()
+	eventually(t, "the token", exists("late/token"))
+	if logins, _, _ := server.Counts(); logins != 1 {
+		t.Errorf("%d logins, want 1", logins)
+	}
+}
+
+func TestSinkInADirectoryThatATemplateCreates(t *testing.T) {
+	t.Chdir(t.TempDir())
+	_, stop := launch(t, &agenttest.Server{}, &Agent{}, "", `sink "file" { config = { path = "out/token" } } }
+exit_after_auth = true
+template { destination = "out/a", contents = "x" }`)
+	defer stop()
+	eventually(t, "the token", exists("out/token"))
+}
