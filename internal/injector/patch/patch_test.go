@@ -348,13 +348,13 @@ func TestRefused(t *testing.T) {
 		"the annotations say: unknown or unsupported field rol":                                                           {"auth-config-rol": "x"},
 		"a mode such as 0640 is needed here":                                                                              {"agent-inject-perms-db": "rw"},
 		"two templates write to /vault/secrets/db":                                                                        {"agent-inject-secret-DB": "y"},
-		"statsd_address: metrics are sent nowhere":                                                                        {"agent-telemetry-statsd_address": "x:1"},
-		"vault.hashicorp.com/agent-json-patch: it is no JSON patch":                                                       {"agent-json-patch": "{"},
-		"vault.hashicorp.com/agent-pre-populate-only: agent-pre-populate is false":                                        {"agent-pre-populate": "false", "agent-pre-populate-only": "true"},
-		"vault.hashicorp.com/agent-inject-secret-db: the ConfigMap of vault.hashicorp.com/agent-configmap says":           {"agent-configmap": "x"},
-		"vault.hashicorp.com/ca-key: a key alone proves nothing":                                                          {"ca-key": "/x"},
-		"vault.hashicorp.com/agent-cache-use-auto-auth-token: it needs vault.hashicorp.com/agent-cache-enable":            {"agent-cache-use-auto-auth-token": "true"},
-		`vault.hashicorp.com/client-timeout: "soon" is not a time`:                                                        {"client-timeout": "soon"},
+		"circonus_api_token: ": {"agent-telemetry-circonus_api_token": "x"},
+		"vault.hashicorp.com/agent-json-patch: it is no JSON patch":                                             {"agent-json-patch": "{"},
+		"vault.hashicorp.com/agent-pre-populate-only: agent-pre-populate is false":                              {"agent-pre-populate": "false", "agent-pre-populate-only": "true"},
+		"vault.hashicorp.com/agent-inject-secret-db: the ConfigMap of vault.hashicorp.com/agent-configmap says": {"agent-configmap": "x"},
+		"vault.hashicorp.com/ca-key: a key alone proves nothing":                                                {"ca-key": "/x"},
+		"vault.hashicorp.com/agent-cache-use-auto-auth-token: it needs vault.hashicorp.com/agent-cache-enable":  {"agent-cache-use-auto-auth-token": "true"},
+		`vault.hashicorp.com/client-timeout: "soon" is not a time`:                                              {"client-timeout": "soon"},
 	} {
 		all := annotations{"agent-inject": "true", "role": "app", "agent-inject-secret-db": "x"}
 		maps.Copy(all, a)
