@@ -177,7 +177,7 @@ updated_time            {time}
 ====== Version 1 ======
 Key              Value
 ---              -----
-created_by       map[actor:{any}]
+created_by       {"actor":"token",{any}}
 created_time     {time}
 deleted_by       {any}
 deletion_time    n/a
@@ -186,7 +186,7 @@ destroyed        true
 ====== Version 2 ======
 Key              Value
 ---              -----
-created_by       map[actor:{any}]
+created_by       {"actor":"token",{any}}
 created_time     {time}
 deleted_by       {any}
 deletion_time    n/a
@@ -195,7 +195,7 @@ destroyed        false
 ====== Version 3 ======
 Key              Value
 ---              -----
-created_by       map[actor:{any}]
+created_by       {"actor":"token",{any}}
 created_time     {time}
 deleted_by       {any}
 deletion_time    n/a

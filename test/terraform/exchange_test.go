@@ -14,6 +14,7 @@ type exchange struct {
 	Method    string `json:"method"`
 	Path      string `json:"path"` // with its query
 	Namespace string `json:"namespace,omitempty"`
+	WrapTTL   string `json:"wrap_ttl,omitempty"`
 	Body      any    `json:"body,omitempty"`
 	Status    int    `json:"status"`
 	Answer    any    `json:"answer,omitempty"`
@@ -32,8 +33,10 @@ var (
 		`|(?P<lease>\b[A-Z2-7]{26}$)` +
 		`|(?P<accessor>^[A-Za-z0-9]{24}$)` +
 		`|(?P<host>127\.0\.0\.1:\d+)`)
-	space   = regexp.MustCompile(`^[0-9A-Za-z]{5}$`) // the id of a namespace
-	standIn = regexp.MustCompile(`‹(\w+) \d+›`)
+	space = regexp.MustCompile(`^[0-9A-Za-z]{5}$`) // the id of a namespace
+	// generated are the fields whose strings every server generates anew, and that have no form to recognize them by.
+	generated = regexp.MustCompile(`^(client_id|client_secret|x|y|signed_key|serial_number|public_key)$`)
+	standIn   = regexp.MustCompile(`‹(\w+) \d+›`)
 	// passing are the numbers that differ from run to run.
 	passing = regexp.MustCompile(`^(ttl|lease_duration|.*_(time|index|contact|time_utc)|time|expiration|last_.*|term|start_time|build_date|size)$`)
 )
@@ -85,7 +88,14 @@ func (b *book) value(key string, v any, answered bool) any {
 		if answered && (key == "id" || key == "namespace_id") && space.MatchString(v) {
 			return b.name("namespace", v)
 		}
-		return b.text(v, answered)
+		if !answered {
+			b.given[v] = true
+		}
+		text := b.text(v, answered)
+		if v != "" && !b.given[v] && generated.MatchString(key) && (text == v || key == "signed_key") {
+			return b.name(key, v)
+		}
+		return text
 	case float64:
 		if answered && (passing.MatchString(key) || v > 1.5e9) {
 			return "‹number›"
@@ -107,6 +117,7 @@ func (b *book) value(key string, v any, answered bool) any {
 // record is the exchange as it is kept.
 func (b *book) record(r *http.Request, body []byte, status int, answer []byte) exchange {
 	e := exchange{Method: r.Method, Path: b.text(r.URL.RequestURI(), false), Namespace: r.Header.Get("X-Vault-Namespace"), Status: status}
+	e.WrapTTL = r.Header.Get("X-Vault-Wrap-TTL")
 	e.Body = b.value("", object(body), false)
 	e.Answer = b.value("", object(answer), true)
 	if said, ok := e.Answer.(map[string]any); ok {

@@ -52,7 +52,7 @@ resource "vault_pki_secret_backend_issuer" "below" {
   issuer_ref                     = vault_pki_secret_backend_intermediate_set_signed.below.imported_issuers[0]
   issuer_name                    = "below-${local.word}"
   leaf_not_after_behavior        = var.changed ? "truncate" : "err"
-  usage                          = var.changed ? "read-only,issuing-certificates,crl-signing,ocsp-signing" : "read-only,issuing-certificates,crl-signing"
+  usage                          = var.changed ? "crl-signing,issuing-certificates,ocsp-signing,read-only" : "crl-signing,issuing-certificates,read-only"
   issuing_certificates           = ["http://${local.word}.example.com/ca"]
   crl_distribution_points        = ["http://${local.word}.example.com/crl"]
   ocsp_servers                   = ["http://${local.word}.example.com/ocsp"]

@@ -307,7 +307,11 @@ func (w *workspace) kinds(t *testing.T) int {
 // noImport are the resources that the provider cannot import, or imports as something else.
 var noImport = regexp.MustCompile(`^vault_(approle_auth_backend_(login|role_secret_id)|pki_secret_backend_(cert|sign|root_cert|root_sign_intermediate|key|` +
 	`intermediate_cert_request|intermediate_set_signed|config_ca|crl_config)|generic_endpoint|transit_secret_cache_config|token|identity_entity_policies|` +
-	`identity_group_policies|identity_group_member_(entity|group)_ids|cert_auth_backend_role|audit_request_header|ssh_secret_backend_ca)$`)
+	`identity_group_policies|identity_group_member_(entity|group)_ids|cert_auth_backend_role|audit_request_header|ssh_secret_backend_ca|` +
+	`identity_oidc|identity_oidc_(assignment|client|provider|key_allowed_client_id))$`)
+
+// notImported are the resources with an argument that the provider does not read back, so an import would replace or rewrite them.
+var notImported = []string{"vault_audit.optional", "vault_mount.optional", "vault_kv_secret_v2.cas", `vault_transit_secret_backend_key.optional["ed25519"]`}
 
 // imports has Terraform forget what it can import, and finds it again: nothing is created anew or destroyed.
 func (w *workspace) imports(t *testing.T, vars string) {
@@ -322,7 +326,10 @@ func (w *workspace) imports(t *testing.T, vars string) {
 			}
 			address := r.Type + "." + r.Name
 			if i.Key != nil {
-				address += fmt.Sprintf("[%v]", i.Key)
+				address += fmt.Sprintf("[%#v]", i.Key)
+			}
+			if slices.Contains(notImported, address) {
+				continue
 			}
 			forget = append(forget, address)
 			fmt.Fprintf(&blocks, "import {\n  to = %s\n  id = %q\n}\n", address, id)
