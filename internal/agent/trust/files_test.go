@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -63,5 +65,33 @@ func TestFilesWithByteOrderMarks(t *testing.T) {
 	locked := api.TLSConfig{ClientCert: cert, ClientKey: save("ENCRYPTED PRIVATE KEY", der)}
 	if err := connect(locked, api.TLSConfig{}); err == nil || !strings.Contains(err.Error(), "decrypt it first") {
 		t.Errorf("an encrypted key: %v", err)
+	}
+}
+
+// The library reads the first part of this bundle, but not the server's CA at its end.
+func TestLargeBundleStaysOutOfTheEnvironment(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"data":{}}`) }))
+	defer server.Close()
+	other := bytes.Clone(server.Certificate().Raw)
+	other[bytes.Index(other, server.Certificate().RawSubjectPublicKeyInfo)+100]++ // another key
+	bundle := strings.Repeat(string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: other})), 200) +
+		"\ufeff" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
+	file := filepath.Join(t.TempDir(), "bundle.pem")
+	if err := os.WriteFile(file, []byte(bundle), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(api.EnvVaultCACertBytes, "")
+	t.Setenv(api.EnvVaultCACert, file)
+	c := DefaultConfig()
+	c.Address, c.MaxRetries = server.URL, 0
+	client, err := api.NewClient(c)
+	if err == nil {
+		_, err = client.Logical().Read("a")
+	}
+	if err != nil {
+		t.Error(err)
+	}
+	if out, err := exec.Command("sh", "-c", `printf %s "$VAULT_CACERT"`).Output(); err != nil || string(out) != file {
+		t.Errorf("a child process got %q, %v", out, err)
 	}
 }

@@ -23,11 +23,6 @@ const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 // DefaultConfig is that of the client library, which reads the environment and the files named there. It changes the environment
 // for files that the library cannot read, because NewClient reads it once more.
 func DefaultConfig() *api.Config {
-	env := api.TLSConfig{CACert: os.Getenv(api.EnvVaultCACert), CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)), CAPath: os.Getenv(api.EnvVaultCAPath)}
-	if text := convertedCAs(env); text != nil {
-		os.Setenv(api.EnvVaultCACertBytes, string(text))
-		os.Unsetenv(api.EnvVaultCACert)
-	}
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
 	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
 		os.Setenv(movedCert, cert)
@@ -36,7 +31,17 @@ func DefaultConfig() *api.Config {
 		os.Unsetenv(api.EnvVaultClientKey)
 	}
 	c := api.DefaultConfig()
-	if cert := os.Getenv(movedCert); cert != "" && c.Error == nil {
+	env := api.TLSConfig{CACert: os.Getenv(api.EnvVaultCACert), CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)), CAPath: os.Getenv(api.EnvVaultCAPath)}
+	switch text := convertedCAs(env); {
+	case text == nil:
+	case c.Error == nil: // keep them out of the environment: with a variable as large as a system's bundle, no child process starts
+		c.Error = c.ConfigureTLS(&api.TLSConfig{CACertBytes: text})
+	default:
+		os.Setenv(api.EnvVaultCACertBytes, string(text))
+		os.Unsetenv(api.EnvVaultCACert)
+		c = api.DefaultConfig()
+	}
+	if cert := os.Getenv(movedCert); cert != "" && c.Error == nil && os.Getenv(api.EnvVaultClientCert) == "" {
 		c.Error = ConfigureTLS(c, api.TLSConfig{ClientCert: cert, ClientKey: os.Getenv(movedKey)})
 	}
 	endDead(c)
