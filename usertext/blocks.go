@@ -22,8 +22,10 @@ type Block struct {
 	trust []byte // OpenSSL's trust settings, DER; empty if there are none
 }
 
-// remains matches what is left of a block whose BEGIN line is lost or mistyped: a marker with any dash, or a line of base64.
-var remains = regexp.MustCompile(`(?m)\p{Pd}(BEGIN|END) [A-Z]|^[ \t]*[A-Za-z0-9+/]{64}([A-Za-z0-9+/]{12})?[ \t]*\n[ \t]*[A-Za-z0-9+/]*[g-zG-Z]`)
+// remains matches what is left of a block whose BEGIN line is lost or mistyped: a marker with any dash, or two lines of base64.
+// It does not match headings such as "--BEGIN OUR CAS--", or fingerprints.
+var remains = regexp.MustCompile(`(?m)\p{Pd}(BEGIN|END) ([A-Z0-9]+ )*(CERTIFICATE|CRL|KEY|PKCS7|CMS)\b|` +
+	`^[ \t]*[A-Za-z0-9+/]{64}([A-Za-z0-9+/]{12})?[ \t]*\n[ \t]*[A-Za-z0-9+/]*[g-zG-Z][A-Za-z0-9+/]*=*[ \t]*$`)
 
 // Blocks returns the PEM blocks in text, which may have any form that PEM accepts. It ignores the text around them, and
 // parameters such as EC PARAMETERS. Unlike encoding/pem, it skips no block silently: it returns the readable blocks, and an

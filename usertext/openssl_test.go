@@ -94,6 +94,17 @@ func TestFilesOfOpenSSL(t *testing.T) {
 	}
 }
 
+func TestCommentsAreNotDamage(t *testing.T) {
+	_, read := opensslFiles(t)
+	ca := read("ca.pem")
+	retired := "# " + strings.ReplaceAll(strings.TrimSpace(ca), "\n", "\n# ") + "\n"
+	for _, comment := range []string{retired, strings.ReplaceAll(retired, "\n", "\r\n"), "# ---BEGIN OUR CAS---\n", strings.Repeat("0a", 32) + "\nSubject: CA\n"} {
+		if certs, err := Certificates(comment+ca+comment+ca+comment, Servers); err != nil || len(certs) != 2 {
+			t.Errorf("%q: %d certificates, %v", comment, len(certs), err)
+		}
+	}
+}
+
 func TestTrustSettingsAreObeyed(t *testing.T) {
 	_, read := opensslFiles(t)
 	for name, trusted := range map[string][3]bool{"trusted.pem": {true, true, true}, "servers.pem": {true, false, false}, "rejected.pem": {false, true, false}} {

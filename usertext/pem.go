@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -17,6 +18,9 @@ const (
 	pemRule  = "-----"
 	encoded  = "LS0tLS1CRUdJTi" // how "-----BEGIN" begins in base64
 )
+
+// commentedOut matches a block with a # before each of its lines.
+var commentedOut = regexp.MustCompile(`(?m)^[ \t]*#[# \t]*-----BEGIN [^-\n]*-----[ \t]*\n([ \t]*#.*\n)*?[ \t]*#[# \t]*-----END [^-\n]*-----`)
 
 // PEM is text in the form that encoding/pem reads, however it was saved. It may be indented, as in YAML, or have \n or spaces
 // in place of line ends, as in JSON and environment variables. It may also be in base64, as Kubernetes shows a Secret,
@@ -33,6 +37,9 @@ func PEM[T ~string](text T) []byte {
 	}
 	if strings.Contains(rest, pemRule+`\n`) || strings.Contains(rest, pemRule+`\r\n`) {
 		rest = strings.NewReplacer(`\r\n`, "\n", `\n`, "\n").Replace(rest)
+	}
+	if strings.Contains(rest, "#") {
+		rest = commentedOut.ReplaceAllString(rest, "")
 	}
 	var out strings.Builder
 	for {

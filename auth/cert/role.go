@@ -84,13 +84,18 @@ func (r *role) compile() error {
 // such roles; update refuses new ones.
 func parseCertificates(text string, purpose usertext.Purpose) ([]*x509.Certificate, error) {
 	certs, err := usertext.Certificates(text, purpose)
-	if err != nil && (len(certs) == 0 || !errors.Is(err, usertext.ErrDamaged)) {
+	if err != nil && (len(certs) == 0 || !unreadable(err)) {
 		return nil, fmt.Errorf("failed to parse certificate: %w", err)
 	}
 	if len(certs) > maxCertificates {
 		return nil, fmt.Errorf("more than %d certificates: use several roles", maxCertificates)
 	}
 	return certs, nil
+}
+
+// unreadable reports whether err is about a block that encoding/pem may skip. An encrypted key is one if it is indented.
+func unreadable(err error) bool {
+	return errors.Is(err, usertext.ErrDamaged) || errors.Is(err, usertext.ErrEncrypted)
 }
 
 // writeRole makes a role, or changes what the caller gives of one.
@@ -105,7 +110,7 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 
 func (r *role) update(d engine.Data) error {
 	for _, name := range []string{"certificate", "ocsp_ca_certificates"} {
-		if _, err := usertext.Blocks(d.String(name)); errors.Is(err, usertext.ErrDamaged) {
+		if _, err := usertext.Blocks(d.String(name)); unreadable(err) {
 			return engine.Invalidf("failed to parse %s: %v", name, err)
 		}
 	}
