@@ -1,12 +1,14 @@
 package pki
 
 import (
+	"bytes"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/json"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -22,13 +24,13 @@ type policy struct {
 	Notice string `json:"notice,omitempty"`
 }
 
-// Take implements param.Value. It takes a list, OIDs with commas between them, or a JSON list in a string, as Terraform sends it.
+// Take implements param.Value. It takes a list, a JSON list in a string, as Terraform sends it, or a string for splitPolicies.
 func (p *policies) Take(given any) error {
 	raw, _ := given.(json.RawMessage)
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		if text = strings.TrimSpace(text); !strings.HasPrefix(text, "[") {
-			*p = strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
+			*p = splitPolicies(text)
 			return nil
 		}
 		raw = json.RawMessage(text)
@@ -55,6 +57,18 @@ func (p *policies) Take(given any) error {
 	return nil
 }
 
+// splitPolicies reads lines that each have a policy in JSON, as the web UI sends them, or OIDs with commas between them.
+func splitPolicies(text string) (all policies) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); strings.HasPrefix(line, "{") {
+			all = append(all, line)
+		} else {
+			all = append(all, strings.Fields(strings.ReplaceAll(line, ",", " "))...)
+		}
+	}
+	return all
+}
+
 // Shown implements param.Value.
 func (p *policies) Shown() any { return list(*p) }
 
@@ -65,7 +79,7 @@ func parsePolicy(entry string) (policy, error) {
 	var p policy
 	decoder := json.NewDecoder(strings.NewReader(entry))
 	decoder.DisallowUnknownFields()
-	if decoder.Decode(&p) != nil {
+	if decoder.Decode(&p) != nil || !json.Valid([]byte(entry)) {
 		return p, engine.Invalidf("policy_identifiers: %s must be a JSON object with the strings oid, cps and notice", entry)
 	}
 	if u, err := url.Parse(p.CPS); p.CPS != "" && (err != nil || u.Scheme == "" || strings.ContainsFunc(p.CPS, func(r rune) bool { return r > '~' })) {
@@ -115,6 +129,9 @@ func (p policies) put(t *x509.Certificate) error {
 		}
 		if all[n], err = parsed.information(); err != nil {
 			return err
+		}
+		if slices.ContainsFunc(all[:n], func(other policyInformation) bool { return bytes.Equal(other.ID.Bytes, all[n].ID.Bytes) }) {
+			return engine.Invalidf("policy_identifiers has %s twice, which RFC 5280 forbids: remove one from the role", parsed.OID)
 		}
 	}
 	der, err := asn1.Marshal(all)

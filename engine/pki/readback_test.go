@@ -14,7 +14,7 @@ func TestPolicyQualifiers(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
 	const qualified, large = `{"oid":"1.2.3.4","cps":"https://a.test/cps","notice":"For tests, only"}`, "2.25.329800735698586629295641978511506172918"
-	for _, given := range []any{"[" + qualified + `, "` + large + `"]`, []string{qualified, large}} {
+	for _, given := range []any{"[" + qualified + `, "` + large + `"]`, []string{qualified, large}, qualified + "\n" + large} {
 		must(t, m, "PUT roles/p", with("key_type", "ec", "policy_identifiers", given))
 		must(t, m, "PATCH roles/p", with("ttl", "1h"))
 		if got := field(must(t, m, "GET roles/p", ""), "policy_identifiers"); got != "["+qualified+" "+large+"]" {
@@ -29,12 +29,12 @@ func TestPolicyQualifiers(t *testing.T) {
 			}
 		}
 	}
-	for given, want := range map[string]string{"1.2.3, 1.2.4": "[1.2.3 1.2.4]", "": "[]", "[]": "[]"} {
+	for given, want := range map[string]string{"1.2.3, 1.2.4": "[1.2.3 1.2.4]", "1.2.3,\r\n1.2.4\n": "[1.2.3 1.2.4]", "": "[]", "[]": "[]"} {
 		if got := field(must(t, m, "PUT roles/p", with("policy_identifiers", given)), "policy_identifiers"); got != want {
 			t.Errorf("%q is read back as %s", given, got)
 		}
 	}
-	for _, given := range []any{"x", "[", `[{"cps":"https://a.test"}]`, `[{"oid":"1.2","csp":"https://a.test"}]`, `[{"oid":"1.2","cps":"é"}]`, "[1]", true} {
+	for _, given := range []any{"x", "[", `[{"cps":"https://a.test"}]`, `[{"oid":"1.2","csp":"https://a.test"}]`, `[{"oid":"1.2","cps":"é"}]`, "[1]", true, "1.2,1.2", `{"oid":"1.2"},{"oid":"1.3"}`} {
 		refused(t, m, "PUT roles/p", with("policy_identifiers", given), "policy_identifiers")
 	}
 }

@@ -16,7 +16,8 @@ export function Issuer({ mount, id }: { mount: string; id: string }) {
   const { data: all } = useQuery(issuers(mount))
   const mayConfigure = useMay(`${mount}config/issuers`, 'update')
   const listed = all?.find((i) => i.id === id)
-  if (isMissing(found.error))
+  // The server responds with 500, as Vault does.
+  if (isMissing(found.error) || found.error?.message.includes('unable to find PKI issuer'))
     return (
       <Empty icon="server" title="There is no such issuer">
         <p>It may have been deleted.</p>

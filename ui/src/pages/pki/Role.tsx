@@ -53,6 +53,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
           replaces
           first={['allowed_domains', 'allow_subdomains', 'allow_bare_domains', 'allow_ip_sans', 'ttl', 'max_ttl', 'key_type', 'key_bits']}
           skip={['name']}
+          tall={(field) => field === 'policy_identifiers'} // a single line would join the OIDs into one
           found={found}
           saved={saved}
           shown={(_, v) => v !== null && (Array.isArray(v) ? v.join(', ') : String(v))}
