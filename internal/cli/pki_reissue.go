@@ -6,6 +6,8 @@ import (
 	"crypto/ecdsa"
 	"crypto/rsa"
 	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
 	"flag"
 	"fmt"
 	"maps"
@@ -47,8 +49,9 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 	if err != nil {
 		return err
 	}
-	if len(template.ExtKeyUsage)+len(template.UnknownExtKeyUsage)+len(template.Policies) > 0 {
-		c.complain(ansiYellow, "WARNING! "+path+" is limited by extended key usages or policies. The new issuer will not be: sign-intermediate cannot set them.")
+	if lost := notCopied(template.Certificate); len(lost) > 0 {
+		c.complain(ansiYellow, "WARNING! The new issuer lacks these parts of "+path+", because sign-intermediate has no parameters for them: "+
+			strings.Join(lost, ", ")+". Check it before you use it.")
 	}
 	data := certificateParameters(template.Certificate)
 	if i.data["not_after"] != nil {
@@ -70,6 +73,43 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 	maps.Copy(data, i.data)
 	i.data = data
 	return nil
+}
+
+// notCopied names the limits and subject attributes of cert that certificateParameters leaves out.
+func notCopied(cert *x509.Certificate) (lost []string) {
+	if len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) > 0 {
+		lost = append(lost, "extended key usages")
+	}
+	if len(cert.Policies) > 0 {
+		lost = append(lost, "policies")
+	}
+	if slices.ContainsFunc(cert.Extensions, hasOtherConstraints) {
+		lost = append(lost, "constraints on directory names or other names")
+	}
+	copied := strings.Fields("2.5.4.3 2.5.4.5 2.5.4.6 2.5.4.7 2.5.4.8 2.5.4.9 2.5.4.10 2.5.4.11 2.5.4.17") // the fields of pkix.Name
+	for _, attribute := range cert.Subject.Names {
+		if !slices.Contains(copied, attribute.Type.String()) {
+			lost = append(lost, fmt.Sprintf("%q in the subject", attribute.Value))
+		}
+	}
+	return lost
+}
+
+// hasOtherConstraints reports whether e constrains a kind of name that crypto/x509 does not parse (RFC 5280, 4.2.1.10).
+func hasOtherConstraints(e pkix.Extension) bool {
+	if !e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 30}) {
+		return false
+	}
+	type subtree struct{ Base asn1.RawValue }
+	var constraints struct {
+		Permitted []subtree `asn1:"optional,tag:0"`
+		Excluded  []subtree `asn1:"optional,tag:1"`
+	}
+	const email, dns, uri, ip = 1, 2, 6, 7
+	_, err := asn1.Unmarshal(e.Value, &constraints)
+	return err != nil || slices.ContainsFunc(slices.Concat(constraints.Permitted, constraints.Excluded), func(s subtree) bool {
+		return !slices.Contains([]int{email, dns, uri, ip}, s.Base.Tag)
+	})
 }
 
 // certificateParameters returns the parameters of sign-intermediate that give a certificate like cert.
