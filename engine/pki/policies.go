@@ -1,14 +1,12 @@
 package pki
 
 import (
-	"bytes"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/json"
 	"errors"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -121,7 +119,7 @@ func (p policies) put(t *x509.Certificate) error {
 	if len(p) == 0 {
 		return nil
 	}
-	all := make([]policyInformation, len(p))
+	all, seen := make([]policyInformation, len(p)), map[string]bool{}
 	for n, entry := range p {
 		parsed, err := parsePolicy(entry)
 		if err != nil {
@@ -130,9 +128,10 @@ func (p policies) put(t *x509.Certificate) error {
 		if all[n], err = parsed.information(); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(all[:n], func(other policyInformation) bool { return bytes.Equal(other.ID.Bytes, all[n].ID.Bytes) }) {
+		if seen[parsed.OID] {
 			return engine.Invalidf("policy_identifiers has %s twice, which RFC 5280 forbids: remove one from the role", parsed.OID)
 		}
+		seen[parsed.OID] = true
 	}
 	der, err := asn1.Marshal(all)
 	t.ExtraExtensions = append(t.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 32}, Value: der})
