@@ -82,7 +82,7 @@ func (b *backend) connectionRoutes() []engine.Route {
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(Connection{}), Exists: exists(connectionPrefix), External: true,
 			Read: b.readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
 		{Path: "reset/{name}", Help: "Close a connection's pool and connect anew.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
-		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections of a plugin. They reconnect on their next use.", External: true, Write: b.reload,
+		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections of a plugin. They reconnect on their next use.", External: true, Write: b.servers.reload,
 			Fields: []engine.Field{{Name: "plugin_name", Required: true, Help: "Name of the plugin."}}, Answers: engine.Answers{engine.Update: Reloaded{}}},
 		{Path: "rotate-root/{name}", Help: "Change the password of the connection's own user to one that nobody knows.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
 	}
@@ -370,7 +370,8 @@ func (b *backend) reset(ctx context.Context, req *engine.Request) (*engine.Respo
 	return nil, nil
 }
 
-func (b *backend) reload(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+// reload closes the pools of all connections of a plugin.
+func (s *servers) reload(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	names, err := req.Storage.List(ctx, connectionPrefix, "", 0)
 	if err != nil {
 		return nil, err
@@ -382,7 +383,7 @@ func (b *backend) reload(ctx context.Context, req *engine.Request) (*engine.Resp
 			return nil, err
 		}
 		if c != nil && c.Plugin == req.Data.String("plugin_name") {
-			b.servers.close(name)
+			s.close(name)
 			closed = append(closed, name)
 		}
 	}
