@@ -152,6 +152,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 }
 
 func runOperator(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed log pipe must not kill the operator
 	settings, err := parse(args, stderr)
 	if err != nil {
 		return err

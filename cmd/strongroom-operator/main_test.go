@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -54,5 +55,24 @@ func TestDropVaultEnvironment(t *testing.T) {
 	}
 	if os.Getenv("VAULT_TOKEN") != "" || os.Getenv("KEPT") != "x" {
 		t.Error("the wrong variables are dropped")
+	}
+}
+
+func TestClosedLogDoesNotKill(t *testing.T) {
+	const child = "STRONGROOM_TEST_CHILD"
+	if os.Getenv(child) != "" {
+		os.Args = []string{"strongroom-operator", "--log-level=loud"} // prints an error
+		main()
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	defer w.Close()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestClosedLogDoesNotKill$")
+	cmd.Env, cmd.Stderr = []string{child + "=1"}, w
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != 1 {
+		t.Errorf("want exit code 1: %v", err)
 	}
 }

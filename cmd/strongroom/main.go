@@ -32,9 +32,21 @@ func main() {
 	programs["server"] = func(ctx context.Context, args []string) int { return server.Main(ctx, args, os.Stdout, os.Stderr) }
 	programs["diagnose"] = func(ctx context.Context, args []string) int { return diagnose.Main(ctx, args, os.Stdout, os.Stderr) }
 	programs["tls"] = func(ctx context.Context, args []string) int { return tlssecret.Main(ctx, args, os.Stdout, os.Stderr) }
+	for _, name := range []string{"server", "injector", "csi-driver", "csi-provider"} { // the agent and the proxy do this themselves
+		programs[name] = surviveClosedLog(programs[name])
+	}
 	process := cli.ProcessIO()
 	process.UnwrapOldSeal = server.UnwrapOldSeal
 	os.Exit(cli.Run(ctx, os.Args, process, build, programs))
+}
+
+// surviveClosedLog keeps a daemon running when the reader of its output exits. Its writes then fail, so an audit device on stdout fails closed.
+// Unlike signal.Ignore, Notify is not inherited by child processes.
+func surviveClosedLog(daemon cli.Program) cli.Program {
+	return func(ctx context.Context, args []string) int {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+		return daemon(ctx, args)
+	}
 }
 
 // isPlugin tells whether the program is called as kubectl calls its plugins.

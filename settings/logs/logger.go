@@ -31,9 +31,18 @@ func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() er
 		if err != nil {
 			return nil, nil, fmt.Errorf("log_file: %w: it names a file that this program may append to", err)
 		}
-		out, close = io.MultiWriter(out, f), f.Close
+		out, close = tee{out, f}, f.Close
 	}
 	return hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(o.Level), JSONFormat: o.Format == "json", Output: out}), close, nil
+}
+
+// tee writes to the file even if the stream has failed. io.MultiWriter stops at the first error.
+type tee struct{ stream, file io.Writer }
+
+// Write implements io.Writer.
+func (t tee) Write(p []byte) (int, error) {
+	_, _ = t.stream.Write(p) // a log has nowhere to report its own failure
+	return t.file.Write(p)
 }
 
 // Or is o, with the fields of other where o has none.
