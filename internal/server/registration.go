@@ -88,6 +88,12 @@ func (s *ServiceRegistration) open(in kube.Pod) (*ownPod, error) {
 	return p, nil
 }
 
+// Check returns the error with which the server would refuse s on this machine. It sends no request.
+func (s *ServiceRegistration) Check() error {
+	_, err := s.open(kube.InPod())
+	return err
+}
+
 // register labels the pod with the state of n from now on.
 func register(p *ownPod, n *node.Node, logger hclog.Logger) *registration.Registration {
 	p.others = func() (ids []string) {

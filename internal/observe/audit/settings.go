@@ -114,6 +114,12 @@ func (l *Log) make(s Spec, trusted bool) (*device, error) {
 	return startDevice(s, c, trusted, to, l.options.Logger), nil
 }
 
+// CheckOptions checks the type and options of a declared device, without opening it.
+func CheckOptions(s Spec) error {
+	_, _, err := new(Log).sink(s, true)
+	return err
+}
+
 func (l *Log) sink(s Spec, trusted bool) (sink, settings, error) {
 	o := &options{left: maps.Clone(s.Options)}
 	var to sink

@@ -255,3 +255,28 @@ func TestListenerProblems(t *testing.T) {
 		listener(other.Listener.Addr().String(), "")+`listener "unix" { address = "file" }`)
 	wantLines(t, out, "[ warning ] TLS: disabled: tokens", "two listeners have this address", "the port is in use", "not a socket", "[ failure ] Directory")
 }
+
+// With each of these, the server does not start or cannot open its cluster port.
+func TestUnusableSetups(t *testing.T) {
+	enterTempDir(t)
+	t.Setenv("KUBERNETES_SERVICE_HOST", "")
+	other := httptest.NewServer(http.NotFoundHandler())
+	defer other.Close()
+	address := freeAddress(t)
+	base, raft := "storage \"inmem\" {}\n"+listener(address, ""), "storage \"raft\" { path = \"d\" }\n"
+	for config, line := range map[string]string{
+		base + `pid_file = "."`:                                                              "[ failure ] pid_file: . is a directory",
+		base + `log_file = "."`:                                                              "[ success ] log_file",
+		base + `audit "file" "a" { file_path = "." }`:                                        "[ failure ] Audit device a: . is a directory",
+		base + `audit "file" "a" { file_path = "a" format = "xml" }`:                         "[ failure ] Audit device a: format must be",
+		base + `listener "unix" { address = "missing/api.sock" }`:                            "[ failure ] Socket: cannot write to missing",
+		raft + listener(address, fmt.Sprintf("cluster_address = %q", address)):               "is also the address of a listener",
+		raft + listener(address, fmt.Sprintf("cluster_address = %q", other.Listener.Addr())): "[ failure ] cluster_address: another process",
+	} {
+		_, out := diagnose(t, config)
+		wantLines(t, out, line)
+	}
+	if got := checkSystem(t.Context(), &server.Config{Registration: new(server.ServiceRegistration)})[0]; got.Status != statusFail {
+		t.Errorf("service_registration outside a pod: %+v", got)
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/server"
 )
 
@@ -38,21 +39,34 @@ func nearestExisting(path string) string {
 
 // checkWritable checks that the server can write to the file at path, or create it in an existing directory.
 func checkWritable(name, path string) result {
-	target, err := path, unix.Access(path, unix.W_OK)
-	if errors.Is(err, fs.ErrNotExist) {
-		target = filepath.Dir(path)
-		err = unix.Access(target, unix.W_OK|unix.X_OK)
+	switch info, err := os.Stat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return checkDirectory(name, filepath.Dir(path))
+	case err == nil && info.IsDir():
+		return failure(name, "%s is a directory", path).advise("Name a file in it.")
 	}
-	if err != nil {
-		return failure(name, "cannot write to %s: %v", target, err).advise("Create the directory, and give the server's user write access.")
+	return checkAccess(name, path, unix.W_OK)
+}
+
+// checkDirectory checks that the server can create files in dir.
+func checkDirectory(name, dir string) result { return checkAccess(name, dir, unix.W_OK|unix.X_OK) }
+
+func checkAccess(name, path string, mode uint32) result {
+	if err := unix.Access(path, mode); err != nil {
+		return failure(name, "cannot write to %s: %v", path, err).advise("Create the directory, and give the server's user write access.")
 	}
 	return success(name, "%s is writable", path)
 }
 
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
 // checkLogs checks the files that the server writes outside its storage directory.
 func checkLogs(_ context.Context, c *server.Config) (out []result) {
-	if path := c.Log.File; strings.HasSuffix(path, "/") { // the server creates this directory
-		out = append(out, checkWritable("log_file", nearestExisting(path)))
+	if path := c.Log.File; strings.HasSuffix(path, "/") || isDirectory(path) { // the server creates a missing one
+		out = append(out, checkDirectory("log_file", nearestExisting(path)))
 	} else if path != "" {
 		out = append(out, checkWritable("log_file", path))
 	}
@@ -61,7 +75,9 @@ func checkLogs(_ context.Context, c *server.Config) (out []result) {
 	}
 	for _, d := range c.Audit.Devices {
 		path := cmp.Or(d.Options["file_path"], d.Options["path"])
-		if d.Type == "file" && !slices.Contains([]string{"", "stdout", "/dev/stdout", "/dev/stderr", "discard"}, path) {
+		if err := audit.CheckOptions(d); err != nil {
+			out = append(out, failure("Audit device "+d.Path, "%v", err).advise("Correct the audit block: the server does not start with it."))
+		} else if d.Type == "file" && !slices.Contains([]string{"", "stdout", "/dev/stdout", "/dev/stderr", "discard"}, path) {
 			out = append(out, checkWritable("Audit device "+d.Path, path))
 		}
 	}

@@ -39,7 +39,7 @@ func checkSocket(path string) result {
 	case err != nil:
 		return failure("Socket", "%v", err)
 	}
-	return checkWritable("Socket", filepath.Dir(path))
+	return checkDirectory("Socket", filepath.Dir(path))
 }
 
 // localAddress is where this machine reaches a listener that binds address.

@@ -46,6 +46,13 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	if err := checkLocal(ctx, l.ClusterAddress); err != nil {
 		return []result{failure("cluster_address", "cannot listen on %s: %v", l.ClusterAddress, err).advise("Set it to an address of this machine, or to 0.0.0.0.")}
 	}
+	local := localAddress(l.ClusterAddress)
+	if slices.ContainsFunc(c.Listeners, func(o server.Listener) bool { return o.Socket == nil && localAddress(o.Address) == local }) {
+		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Give the cluster a port of its own.")}
+	}
+	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would have both ports
+		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop it, or choose another port in cluster_address and cluster_addr.")}
+	}
 	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked it, and those of retry_join
 	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
 	remote := slices.ContainsFunc(c.Storage.RetryJoin, func(j server.RetryJoin) bool {

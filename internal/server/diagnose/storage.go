@@ -25,11 +25,11 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 		return []result{warning("Type", "storage \"inmem\" loses all data when the server stops").advise("Use storage \"raft\" for data that you need.")}
 	}
 	existing := nearestExisting(s.Path)
-	if info, err := os.Stat(existing); err != nil || !info.IsDir() {
+	if !isDirectory(existing) {
 		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct path in the storage block, or its permissions.")}
 	}
 	dir := inplace.DataDir(s.Path)
-	out := []result{checkWritable("Directory", existing)}
+	out := []result{checkDirectory("Directory", existing)}
 	out = append(out, checkMode(s.Path, 0o002, "change", "o-rwx")...)
 	out = append(out, checkOwners(dir)...)
 	if usage, err := disk.UsageWithContext(ctx, existing); err != nil {

@@ -13,7 +13,10 @@ import (
 // minOpenFiles leaves room for a few thousand connections beside the database's files.
 const minOpenFiles = 4096
 
-func checkSystem(context.Context, *server.Config) (out []result) {
+func checkSystem(_ context.Context, c *server.Config) (out []result) {
+	if err := c.Registration.Check(); err != nil {
+		out = append(out, failure("Service registration", "%v", err).advise("Run diagnose in the server's pod, or remove the block."))
+	}
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err == nil { // Go has raised the soft limit, as it does for the server
 		out = append(out, checkOpenFiles(limit.Cur))
