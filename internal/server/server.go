@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -389,9 +390,9 @@ func writePIDFile(path string) error {
 }
 
 // forwardedTo is the listener as whose requests those from other nodes count: what
-// any listener of this node wants guarded is guarded for them.
+// any listener of this node wants guarded is guarded for them. The limits are those of the first TCP listener.
 func forwardedTo(listeners []Listener) Listener {
-	out := listeners[0]
+	out := listeners[max(0, slices.IndexFunc(listeners, func(l Listener) bool { return l.Socket == nil }))]
 	for _, l := range listeners {
 		out.UnauthenticatedRekey = out.UnauthenticatedRekey && l.UnauthenticatedRekey
 		out.UnauthenticatedGenerateRoot = out.UnauthenticatedGenerateRoot && l.UnauthenticatedGenerateRoot

@@ -15,6 +15,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
+
+	"github.com/strongroom/strongroom/settings/socket"
 )
 
 func freeAddress(t *testing.T) string {
@@ -148,5 +150,12 @@ listener "unix" { address = "own" disable_unauthed_rekey_endpoints = true disabl
 		if got := [2]int{overSocket(t, socket, "GET", "sys/rekey/init", ""), overSocket(t, socket, "GET", "sys/generate-root/attempt", "")}; got != want {
 			t.Errorf("%s: rekey and generate-root give %v, want %v", socket, got, want)
 		}
+	}
+}
+
+func TestSocketLimitsDoNotApplyToForwardedRequests(t *testing.T) {
+	unix, tcp := Listener{MaxRequestSize: 1, Socket: new(socket.Access)}, Listener{MaxRequestSize: 2, UnauthenticatedRekey: true}
+	if got := forwardedTo([]Listener{unix, tcp}); got.MaxRequestSize != 2 || got.UnauthenticatedRekey {
+		t.Errorf("%+v", got)
 	}
 }

@@ -236,3 +236,11 @@ func TestErrors(t *testing.T) {
 		t.Errorf("an unknown setting: %q, %v", warnings, err)
 	}
 }
+
+func TestInsecureCipherSuiteGetsAWarning(t *testing.T) {
+	_, warnings, err := load(t, `api_proxy {}
+listener "tcp" { address = "127.0.0.1:8100" tls_disable = true tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256" }`, nil)
+	if err != nil || !strings.Contains(strings.Join(warnings, ""), "TLS_RSA_WITH_RC4_128_SHA") {
+		t.Errorf("%q, %v", warnings, err)
+	}
+}

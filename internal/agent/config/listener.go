@@ -47,7 +47,7 @@ func (d *decoder) listener(f settings.Field) error {
 		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.NeedHeader),
 		"role": settings.OneOf(&role, "default", "metrics_only"), "agent_api": api, "proxy_api": api,
 	}
-	known["tls_max_version"], known["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), settings.CipherSuites(&l.CipherSuites)
+	known["tls_max_version"], known["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
 	known["tls_client_ca_file"], known["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
 	maps.Copy(known, l.Socket.Settings(&d.Decoder))
 	if err := d.Decode(body, known); err != nil {
