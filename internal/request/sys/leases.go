@@ -188,8 +188,11 @@ func (r leaseRoutes) renewLease(ctx context.Context, c *call.Call, req *engine.R
 // revokeLease succeeds if there is no such lease, because the lease has ended then.
 func (r leaseRoutes) revokeLease(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	id, p, err := leaseID(ctx, c, req)
-	if err != nil || p == nil {
+	if err != nil {
 		return nil, err
+	}
+	if p == nil {
+		return nil, tokenapi.RefuseLocked(c, lease.Namespace(id))
 	}
 	l, tok, err := lease.Open(p.Here.ID).Get(ctx, c.Tx, id)
 	if err != nil || l == nil && tok == "" {

@@ -149,13 +149,21 @@ func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creat
 	return &engine.Response{Warnings: warnings}, nil
 }
 
+// sudoPaths are the paths on which the maker needs sudo to grant more than it has. create-orphan needs it on create too:
+// older releases demanded sudo on create-orphan for every request, and that never granted other policies.
+func sudoPaths(req *engine.Request, role *token.Role) []string {
+	own := "auth/token/" + req.Path
+	if role != nil {
+		return []string{own}
+	}
+	return slices.Compact([]string{"auth/token/create", strings.TrimSuffix(own, "/")})
+}
+
 // mayCreate refuses a token that would have more rights than its maker or the role allows. It completes spec.
 func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec, role *token.Role) error {
-	path := "auth/token/create" // for create-orphan too: older releases demanded sudo there, which never granted other policies
-	if role != nil {
-		path = "auth/token/" + req.Path
-	}
-	sudo := c.ACL.Decide(engine.Update, c.Prefix+path, nil).Sudo
+	paths := sudoPaths(req, role)
+	sudo := !slices.ContainsFunc(paths, func(path string) bool { return !c.ACL.Decide(engine.Update, c.Prefix+path, nil).Sudo })
+	path := strings.Join(paths, " and ")
 	switch {
 	case c.Token.Type == token.Batch:
 		return engine.Invalidf("batch tokens cannot create more tokens")
@@ -226,7 +234,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	for _, p := range want {
 		if !slices.Contains(own, p) {
-			return engine.Invalidf("your token does not have the policy %q, so it cannot grant it: use a token role that allows it, or get sudo on auth/token/create", p)
+			return engine.Invalidf("your token does not have the policy %q, so it cannot grant it: use a token role that allows it, or get sudo on auth/token/create (for an orphan, on create-orphan too)", p)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ package tokenapi
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"time"
@@ -69,9 +70,11 @@ func callingToken(ctx context.Context, c *call.Call, _ *engine.Request) (*call.P
 func Named(req *engine.Request) string { return strings.TrimSpace(req.Data.String("token")) }
 
 // inBodyOrCaller falls back to the caller only if the parameter is absent. A service that validates its
-// clients' tokens must not get its own token back for an empty one.
+// clients' tokens must not get its own token back for an empty one, or for null.
 func inBodyOrCaller(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
-	if !req.Data.Has("token") {
+	var body map[string]json.RawMessage
+	_ = json.Unmarshal(req.Body, &body) // it is an object, or empty
+	if !req.Data.Has("token") && body["token"] == nil {
 		return callingToken(ctx, c, req)
 	}
 	return inBody(ctx, c, req)
@@ -208,6 +211,10 @@ func renew(find Finder) call.Handler {
 func revoke(find Finder) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		p, t, err := find(ctx, c, req)
+		if err == errBadToken || err == errBadAccessor {
+			_, ofAccessor := lease.Split(strings.TrimSpace(req.Data.String("accessor")))
+			err = cmp.Or(RefuseLocked(c, token.Namespace(Named(req))), RefuseLocked(c, ofAccessor), err)
+		}
 		if err == errBadToken {
 			return nil, nil // there is nothing to revoke
 		}
@@ -223,6 +230,17 @@ func revoke(find Finder) call.Handler {
 		p.Tokens.Revoke(c.Tx, t)
 		return nil, nil
 	}
+}
+
+// RefuseLocked returns an error if the namespace id is below the request's, and locked. Requests do not find its tokens
+// and leases, but these work again after the unlock, so their revocation must not report success.
+func RefuseLocked(c *call.Call, id string) error {
+	if n := c.Tree.ByID(id); n != nil && c.Here.Holds(n) {
+		if err := c.Tree.Refusal(n, false); engine.KindOf(err) == engine.Unavailable {
+			return err
+		}
+	}
+	return nil
 }
 
 func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

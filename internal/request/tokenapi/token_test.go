@@ -108,4 +108,31 @@ func TestLookupOfEmptyTokenIsNotTheCaller(t *testing.T) {
 		t.Errorf("without the parameter: %v", got)
 	}
 	s.Fails(engine.Invalid, "missing token", s.Root, engine.Update, "auth/token/lookup", `{"token":""}`)
+	s.Fails(engine.Invalid, "missing token", s.Root, engine.Update, "auth/token/lookup", `{"token":null}`)
+}
+
+// The parameter rules on auth/token/create must not be bypassed by taking its sudo to create-orphan.
+func TestCreateOrphanNeedsSudoOnBothPaths(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	const create = `path "auth/token/create" { capabilities = ["update", "sudo"], allowed_parameters = { policies = ["app"] } }
+`
+	limited := s.Grant("limited", create+`path "auth/token/create-orphan" { capabilities = ["update"] }`)
+	s.Must(limited, engine.Update, "auth/token/create", `{"policies":"app"}`)
+	s.Fails(engine.Invalid, "cannot grant it", limited, engine.Update, "auth/token/create-orphan", `{"policies":"admin"}`)
+	s.Fails(engine.Invalid, "sudo on auth/token/create and auth/token/create-orphan", limited, engine.Update, "auth/token/create-orphan", `{"period":"1h"}`)
+	both := s.Grant("both", create+`path "auth/token/create-orphan" { capabilities = ["update", "sudo"] }`)
+	s.Must(both, engine.Update, "auth/token/create-orphan", `{"policies":"admin","period":"1h"}`)
+}
+
+// The token would work again after the unlock.
+func TestRevocationInALockedNamespaceFails(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	id := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/namespaces/team", ""))["id"].(string)
+	created := s.Must(s.Root, engine.Update, "team/auth/token/create", `{"policies":"default"}`).Auth
+	s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/lock/team", "")
+	s.Fails(engine.Unavailable, "locked", s.Root, engine.Update, "auth/token/revoke", `{"token":"`+created.ClientToken+`"}`)
+	s.Fails(engine.Unavailable, "locked", s.Root, engine.Update, "auth/token/revoke-accessor", `{"accessor":"`+created.Token.Accessor+`"}`)
+	s.Fails(engine.Unavailable, "locked", s.Root, engine.Update, "sys/leases/revoke", `{"lease_id":"db/creds/a/b.`+id+`"}`)
 }
