@@ -114,8 +114,8 @@ type mountInput struct {
 
 // kind is the type to enable. Older clients send the type "plugin", and the real one as plugin_name, beside it or in config.
 func (in *mountInput) kind() string {
-	if in.Type != "" && in.Type != "plugin" {
-		return in.Type
+	if in.Type != "plugin" {
+		return cmp.Or(in.Type, in.Plugin)
 	}
 	var config struct {
 		Plugin string `json:"plugin_name"`

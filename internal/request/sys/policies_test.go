@@ -109,3 +109,11 @@ func TestResultantACL(t *testing.T) {
 		t.Errorf("root: %v", got)
 	}
 }
+
+// A rule for "type" does not see into config, so config must not stand in for a missing type.
+func TestPluginNameInConfigNeedsTheTypePlugin(t *testing.T) {
+	t.Parallel()
+	s := activetest.Start(t)
+	s.Fails(engine.Invalid, "type is missing", s.Root, engine.Update, "sys/mounts/k", `{"config":{"plugin_name":"kv"}}`)
+	s.Must(s.Root, engine.Update, "sys/mounts/k", `{"type":"plugin","config":{"plugin_name":"kv"}}`)
+}

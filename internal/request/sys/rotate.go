@@ -76,7 +76,7 @@ type rotateConfig struct {
 type rotateInput struct {
 	MaxOperations int64         `param:"max_operations" help:"Encryptions after which the key is rotated, 1,000,000 to 3,865,470,566."`
 	Interval      time.Duration `param:"interval" help:"Age at which the key is rotated, at least 24h; 0 for none."`
-	Enabled       bool          `param:"enabled" help:"Whether the key is rotated automatically."`
+	Enabled       bool          `param:"enabled" default:"true" help:"Whether the key is rotated automatically."`
 }
 
 func (r rotateRoutes) keyStatus(ctx context.Context, _ *engine.Request) (*engine.Response, error) {

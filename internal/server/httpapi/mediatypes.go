@@ -46,10 +46,10 @@ func checkUnicode(body []byte) error {
 	return nil
 }
 
-// looksLikeForm reports whether body starts with name=value. "curl -d" labels every body as a form, JSON too. Broken JSON or a
-// mistyped file name must be refused, not stored as a parameter's name over a secret.
+// looksLikeForm reports whether body starts with name=value. "curl -d" labels every body as a form, JSON too. Broken JSON, a PEM
+// file or a mistyped file name must be refused. As a parameter's name it would overwrite a secret, and audit devices do not hash names.
 func looksLikeForm(body []byte) bool {
-	i := bytes.IndexAny(body, `={["'`)
+	i := bytes.IndexAny(body, `={["'`+" \t\r\n")
 	return i > 0 && body[i] == '='
 }
 

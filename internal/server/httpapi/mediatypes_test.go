@@ -26,7 +26,8 @@ func TestForms(t *testing.T) {
 		}
 	}
 	s.want(204, "", "POST", "secret/a", s.root, "kept=yes", form...)
-	for _, body := range []string{"payload.json", `'{"a":"b=c"}'`, `{a=1}`, `["a=b"]`, "=a", "a=hunter2;b=2", "a=hunter2%", "a=hunter2%ff"} {
+	for _, body := range []string{"payload.json", `'{"a":"b=c"}'`, `{a=1}`, `["a=b"]`, "=a", "a=hunter2;b=2", "a=hunter2%", "a=hunter2%ff",
+		"-----BEGIN PRIVATE KEY-----hunter2==-----END PRIVATE KEY-----", "password: hunter2=", "hunter2\nhunter2=="} {
 		if w := s.want(400, "", "POST", "secret/a", s.root, body, form...); strings.Contains(w.Body.String(), "hunter2") {
 			t.Errorf("the error quotes the body: %s", w.Body)
 		}
@@ -57,4 +58,13 @@ func TestEscapesDoNotCountAgainstASecretsSize(t *testing.T) {
 	if w := s.ask("GET", "cubbyhole/a", s.root, ""); !strings.Contains(w.Body.String(), `{"v":"`+strings.Repeat("я", 200_000)+`"}`) {
 		t.Errorf("read back %.100s", w.Body)
 	}
+}
+
+func TestEmptyFlagDoesNotStopKeyRotation(t *testing.T) {
+	t.Parallel()
+	s := alone(t, httpapi.Config{}, hclog.NewNullLogger())
+	s.want(400, "it is empty", "POST", "sys/rotate/config", s.root, `{"enabled":""}`)
+	s.want(204, "", "POST", "sys/rotate/config", s.root, `{"enabled":false}`)
+	s.want(204, "", "POST", "sys/rotate/config", s.root, `{"interval":"48h"}`)
+	s.want(200, `"enabled":false`, "GET", "sys/rotate/config", s.root, "")
 }
