@@ -204,7 +204,7 @@ func TestRotate(t *testing.T) {
 	peers[1].want(400, "24h", "POST", "sys/rotate/config", root, `{"interval":"1h"}`)
 	peers[1].want(400, "max_operations", "POST", "sys/rotate/config", root, `{"max_operations":5}`)
 	peers[1].want(204, "", "POST", "sys/rotate/config", root, `{"interval":"48h","max_operations":2000000}`)
-	peers[0].want(200, `"enabled":true,"interval":172800,"max_operations":2000000`, "GET", "sys/rotate/config", root, "")
+	peers[0].want(200, `"enabled":true,"interval":"48h0m0s","max_operations":2000000`, "GET", "sys/rotate/config", root, "")
 	peers[2].stop()
 	peers[0].want(204, "", "PUT", "sys/rotate", root, "")
 	peers[2].start()
