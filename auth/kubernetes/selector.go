@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,9 @@ func parseSelector(text string) (labels.Selector, error) {
 	var in struct {
 		Labels      map[string]string                  `yaml:"matchLabels"`
 		Expressions []*metav1.LabelSelectorRequirement `yaml:"matchExpressions"`
+	}
+	if json.Valid([]byte(text)) { // some encoders escape slashes, which the YAML parser refuses; no label has a backslash
+		text = strings.ReplaceAll(text, `\/`, "/")
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)

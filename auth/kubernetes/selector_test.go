@@ -15,6 +15,7 @@ func TestParseSelector(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"matchLabels":{"team":"a","example.com/tier":"1"}}`:                                                  "example.com/tier=1,team=a",
 		"{\r\n\t\"matchLabels\": {\r\n\t\t\"team\": \"a\"\r\n\t}\r\n}\r\n":                                     "team=a",
+		`{"matchLabels":{"example.com\/tier":"1"}}`:                                                            "example.com/tier=1",
 		"\ufeff---\nmatchLabels:\n  on: no\n  version: 1.10\n":                                                 "on=no,version=1.10",
 		"matchExpressions:\n- {key: team, operator: In, values: [a, b]}\n- {key: old, operator: DoesNotExist}": "!old,team in (a,b)",
 	} {
