@@ -7,6 +7,7 @@ package auth
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -36,11 +37,41 @@ type Token struct {
 	Legacy param.OldNames `json:"legacy,omitempty"`
 }
 
+// storedToken is the stored form of a Token. Earlier releases compare "policies" with a token's at each renewal, so it is in lower case.
+type storedToken struct {
+	Shows
+	Written []string `json:"written_policies,omitempty"` // the policies as the caller spelled them, if that differs
+}
+
+// MarshalJSON returns the stored form.
+func (t Token) MarshalJSON() ([]byte, error) {
+	s := storedToken{Shows: Shows(t)}
+	if folded := FoldPolicies(t.Policies); !slices.Equal(folded, t.Policies) {
+		s.Policies, s.Written = folded, t.Policies
+	}
+	return json.Marshal(s)
+}
+
+// UnmarshalJSON reads the stored form.
+func (t *Token) UnmarshalJSON(b []byte) error {
+	s := storedToken{Shows: Shows(*t)}
+	if err := json.Unmarshal(b, &s); err != nil {
+		return err
+	}
+	if *t = Token(s.Shows); s.Written != nil {
+		t.Policies = s.Written
+	}
+	return nil
+}
+
 // Shows names the answer that has these parameters alone in the OpenAPI document.
 type Shows Token
 
 // Complete brings the parameters into the form that is stored, after an update, and checks the whole.
 func (t *Token) Complete() error {
+	if slices.Contains(t.Legacy, "policies") { // Vault keeps the spelling of token_policies only
+		t.Policies = FoldPolicies(t.Policies)
+	}
 	if len(t.AliasMetadata) == 0 {
 		t.AliasMetadata = nil
 	}
@@ -50,7 +81,7 @@ func (t *Token) Complete() error {
 	return t.validate()
 }
 
-// FoldPolicies returns the policy names in lower case, without duplicates. A role stores them as written, because Terraform compares them.
+// FoldPolicies returns the policy names in lower case, without duplicates. A role shows them as written, because Terraform compares them.
 func FoldPolicies(names []string) []string {
 	var out []string
 	for _, p := range names {

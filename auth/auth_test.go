@@ -36,12 +36,12 @@ func TestTokenUpdate(t *testing.T) {
 	if err := update(t, &r, `{"policies":"B, a,b","ttl":"1h","token_max_ttl":7200,"token_bound_cidrs":"10.0.0.0/8,::1","max_ttl":1}`); err != nil {
 		t.Fatal(err)
 	}
-	want := Token{Policies: []string{"B", "a", "b"}, TTL: 3600, MaxTTL: 7200, BoundCIDRs: []string{"10.0.0.0/8", "::1"}, Type: "default", Legacy: p.Legacy}
+	want := Token{Policies: []string{"b", "a"}, TTL: 3600, MaxTTL: 7200, BoundCIDRs: []string{"10.0.0.0/8", "::1"}, Type: "default", Legacy: p.Legacy}
 	if !reflect.DeepEqual(*p, want) {
 		t.Errorf("got %+v", p)
 	}
 	data := param.Show(&r)
-	if data["ttl"] != int64(3600) || data["max_ttl"] != nil || !reflect.DeepEqual(data["policies"], []string{"B", "a", "b"}) {
+	if data["ttl"] != int64(3600) || data["max_ttl"] != nil || !reflect.DeepEqual(data["policies"], []string{"b", "a"}) {
 		t.Errorf("shown: %v", data)
 	}
 	// What is not named stays, and a new name takes an old one's place.
@@ -57,8 +57,23 @@ func TestTokenUpdate(t *testing.T) {
 		t.Errorf("grant: %+v", g)
 	}
 	g.Policies[0] = "changed"
-	if p.Policies[0] != "B" {
+	if p.Policies[0] != "b" {
 		t.Error("a grant shares its policies with the role, which is cached")
+	}
+}
+
+// The previous release refuses renewals unless the stored "policies" are in lower case.
+func TestTokenStoresSpellingApart(t *testing.T) {
+	var r, loaded role
+	if err := update(t, &r, `{"token_policies":"B,a,b"}`); err != nil {
+		t.Fatal(err)
+	}
+	stored, err := json.Marshal(r)
+	if err != nil || !strings.Contains(string(stored), `"policies":["b","a"]`) {
+		t.Errorf("stored: %s, %v", stored, err)
+	}
+	if err := json.Unmarshal(stored, &loaded); err != nil || !reflect.DeepEqual(loaded.Token.Policies, []string{"B", "a", "b"}) {
+		t.Errorf("loaded: %+v, %v", loaded, err)
 	}
 }
 

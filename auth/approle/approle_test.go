@@ -137,7 +137,7 @@ func TestProperties(t *testing.T) {
 		value        any
 		shown, reset any
 	}{
-		"policies":              {"token_policies", "X,y", []string{"X", "y"}, []string{}},
+		"policies":              {"token_policies", "X,y", []string{"x", "y"}, []string{}},
 		"secret-id-num-uses":    {"secret_id_num_uses", 7, int64(7), int64(0)},
 		"secret-id-ttl":         {"secret_id_ttl", "2m", int64(120), int64(0)},
 		"token-num-uses":        {"token_num_uses", 3, int64(3), int64(0)},

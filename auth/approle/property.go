@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 )
@@ -82,7 +83,13 @@ func (m *Method) writeProperty(p property) engine.Handler {
 		if !slices.ContainsFunc(p.names, req.Data.Has) {
 			return nil, engine.Invalidf("missing %s", p.names[0])
 		}
-		return m.changeRole(ctx, req, func(r *role) error { return r.update(req.Data) })
+		return m.changeRole(ctx, req, func(r *role) error {
+			err := r.update(req.Data)
+			if p.path == "policies" { // as Vault does on this path
+				r.Token.Policies = auth.FoldPolicies(r.Token.Policies)
+			}
+			return err
+		})
 	}
 }
 

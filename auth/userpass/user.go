@@ -100,7 +100,11 @@ func (m *Method) writePolicies(ctx context.Context, req *engine.Request) (*engin
 	if !slices.ContainsFunc([]string{"token_policies", "policies"}, req.Data.Has) {
 		return nil, engine.Invalidf("missing token_policies")
 	}
-	return m.change(ctx, req, func(u *user) ([]string, error) { return nil, u.update(req.Data) })
+	return m.change(ctx, req, func(u *user) ([]string, error) {
+		err := u.update(req.Data)
+		u.Token.Policies = auth.FoldPolicies(u.Token.Policies) // as Vault does on this path
+		return nil, err
+	})
 }
 
 // setPassword takes the password, or its hash, that the caller gave.

@@ -86,7 +86,10 @@ func TestUser(t *testing.T) {
 
 	// An update keeps the password, and the two changes of one thing keep the rest.
 	f.must(engine.Update, "users/ada", object{"token_ttl": 60})
-	f.must(engine.Update, "users/ada/policies", object{"token_policies": "q,r"})
+	f.must(engine.Update, "users/ada/policies", object{"token_policies": "Q,r"})
+	if got := f.must(engine.Read, "users/ada", nil)["token_policies"]; !reflect.DeepEqual(got, []string{"q", "r"}) {
+		t.Errorf("token_policies: %v", got)
+	}
 	f.must(engine.Update, "users/ada/password", object{"password": "other"})
 	if g, err := f.login("ada", "other"); err != nil || g.TTL != time.Minute || !reflect.DeepEqual(g.Policies, []string{"q", "r"}) {
 		t.Errorf("%+v, %v", g, err)
