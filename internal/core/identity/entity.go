@@ -44,7 +44,11 @@ func (s *Entities) entity(ctx context.Context, tx *storage.Tx, id string) (*Enti
 
 // EntityByName returns the entity of that name; nil for none.
 func (s *Entities) EntityByName(ctx context.Context, tx *storage.Tx, name string) (*Entity, error) {
-	return s.pointed(ctx, tx, s.nameKey(name))
+	e, err := s.pointed(ctx, tx, s.nameKey(name))
+	if err != nil || e == nil || Fold(e.Name) != Fold(name) { // an earlier release leaves the key of a name with a slash behind
+		return nil, err
+	}
+	return e, nil
 }
 
 // EntityByAlias returns the entity that has the alias with that ID; nil for none.
@@ -83,11 +87,11 @@ func (s *Entities) PutEntity(ctx context.Context, tx *storage.Tx, old, e *Entity
 		return err
 	}
 	if old == nil || Fold(old.Name) != Fold(e.Name) {
-		other, err := s.pointer(ctx, tx, s.nameKey(e.Name))
+		other, err := s.EntityByName(ctx, tx, e.Name)
 		if err != nil {
 			return err
 		}
-		if other != "" {
+		if other != nil {
 			return engine.Invalidf("entity name is already in use")
 		}
 		if old != nil {

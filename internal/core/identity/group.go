@@ -47,7 +47,11 @@ func (s *Groups) group(ctx context.Context, tx *storage.Tx, id string) (*Group, 
 
 // GroupByName returns the group of that name; nil for none.
 func (s *Groups) GroupByName(ctx context.Context, tx *storage.Tx, name string) (*Group, error) {
-	return s.pointedGroup(ctx, tx, s.nameKey(name))
+	g, err := s.pointedGroup(ctx, tx, s.nameKey(name))
+	if err != nil || g == nil || Fold(g.Name) != Fold(name) { // see EntityByName
+		return nil, err
+	}
+	return g, nil
 }
 
 // GroupByAlias returns the group that has the alias with that ID; nil for none.
@@ -85,11 +89,11 @@ func (s *Groups) PutGroup(ctx context.Context, tx *storage.Tx, old, g *Group) er
 		return err
 	}
 	if old == nil || Fold(old.Name) != Fold(g.Name) {
-		other, err := s.pointer(ctx, tx, s.nameKey(g.Name))
+		other, err := s.GroupByName(ctx, tx, g.Name)
 		if err != nil {
 			return err
 		}
-		if other != "" {
+		if other != nil {
 			return engine.Invalidf("group name is already in use")
 		}
 		if old != nil {

@@ -2,6 +2,7 @@ package identity
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -355,6 +356,24 @@ func (b *bench) clear() {
 	}
 	if err != nil {
 		b.Fatal(err)
+	}
+}
+
+// The previous release renames and deletes a record without deleting the key of a name with a slash.
+func TestStaleNameKeyIsIgnored(t *testing.T) {
+	b := &bench{T: t, mem: storage.NewMem(), s: Open("root")}
+	e, g := NewEntity("renamed"), NewGroup("renamed", false)
+	if err := b.tx(func(ctx context.Context, tx *storage.Tx) error {
+		tx.Put(b.s.Entities.nameKey("a/b"), []byte(e.ID))
+		tx.Put(b.s.Groups.nameKey("a/b"), []byte(g.ID))
+		return errors.Join(b.s.PutEntity(ctx, tx, nil, e), b.s.PutGroup(ctx, tx, nil, g))
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.tx(func(ctx context.Context, tx *storage.Tx) error {
+		return errors.Join(b.s.PutEntity(ctx, tx, nil, NewEntity("a/b")), b.s.PutGroup(ctx, tx, nil, NewGroup("a/b", false)))
+	}); err != nil {
+		t.Errorf("the name is not free: %v", err)
 	}
 }
 

@@ -120,7 +120,7 @@ func putEntity(ctx context.Context, c *call.Call, req *engine.Request, old *iden
 	if err := in.take(&e.Metadata, &e.Policies, &e.Written); err != nil {
 		return nil, err
 	}
-	e.Name = renamed(e.Name, req.Data.String("name"), old != nil && name != "")
+	e.Name = cmp.Or(name, e.Name)
 	if err := identity.CheckExternal("external_id", in.ExternalID); err != nil {
 		return nil, err
 	}

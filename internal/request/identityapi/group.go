@@ -1,6 +1,7 @@
 package identityapi
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/strongroom/strongroom/engine"
@@ -88,7 +89,7 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 	if err != nil {
 		return nil, err
 	}
-	g.Name = renamed(g.Name, req.Data.String("name"), old != nil && name != "")
+	g.Name = cmp.Or(name, g.Name)
 	if err := c.Identities.PutGroup(ctx, c.Tx, old, g); err != nil {
 		return nil, err
 	}

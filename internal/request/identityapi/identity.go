@@ -67,15 +67,6 @@ func shownPolicies(policies, written []string) []string {
 	return auth.Shown(policies)
 }
 
-// renamed returns the new name of an entity or group that is called have. An empty name changes nothing. A name that
-// differs in case only counts if respelled is set.
-func renamed(have, given string, respelled bool) string {
-	if given == "" || !respelled && identity.Fold(given) == identity.Fold(have) {
-		return have
-	}
-	return given
-}
-
 // What the routes of entities and groups name them by.
 var (
 	idField     = engine.Field{Name: "id", Help: "ID."}

@@ -121,6 +121,7 @@ func TestIdentityAPI(t *testing.T) {
 	s.Fails(engine.Invalid, "already in use", s.Root, engine.Update, "identity/entity/id/"+second, `{"name":" BOB SMITH "}`)
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+second, `{"name":"Second"}`) // the case of its own name may change
 	s.Must(s.Root, engine.Update, "identity/entity/name/Third", "{}")
+	s.Must(s.Root, engine.Update, "identity/entity/name/Third", `{"policies":"a"}`) // an update keeps the capital
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/entity/name/third", "")); got["name"] != "Third" {
 		t.Errorf("made by name: %v", got)
 	}
