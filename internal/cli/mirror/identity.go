@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // identityCopy copies the entities and groups of a namespace.
@@ -60,9 +61,36 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, do func(id 
 		r.missing.all = "the token may not read all of " + r.path + "identity/" + kind + " on the old server"
 		r.lose("identity/"+kind+"/id", "the old server does not give all of them")
 	}
-	r.prune(ctx, whole, "identity/"+kind+"/name/", names)
+	if whole {
+		r.pruneIdentities(ctx, kind, names)
+	}
 	leftovers(ctx, r.realm, whole, "identity/"+kind+"/name/", names)
 	return nil
+}
+
+// pruneIdentities is prune for entities and groups. It deletes them by ID, because a path cannot hold every name.
+func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
+	prefix := "identity/" + kind + "/name/"
+	for at := range r.gone(prefix, names) {
+		name := strings.TrimPrefix(at, prefix)
+		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // only its case has changed
+			continue
+		}
+		if here, err := r.lookup(ctx, kind, name); err != nil {
+			r.lose(at, "the old server has deleted it, and the new one does not: "+short(err))
+		} else if here != nil {
+			r.remove(ctx, "identity/"+kind+"/id/"+text(here["id"]))
+		}
+	}
+}
+
+// lookup returns the new server's entity or group of that name, or nil.
+func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string]any, error) {
+	secret, err := r.to.Logical().WriteWithContext(ctx, "identity/lookup/"+kind, map[string]any{"name": name})
+	if err != nil || secret == nil {
+		return nil, err
+	}
+	return secret.Data, nil
 }
 
 // restrictGroup passes a group's missing restriction on to its members. Any login of its alias's auth method may join an external group.
@@ -92,7 +120,7 @@ func (r identityCopy) entity(ctx context.Context, id string, data map[string]any
 		want["disabled"] = true
 		r.alert(at, "copied as disabled, because "+cause)
 	}
-	here, err := r.putIdentity(ctx, at, id, want)
+	here, err := r.putIdentity(ctx, "entity", text(data["name"]), id, want)
 	if err != nil {
 		return err
 	}
@@ -109,31 +137,58 @@ func (r identityCopy) entity(ctx context.Context, id string, data map[string]any
 }
 
 // putIdentity writes an entity or a group, and returns it as the new server has it, or nil.
-func (r identityCopy) putIdentity(ctx context.Context, at, id string, want map[string]any) (map[string]any, error) {
-	if !r.put(ctx, at, want) {
+func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
+	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
+		r.lose("identity/"+kind+"/name/"+name, "the new server refuses it: "+short(err))
 		return nil, nil
 	}
-	here, err := read(ctx, r.to, at)
+	here, err := r.lookup(ctx, kind, name)
 	if here != nil {
 		r.entities[id] = text(here["id"])
 	}
 	return here, unless(err)
 }
 
-// alias copies an alias to its owner, unless it is among those that the owner has. It reports whether the owner has it now.
+// writeIdentity is write for an entity or a group. It sends the name in the body: in a path, "/org/dev" would address "org/dev".
+func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
+	at := "identity/" + kind + "/name/" + name
+	want["name"] = name
+	now := stateOf(want)
+	if r.before(at).sum == now.sum {
+		return nil
+	}
+	if have, err := r.lookup(ctx, kind, name); err != nil || !holds(have, want) {
+		if _, err := r.to.Logical().WriteWithContext(ctx, "identity/"+kind, want); err != nil {
+			return err
+		}
+		r.wrote()
+	}
+	r.remember(at, now)
+	return nil
+}
+
+// alias copies an alias to its owner, unless the owner has it with the same custom_metadata. It reports whether the owner has it now.
 func (r identityCopy) alias(ctx context.Context, at string, owner, have any, old map[string]any) bool {
 	accessor := r.accessors[text(old["mount_accessor"])]
 	if accessor == "" {
 		r.lose(at+"/id/"+text(old["id"]), "its auth method is not on the new server")
 		return false
 	}
-	all, _ := have.([]any)
-	for _, a := range all {
-		if is := object(a); is["name"] == old["name"] && is["mount_accessor"] == accessor {
-			return true
-		}
-	}
 	want := map[string]any{"name": old["name"], "mount_accessor": accessor, "canonical_id": owner, "custom_metadata": old["custom_metadata"]}
+	all, _ := have.([]any)
+	i := slices.IndexFunc(all, func(a any) bool { return object(a)["name"] == old["name"] && object(a)["mount_accessor"] == accessor })
+	switch {
+	case i >= 0 && maps.Equal(object(object(all[i])["custom_metadata"]), object(old["custom_metadata"])):
+		return true
+	case i >= 0 && old["custom_metadata"] == nil:
+		want["custom_metadata"] = map[string]any{}
+	case i < 0 && at == "identity/entity-alias": // only the alias's own path shows these, and only its creation sets them
+		full, err := read(ctx, r.from, at+"/id/"+text(old["id"]))
+		if err != nil {
+			r.note(at+"/id/"+text(old["id"]), "copied without external_id and issuer, if it has them: "+short(err))
+		}
+		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
+	}
 	if _, err := r.to.Logical().WriteWithContext(ctx, at, given(want)); err != nil {
 		r.lose(at+"/"+text(old["name"]), "the new server refuses it: "+short(err))
 		return false
@@ -158,7 +213,7 @@ func (r identityCopy) group(ctx context.Context, groups map[string]map[string]an
 	if text(data["type"]) != "external" {
 		want["member_entity_ids"], want["member_group_ids"] = r.members(data["member_entity_ids"]), r.members(data["member_group_ids"])
 	}
-	here, err := r.putIdentity(ctx, "identity/group/name/"+text(data["name"]), id, given(want))
+	here, err := r.putIdentity(ctx, "group", text(data["name"]), id, given(want))
 	cause := "the group " + text(data["name"]) + " is not copied completely"
 	if here == nil {
 		r.missing.all = cause

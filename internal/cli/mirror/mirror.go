@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -247,6 +248,9 @@ func (r *realm) forget(at string) {
 	delete(r.known, r.path+at)
 }
 
+// slashNames matches the prefixes below which a slash is part of a name.
+var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
+
 // gone is what an earlier look has copied below prefix, and what is no more among names: its paths, and what was copied.
 func (r *realm) gone(prefix string, names []string) map[string]state {
 	exists := make(map[string]bool, len(names))
@@ -259,7 +263,7 @@ func (r *realm) gone(prefix string, names []string) map[string]state {
 	for at, copied := range r.known {
 		rest, ok := strings.CutPrefix(at, r.path+prefix)
 		owner, _, part := strings.Cut(rest, "/")
-		if !ok || exists[rest] || part && exists[owner] { // a role has more below it
+		if !ok || exists[rest] || part && exists[owner] && !slashNames.MatchString(prefix) { // a role has more below it
 			continue
 		}
 		found[prefix+rest] = copied
