@@ -86,6 +86,14 @@ func (b *backend) authority(ctx context.Context, v storage.View) (*authority, er
 	return a, nil
 }
 
+// publicLine returns the public key as hosts append it to a file: with its type, and with a newline at the end.
+func (a *authority) publicLine() []byte {
+	if len(strings.Fields(a.public)) < 2 { // only the base64 part was given
+		return ssh.MarshalAuthorizedKey(a.PublicKey())
+	}
+	return []byte(strings.TrimSpace(a.public) + "\n")
+}
+
 func (b *backend) authorityRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "config/ca", Help: "The key that signs certificates. It never leaves.", Fields: param.Fields[authorityRequest](),
@@ -111,7 +119,7 @@ func (b *backend) authorityRoutes() []engine.Route {
 				if err != nil {
 					return nil, err
 				}
-				return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "text/plain", Body: []byte(a.public)}}, nil
+				return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "text/plain", Body: a.publicLine()}}, nil
 			}},
 	}
 }

@@ -44,11 +44,23 @@ func TestGivenAuthority(t *testing.T) {
 			t.Errorf("%s: the authority is %v, not %s", args, got, public)
 		}
 		resp, err := m.Do(engine.Read, "public_key", nil)
-		if err != nil || string(resp.Raw.Body) != public {
+		if err != nil || string(resp.Raw.Body) != strings.TrimSpace(public)+"\n" {
 			t.Errorf("%s: the public key is %v, %v", args, resp, err)
 		}
 		m.write("roles/web", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*"})
 		m.certificate(m.write("sign/web", body{"public_key": edKey, "valid_principals": "u"}))
+	}
+}
+
+// sshd ignores a key without its type.
+func TestBareCAKeyIsPublishedWithItsType(t *testing.T) {
+	t.Parallel()
+	m := mount(t)
+	private, public := keygen(t, "-t", "ed25519", "-N", "")
+	key := strings.Fields(public)[1]
+	m.write("config/ca", body{"private_key": private, "public_key": key})
+	if resp, err := m.Do(engine.Read, "public_key", nil); err != nil || string(resp.Raw.Body) != "ssh-ed25519 "+key+"\n" {
+		t.Errorf("the public key is %v, %v", resp, err)
 	}
 }
 
