@@ -118,7 +118,8 @@ func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (st
 	var later strings.Builder
 	for _, rule := range c.laterRules {
 		if rule.path == first.path {
-			first.capabilities = append(first.capabilities, rule.capabilities...)
+			missing := slices.DeleteFunc(rule.capabilities, func(name string) bool { return slices.Contains(first.capabilities, name) })
+			first.capabilities = append(first.capabilities, missing...)
 		} else {
 			later.WriteString("\n" + rule.String())
 		}

@@ -122,12 +122,20 @@ func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error 
 	}
 	secret, err := send(client.Logical(), ctx, path, data)
 	if err != nil {
+		printRefusal(c, secret)
 		return apiError("Error writing data to "+path, err)
 	}
 	if secret, err = c.secondFactor(ctx, client, secret); err != nil {
 		return err
 	}
 	return printWritten(c, secret, path)
+}
+
+// printRefusal prints the warnings of a 404, which may be its only explanation.
+func printRefusal(c *call, secret *api.Secret) {
+	if secret != nil {
+		c.warnings(secret.Warnings)
+	}
 }
 
 // printWritten prints the answer to a write, which is often nothing but success.
@@ -188,6 +196,7 @@ Deletes the data at a path. It also succeeds if nothing was there.
 				}
 				secret, err := client.Logical().DeleteWithDataWithContext(ctx, path, query)
 				if err != nil {
+					printRefusal(c, secret)
 					return apiError("Error deleting "+path, err)
 				}
 				return printDeleted(c, secret, path)

@@ -56,6 +56,7 @@ With -verify, the new keys take effect only after a threshold of them has been e
 
 // rekeyAPI is what the client offers for one of the two targets.
 type rekeyAPI struct {
+	path         string // what its paths start with
 	init         func(context.Context, *api.RekeyInitRequest) (*api.RekeyStatusResponse, error)
 	status       func(context.Context) (*api.RekeyStatusResponse, error)
 	cancel       func(context.Context) error
@@ -71,10 +72,10 @@ func (r *rekey) api(client *api.Client) (rekeyAPI, error) {
 	s := client.Sys()
 	switch strings.ToLower(strings.TrimSpace(r.target)) {
 	case "barrier":
-		return rekeyAPI{s.RekeyInitWithContext, s.RekeyStatusWithContext, s.RekeyCancelWithContext, s.RekeyUpdateWithContext, s.RekeyVerificationStatusWithContext,
+		return rekeyAPI{"sys/rekey/", s.RekeyInitWithContext, s.RekeyStatusWithContext, s.RekeyCancelWithContext, s.RekeyUpdateWithContext, s.RekeyVerificationStatusWithContext,
 			s.RekeyVerificationCancelWithContext, s.RekeyVerificationUpdateWithContext, s.RekeyRetrieveBackupWithContext, s.RekeyDeleteBackupWithContext}, nil
 	case "recovery", "hsm":
-		return rekeyAPI{s.RekeyRecoveryKeyInitWithContext, s.RekeyRecoveryKeyStatusWithContext, s.RekeyRecoveryKeyCancelWithContext, s.RekeyRecoveryKeyUpdateWithContext, s.RekeyRecoveryKeyVerificationStatusWithContext,
+		return rekeyAPI{"sys/rekey-recovery-key/", s.RekeyRecoveryKeyInitWithContext, s.RekeyRecoveryKeyStatusWithContext, s.RekeyRecoveryKeyCancelWithContext, s.RekeyRecoveryKeyUpdateWithContext, s.RekeyRecoveryKeyVerificationStatusWithContext,
 			s.RekeyRecoveryKeyVerificationCancelWithContext, s.RekeyRecoveryKeyVerificationUpdateWithContext, s.RekeyRetrieveRecoveryBackupWithContext, s.RekeyDeleteRecoveryBackupWithContext}, nil
 	}
 	return rekeyAPI{}, usagef("Unknown target: %s (valid: barrier, recovery)", r.target)
@@ -101,7 +102,7 @@ func (r *rekey) run(ctx context.Context, c *call, client *api.Client) error {
 	case r.cancel:
 		cancel, outcome := do.cancel, "No rekey is running now, and the current keys stay valid."
 		if r.verify && !r.start {
-			cancel, outcome = do.verifyCancel, "The verification starts over: enter the new keys again, with -verify."
+			cancel, outcome = do.verifyCancel, "If a verification was running, it starts over: enter the new keys again, with -verify."
 		}
 		if err := cancel(ctx); err != nil {
 			return apiError("Error canceling rekey", err)
@@ -149,6 +150,8 @@ func (r *rekey) begin(ctx context.Context, c *call, do rekeyAPI) error {
 // provide gives one of the present keys.
 func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 	nonce := r.nonce
+	alsoNeeds(c, do.path+"init", "read", "sudo")
+	alsoNeeds(c, do.path+"update", "create", "update", "sudo")
 	if nonce == "" {
 		st, err := do.status(ctx)
 		switch {
@@ -180,6 +183,7 @@ func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 // provideNew gives one of the new keys, for the verification.
 func (r *rekey) provideNew(ctx context.Context, c *call, do rekeyAPI) error {
 	nonce := r.nonce
+	alsoNeeds(c, do.path+"verify", "read", "create", "update")
 	if nonce == "" {
 		st, err := do.verifyStatus(ctx)
 		switch {

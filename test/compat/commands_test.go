@@ -27,7 +27,7 @@ func TestCommandsAroundTheServer(t *testing.T) {
 		{run: in + "vault auth help people/", stdout: "Usage: vault login -method=userpass username=NAME [password=PASSWORD]\n{rest}"},
 		{run: in + "vault auth move people users", stdout: "Moving auth method auth/people/ to auth/users/ (migration ID {uuid})\n" +
 			"Success! Moved auth method auth/people/ to auth/users/. Update the policies that name the old path.\n"},
-		{run: in + "vault read secret/none", stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine.{rest}"},
+		{run: in + "vault read secret/none", stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine: {rest}"},
 		{run: in + "vault kv put -mount=secret a/1 k=v >/dev/null && vault kv put -mount=secret a/2 k=v >/dev/null && vault kv put -mount=secret b k=v >/dev/null"},
 		{run: in + "vault kv list -after=a/ -mount=secret", stdout: "Keys\n----\nb\n"},
 		{run: in + "vault kv list -limit=1 -mount=secret", stdout: "Keys\n----\na/\n"},

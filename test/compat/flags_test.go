@@ -25,6 +25,8 @@ func TestRareFlags(t *testing.T) {
 		{run: asRoot + "vault kv get -field=z -format=json secret/a", stdout: "null\n"},
 		{run: asRoot + "vault kv metadata get secret/a | grep ^created_by", stdout: "created_by {any} {\"actor\":{any}}\n"},
 		{run: asRoot + "vault kv delete -format=json secret/a"},
+		{run: asRoot + "vault write secret/a b=c", code: 2, stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine: {rest}"},
+		{run: asRoot + "vault delete secret/a", code: 2, stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine: {rest}"},
 		{run: asRoot + "vault read -snapshot-id=1 secret/data/a", code: 1, stderr: "Cannot use -snapshot-id: the server cannot read from a loaded snapshot. {any}\n"},
 		{run: asRoot + "vault list -snapshot-id= secret/metadata", stdout: "Keys\n----\na\n"},
 		{run: asRoot + "vault operator generate-root -init -recovery-token", code: 1, stderr: "Cannot use -recovery-token: {any}\n"},
@@ -54,6 +56,9 @@ func TestPrintedPolicySuffices(t *testing.T) {
 			"VAULT_TOKEN=$(vault token create -policy=p -no-default-policy -field=token) vault " + c[0] + " " + c[1]})
 	}
 	s.runSteps(t, append(steps,
+		step{run: asRoot + "vault operator rekey -output-policy KEY | grep ^path", stdout: "path \"sys/rekey/init\" {\npath \"sys/rekey/update\" {\n"},
+		step{run: asRoot + "vault operator rekey -verify -output-policy KEY", stdout: "path \"sys/rekey/verify\" {\n  capabilities = [\"read\", \"sudo\", \"create\", \"update\"]\n}\n"},
+		step{run: asRoot + "vault operator generate-root -output-policy KEY | grep ^path", stdout: "path \"sys/generate-root/update\" {\npath \"sys/generate-root/attempt\" {\n"},
 		step{run: asRoot + "vault kv delete -output-policy secret/root", stdout: "path \"secret/data/root\" {\n  capabilities = [\"delete\"]\n}\n"},
 		step{run: asRoot + "vault operator raft snapshot restore -force -output-policy f", stdout: "path \"sys/storage/raft/snapshot-force\" {\n  capabilities = [\"create\", \"update\", \"sudo\"]\n}\n"},
 	))
