@@ -172,7 +172,7 @@ func (d *Data) set(f Field, raw json.RawMessage) error {
 		err = fmt.Errorf("it is empty: send true or false, or leave it out")
 	}
 	if err != nil {
-		return Invalidf("Field validation failed: error converting input for field %q: %v", f.Name, err)
+		return Invalidf("invalid value for field %q: %v", f.Name, err)
 	}
 	d.put(f.Name, v)
 	return nil

@@ -23,7 +23,7 @@ var allTypes = []Field{
 
 func TestDecodeTypes(t *testing.T) {
 	invalid := func(name, why string) string {
-		return fmt.Sprintf("Field validation failed: error converting input for field %q: %s", name, why)
+		return fmt.Sprintf("invalid value for field %q: %s", name, why)
 	}
 	const whole, single, boolean = "a whole number is needed", "a single value is needed", "true or false is needed"
 	for _, c := range []struct {
@@ -161,8 +161,8 @@ func TestDecodeErrors(t *testing.T) {
 		`["hunter2"]`:                   "failed to parse JSON input: the body must be a JSON object",
 		`{"a":hunter2}`:                 "failed to parse JSON input: not valid JSON at byte 6",
 		`{"b":1} {}`:                    "failed to parse JSON input: not valid JSON at byte 9",
-		`{"c":"x","b":"hunter2"}`:       `Field validation failed: error converting input for field "b": a whole number is needed`,
-		`{"c":"hunter2","a":"y","b":0}`: `Field validation failed: error converting input for field "a": a whole number is needed`,
+		`{"c":"x","b":"hunter2"}`:       `invalid value for field "b": a whole number is needed`,
+		`{"c":"hunter2","a":"y","b":0}`: `invalid value for field "a": a whole number is needed`,
 	} {
 		for range 8 { // maps have no order; the error has
 			_, _, err := Decode(required, []byte(body), nil, nil)

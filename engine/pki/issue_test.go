@@ -153,17 +153,17 @@ func TestRoleRefuses(t *testing.T) {
 		"allowed_uri_sans", "spiffe://example.com/*", "allowed_other_sans", "1.3.6.1.4.1.311.20.2.3;utf8:*@example.com", "allowed_user_ids", "u-*", "allowed_serial_numbers", "s-*"))
 	for body, want := range map[string]string{
 		"{}":                               "this role needs a common name",
-		with("common_name", "other.com"):   "common name other.com not allowed by this role",
-		with("common_name", "example.com"): "common name example.com not allowed by this role",
-		with("common_name", "a.example.com", "alt_names", "other.com"):                                 "alternative name other.com not allowed by this role",
-		with("common_name", "a.example.com", "alt_names", "a@other.com"):                               "email address a@other.com not allowed by this role",
-		with("common_name", "a.example.com", "ip_sans", "10.0.0.1"):                                    "IP address 10.0.0.1 not allowed by this role",
+		with("common_name", "other.com"):   "common name other.com is outside the limits of the role",
+		with("common_name", "example.com"): "common name example.com is outside the limits of the role",
+		with("common_name", "a.example.com", "alt_names", "other.com"):                                 "alternative name other.com is outside the limits of the role",
+		with("common_name", "a.example.com", "alt_names", "a@other.com"):                               "email address a@other.com is outside the limits of the role",
+		with("common_name", "a.example.com", "ip_sans", "10.0.0.1"):                                    "IP address 10.0.0.1 is outside the limits of the role",
 		with("common_name", "a.example.com", "ip_sans", "10.0.0.300"):                                  `the value "10.0.0.300" is not a valid IP address`,
-		with("common_name", "a.example.com", "uri_sans", "spiffe://other.com/a"):                       "URI spiffe://other.com/a not allowed by this role",
-		with("common_name", "a.example.com", "other_sans", "1.3.6.1.4.1.311.20.2.3;utf8:a@other.com"):  "not allowed by this role",
+		with("common_name", "a.example.com", "uri_sans", "spiffe://other.com/a"):                       "URI spiffe://other.com/a is outside the limits of the role",
+		with("common_name", "a.example.com", "other_sans", "1.3.6.1.4.1.311.20.2.3;utf8:a@other.com"):  "is outside the limits of the role",
 		with("common_name", "a.example.com", "other_sans", "1.3.6.1.4.1.311.20.2.3;ia5:a@example.com"): "could not parse requested other SAN",
-		with("common_name", "a.example.com", "user_ids", "v-1"):                                        "user_id v-1 is not allowed by this role",
-		with("common_name", "a.example.com", "serial_number", "t-1"):                                   "serial_number t-1 not allowed by this role",
+		with("common_name", "a.example.com", "user_ids", "v-1"):                                        "user_id v-1 is outside the limits of the role",
+		with("common_name", "a.example.com", "serial_number", "t-1"):                                   "serial_number t-1 is outside the limits of the role",
 		with("common_name", "a.example.com", "ttl", "1h", "not_after", "2100-01-01T00:00:00Z"):         "ttl and not_after both set the expiry",
 		with("common_name", "a.example.com", "not_after", "2000-01-01T00:00:00Z"):                      "has passed",
 		with("common_name", "a.example.com", "cert_metadata", "eA=="):                                  "cert_metadata is not supported",
@@ -204,9 +204,9 @@ func TestRoleTemplates(t *testing.T) {
 	}
 	for _, name := range []string{"ada.example.com", "www.ada.example.com"} {
 		accepted(t, must(t, m, "PUT issue/own", with("common_name", name)))
-		refused(t, m, "PUT issue/literal", with("common_name", name), "not allowed by this role")
+		refused(t, m, "PUT issue/literal", with("common_name", name), "is outside the limits of the role")
 	}
-	refused(t, m, "PUT issue/own", with("common_name", "bob.example.com"), "common name bob.example.com not allowed by this role")
+	refused(t, m, "PUT issue/own", with("common_name", "bob.example.com"), "common name bob.example.com is outside the limits of the role")
 }
 
 func first[A, B any](a A, _ B) A { return a }
@@ -280,8 +280,8 @@ func TestSign(t *testing.T) {
 		t.Errorf("signed %v %v", leaf.Subject, leaf.DNSNames)
 	}
 	must(t, m, "PATCH roles/web", with("use_csr_common_name", true, "use_csr_sans", true))
-	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("a.example.com", "other.com")))), "alternative name other.com not allowed by this role")
-	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("other.com")))), "common name other.com not allowed by this role")
+	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("a.example.com", "other.com")))), "alternative name other.com is outside the limits of the role")
+	refused(t, m, "PUT sign/web", with("csr", first(request(t, named("other.com")))), "common name other.com is outside the limits of the role")
 	refused(t, m, "PUT sign/web", with("csr", "nonsense"), "csr: there is no PEM block")
 	block, _ := pem.Decode([]byte(csr))
 	block.Bytes[len(block.Bytes)-3] ^= 1

@@ -35,7 +35,9 @@ type key struct {
 func (k *key) Format(f fmt.State, _ rune) { io.WriteString(f, "[key "+k.ID+"]") }
 
 // noKey says that ref names no key.
-func noKey(ref string) error { return engine.Invalidf("unable to find PKI key for reference: %s", ref) }
+func noKey(ref string) error {
+	return engine.Invalidf("no key has the name or ID %s: list the mount's keys", ref)
+}
 
 // keyStore finds keys, and keeps them decoded.
 type keyStore struct {

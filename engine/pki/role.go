@@ -157,37 +157,37 @@ func (r *role) check(n *names) error {
 		return engine.Invalidf("this role needs a common name: set common_name, or set require_cn=false in the role. The name in a CSR is used only with use_csr_common_name=true")
 	}
 	if n.common != "" && !r.allowsCommon(n.common) {
-		return engine.Invalidf("common name %s not allowed by this role", n.common)
+		return engine.Invalidf("common name %s is outside the limits of the role: see its allowed_domains", n.common)
 	}
 	for _, s := range n.dns {
 		if !r.allows(s) {
-			return engine.Invalidf("alternative name %s not allowed by this role", s)
+			return engine.Invalidf("alternative name %s is outside the limits of the role: see its allowed_domains", s)
 		}
 	}
 	for _, s := range n.emails {
 		if !r.allows(s) {
-			return engine.Invalidf("email address %s not allowed by this role", s)
+			return engine.Invalidf("email address %s is outside the limits of the role: see its allowed_domains", s)
 		}
 	}
 	if len(n.ips) > 0 && !r.IPs {
-		return engine.Invalidf("IP address %s not allowed by this role: it has allow_ip_sans=false", joined(n.ips))
+		return engine.Invalidf("IP address %s is outside the limits of the role: it has allow_ip_sans=false", joined(n.ips))
 	}
 	if n.serial != "" && !matches(r.Serials, n.serial) {
-		return engine.Invalidf("serial_number %s not allowed by this role", n.serial)
+		return engine.Invalidf("serial_number %s is outside the limits of the role: see its allowed_serial_numbers", n.serial)
 	}
 	for _, u := range n.uris {
 		if !matches(r.URIs, u.String()) {
-			return engine.Invalidf("URI %s not allowed by this role: see its allowed_uri_sans", u)
+			return engine.Invalidf("URI %s is outside the limits of the role: see its allowed_uri_sans", u)
 		}
 	}
 	for _, id := range n.userIDs {
 		if !matches(r.UserIDs, id) {
-			return engine.Invalidf("user_id %s is not allowed by this role", id)
+			return engine.Invalidf("user_id %s is outside the limits of the role: see its allowed_user_ids", id)
 		}
 	}
 	for _, o := range n.other {
 		if !r.allowsOther(o) {
-			return engine.Invalidf("other SAN %s not allowed by this role", o)
+			return engine.Invalidf("other SAN %s is outside the limits of the role: see its allowed_other_sans", o)
 		}
 	}
 	return nil

@@ -61,15 +61,12 @@ func TestCompare(t *testing.T) {
 				time.Sleep(time.Second) // see mergeMoments
 			}
 			expected := expect(s, runs)
-			record := os.Getenv("COMPARE_RECORD") != ""
-			if record {
+			if os.Getenv("COMPARE_RECORD") != "" {
 				writeRecording(t, s, expected)
 			}
 			got, total := judge(t, s, "", expected, s.play(t, ours, ours)), &requests
 			if s.commands {
 				total = &commands
-			}
-			if s.commands && !record {
 				got.add(judge(t, s, "[Vault's CLI] ", expected, s.play(t, vault, ours)))
 				got.add(judge(t, s, "[Vault's server] ", expected, s.play(t, ours, vault)))
 			}

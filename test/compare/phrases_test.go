@@ -1,25 +1,100 @@
 package compare
 
-import "strings"
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
 
-// phrases are the only words that Strongroom shares with Vault's messages, each with a client that matches it.
+const (
+	terraform = "Terraform's provider, which then treats the resource as gone"
+	sdkErrors = "programs that compare an error with the constants of Vault's SDK"
+	initShell = "shell scripts that grep the output of operator init"
+	unknown   = "none that we know. These are the usual words for this error, and our releases return them"
+)
+
+// phrases lists the labels and phrases that Strongroom shares with Vault, each with the client that matches it.
+// All other messages are our own. Add a phrase only for a real client.
 var phrases = []struct{ text, client string }{
-	{"permission denied", ""}, {"invalid token", ""}, {"bad token", ""}, {"invalid accessor", ""}, {"missing client token", ""},
-	{"check-and-set parameter did not match", ""}, {"check-and-set parameter required", ""}, {"path is already in use", ""},
-	{"no handler for route", ""}, {"unsupported path", ""}, {"unsupported operation", ""}, {"lease not found", ""}, {"invalid lease", ""},
-	{"lease is not renewable", ""}, {"wrapping token is not valid or does not exist", ""}, {"no secret engine mount at", ""},
-	{"no auth engine at", ""}, {"invalid role or secret id", ""}, {"invalid username or password", ""}, {"encryption key not found", ""},
-	{"failed to find accessor entry", ""}, {"unable to find pki issuer for reference", ""}, {"rate limit quota exceeded", ""},
-	{"message authentication failed", ""}, {"no default issuer", ""}, {"token not found", ""}, {"vault is sealed", ""},
+	{"permission denied", "Vault's Go client, which stops renewing"},
+	{"invalid token", "our proxy and operator, which log in again"},
+	{"bad token", "our operator, which logs in again"},
+	{"no handler for route", "our operator, which tells a missing mount from a missing secret"},
+	{"invalid accessor", terraform},
+	{"failed to find accessor entry", terraform},
+	{"No secret engine mount at", terraform},
+	{"No auth engine at", terraform},
+	{"unable to find PKI issuer for reference", terraform},
+	{"unsupported path", sdkErrors},
+	{"unsupported operation", sdkErrors},
+	{"lease is not renewable", "Concourse, which stops renewing its token"},
+	{"lease not found", "Go programs that renew or look up leases"},
+	{"invalid lease", "Go programs that look up leases"},
+	{"path is already in use", "setup scripts with hvac, which enable a mount on every run"},
+	{"no default issuer", "setup scripts, which then create a CA"},
+	{"check-and-set parameter did not match the current version", "Go programs that create a secret only once; some match the end of the error"},
+	{"check-and-set parameter required", "Go programs that write to mounts with cas_required"},
+	{"wrapping token is not valid or does not exist", "services that share one-time secrets"},
+	{"invalid role or secret ID", "Python programs with AppRole logins, and their tests"},
+	{"encryption key not found", "programs that create a transit key on first use"},
+	{"message authentication failed", "programs that tell a wrong transit context from an outage; the words are those of Go's crypto/cipher"},
+	{"Vault is sealed", "programs that wait for an unseal"},
+	{"token not found", unknown},
+	{"invalid username or password", unknown},
+	{"rate limit quota exceeded", unknown},
+	{"Unseal Key 1:", initShell},
+	{"Initial Root Token:", initShell},
+	{"Root Token:", "scripts that read the log of server -dev"},
+	{"Unseal Key:", "scripts that read the log of server -dev"},
+	{"Encoded Token", "shell scripts around operator generate-root"},
+	{"Vault is initialized", "shell scripts around operator init -status"},
+	{"Vault is not initialized", "shell scripts around operator init -status"},
+	{"No audit devices are enabled", "setup scripts, which then enable one"},
+	{"No value found at", "shell scripts that test whether a secret exists"},
+	{"not present in secret", "shell scripts that test whether a field exists"},
+}
+
+// unrecordedPhrases are shared too, but need a terminal, an auto seal or a second cluster.
+var unrecordedPhrases = []struct{ text, client, file string }{
+	{"(will be hidden):", "expect scripts that type a key share or a password", "internal/cli/prompt.go"},
+	{"Recovery Key", initShell, "internal/cli/operator_init.go"},
+	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/node/snapshots.go"},
 }
 
 // phrasesIn returns the phrases that a message contains.
 func phrasesIn(message string) []string {
 	var found []string
 	for _, p := range phrases {
-		if strings.Contains(strings.ToLower(message), p.text) {
+		if strings.Contains(message, p.text) {
 			found = append(found, p.text)
 		}
 	}
 	return found
+}
+
+// TestPhrases checks that Vault returned each phrase in a recording. TestRecorded then requires it from Strongroom.
+func TestPhrases(t *testing.T) {
+	var required []string
+	for _, s := range loadScenarios(t) {
+		steps := s.compared()
+		for i, e := range readRecording(t, s) {
+			waived := slices.ContainsFunc(steps[i].accepted, func(a *acceptance) bool {
+				return a.covers(steps[i].text, difference{path: "phrase"}) || strings.Contains(a.paths.String(), "status=")
+			})
+			if !waived {
+				required = append(required, e.Phrases...)
+			}
+		}
+	}
+	for _, p := range phrases {
+		if !slices.Contains(required, p.text) {
+			t.Errorf("no scenario requires %q, which is for %s", p.text, p.client)
+		}
+	}
+	for _, p := range unrecordedPhrases {
+		if !strings.Contains(string(must(os.ReadFile("../../"+p.file))(t)), p.text) {
+			t.Errorf("%s has lost %q, which is for %s", p.file, p.text, p.client)
+		}
+	}
 }

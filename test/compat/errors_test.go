@@ -32,7 +32,7 @@ path "secret/data/deny" { capabilities = ["deny"] }`).Token()
 		{"no such mount, as anybody", limited, "GET", "none/app", "", 403, []string{"1 error occurred:\n\t* permission denied\n\n"}},
 		{"unsupported operation", "root", "DELETE", "sys/policies/acl", "", 405, []string{"unsupported operation"}},
 		{"not JSON", "root", "POST", "secret/data/app", `{"data"`, 400, []string{"failed to parse JSON input"}},
-		{"data is no object", "root", "POST", "secret/data/app", `{"data":"x"}`, 400, []string{"Field validation failed: error converting input for field \"data\""}},
+		{"data is no object", "root", "POST", "secret/data/app", `{"data":"x"}`, 400, []string{"invalid value for field \"data\""}},
 		{"no data", "root", "POST", "secret/data/app", `{}`, 400, []string{"no data provided"}},
 		{"patch of nothing", "root", "PATCH", "secret/data/none", `{"data":{"a":1}}`, 404, []string{}},
 		{"old path", "root", "GET", "secret/app", "", 404, nil},

@@ -57,7 +57,7 @@ func TestGoClientPKI(t *testing.T) {
 		t.Errorf("issued %+v", got)
 	}
 	_, err := client.Logical().Write("pki/issue/web", map[string]any{"common_name": "a.example.org"})
-	refused(t, err, 400, "common name a.example.org not allowed by this role")
+	refused(t, err, 400, "common name a.example.org is outside the limits of the role")
 	_, err = client.Logical().Write("pki/issue/none", map[string]any{"common_name": "a.example.com"})
 	refused(t, err, 400, "unknown role: none")
 	if list := must[*api.Secret](t)(client.Logical().List("pki/roles")); fmt.Sprint(list.Data["keys"]) != "[web]" {

@@ -58,7 +58,7 @@ func TestRateLimit(t *testing.T) {
 		"secondary_rate is for":  {"path": "secret/", "rate": 1, "secondary_rate": 2},
 		"only one \"*\"":         {"path": "secret/*/a", "rate": 1},
 		"must be a number":       {"path": "secret/", "rate": "many"},
-		"error converting input": {"path": "secret/", "rate": 1, "interval": "-1s"},
+		"invalid value for field": {"path": "secret/", "rate": 1, "interval": "-1s"},
 	} {
 		_, err := root.Logical().Write("sys/quotas/rate-limit/bad", data)
 		refused(t, err, http.StatusBadRequest, path)

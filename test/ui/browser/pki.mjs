@@ -44,7 +44,7 @@ export async function day() {
 
   await page.getByLabel('Common name', { exact: true }).fill('evil.test')
   await page.getByRole('button', { name: 'Issue', exact: true }).click()
-  await page.getByText('common name evil.test not allowed by this role').waitFor()
+  await page.getByText('common name evil.test is outside the limits of the role').waitFor()
   await page.getByLabel('Common name', { exact: true }).fill('app.example.com')
   await page.getByRole('button', { name: 'Issue', exact: true }).click()
   await page.getByText('is not stored and not shown again').waitFor()

@@ -25,7 +25,7 @@ export function wrongField(problem: unknown, fields: string[]): FieldError | und
   if (problem instanceof FieldError) return fields.includes(problem.field) ? problem : undefined
   if (!(problem instanceof ApiError) || problem.status !== 400) return undefined
   const text = explain(problem)
-    .what.replace(/^Field validation failed: error converting input for field "(\w+)": /, '$1: ')
+    .what.replace(/^invalid value for field "(\w+)": /, '$1: ')
     .replace(/^missing (?:required field: )?(\w+)(?=$|:)/, '$1 is required')
   const found = fields.find((field) => naming(field).test(text))
   if (!found) return undefined
