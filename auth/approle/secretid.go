@@ -116,7 +116,7 @@ func (ids *secretIDs) register(ctx context.Context, req *engine.Request, secret 
 		return nil, err
 	}
 	if !r.BindSecretID {
-		return nil, engine.Invalidf("bind_secret_id is not set on the role, so its logins need no secret id")
+		return nil, engine.Invalidf("this role has bind_secret_id=false, so its logins need no secret ID")
 	}
 	s, err := r.newSecretID(req.Data, ids.mount)
 	if err != nil {

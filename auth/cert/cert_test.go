@@ -114,7 +114,7 @@ func TestRole(t *testing.T) {
 	f, ca := mount(t), authority(t, nil, 1, "ca")
 	f.must(engine.Create, "certs/Web", object{"certificate": ca.pem(), "policies": "p", "ttl": 3600, "allowed_common_names": "a*,b"})
 	want := object{
-		"alias_metadata": map[string]string{}, "allowed_organizations": []string{},
+		"alias_metadata": map[string]string{}, "allowed_organizations": []string(nil),
 		"certificate": ca.pem(), "display_name": "web", "allowed_names": []string{}, "allowed_common_names": []string{"a*", "b"}, "allowed_dns_sans": []string{},
 		"allowed_email_sans": []string{}, "allowed_uri_sans": []string{}, "allowed_organizational_units": []string{}, "required_extensions": []string{},
 		"allowed_metadata_extensions": []string{}, "policies": []string{"p"}, "token_policies": []string{"p"}, "ttl": int64(3600), "token_ttl": int64(3600),

@@ -30,7 +30,7 @@ type role struct {
 	Emails             []string `json:"allowed_email_sans" help:"Email addresses, one of which the certificate must have."`
 	URIs               []string `json:"allowed_uri_sans" help:"URIs, one of which the certificate must have."`
 	Units              []string `json:"allowed_organizational_units" help:"Organizational units, one of which the certificate must have."`
-	Organizations      []string `json:"allowed_organizations,omitempty" help:"Organizations, one of which the certificate must have."`
+	Organizations      []string `json:"allowed_organizations,omitempty" api:"null" help:"Organizations, one of which the certificate must have."`
 	RequiredExtensions []string `json:"required_extensions" help:"Extensions that the certificate must have, all of them: oid:pattern, or hex:oid:pattern."`
 	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"Extensions whose text becomes metadata of the token, by OID."`
 	ocspRule

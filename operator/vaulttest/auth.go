@@ -82,7 +82,7 @@ func (a *Auth) Logins(role string) int {
 
 func (a *Auth) login(w http.ResponseWriter, r *http.Request, path string) {
 	if path != "auth/kubernetes/login" {
-		refuse(w, http.StatusNotFound, fmt.Sprintf("no handler for route %q. route entry not found.", path))
+		refuse(w, http.StatusNotFound, fmt.Sprintf("no handler for route %q: nothing is mounted there", path))
 		return
 	}
 	var body struct{ Role, JWT string }

@@ -105,7 +105,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 		return
 	case mount == "":
-		refuse(w, http.StatusNotFound, fmt.Sprintf("no handler for route %q. route entry not found.", path))
+		refuse(w, http.StatusNotFound, fmt.Sprintf("no handler for route %q: nothing is mounted there", path))
 		return
 	}
 	name := path

@@ -55,10 +55,11 @@ var phrases = []struct{ text, client string }{
 	{"not present in secret", "shell scripts that test whether a field exists"},
 }
 
-// unrecordedPhrases are shared too, but need a terminal, an auto seal or a second cluster.
+// unrecordedPhrases are shared too, but need a terminal, an auto seal or a cluster.
 var unrecordedPhrases = []struct{ text, client, file string }{
 	{"(will be hidden):", "expect scripts that type a key share or a password", "internal/cli/prompt.go"},
 	{"Recovery Key", initShell, "internal/cli/operator_init.go"},
+	{"local node not active", "setup scripts, which retry until a leader is elected", "internal/server/httpapi/forward.go"},
 	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/node/snapshots.go"},
 }
 
