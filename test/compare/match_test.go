@@ -30,21 +30,21 @@ func (d difference) String() string {
 
 // differences compares a result with its expectation. Keys that only we have do not count, nor does wording.
 func (e expectation) differences(got result) []difference {
-	if !slices.Contains(e.Status, got.status) {
-		return []difference{{fmt.Sprint("status=", got.status), got.messages, e.Status}}
-	}
 	var found []difference
+	sameStatus, bothFailed := slices.Contains(e.Status, got.status), e.HasErrors && got.hasErrors
+	for _, phrase := range e.Phrases {
+		if (sameStatus || bothFailed) && !strings.Contains(got.messages, phrase) {
+			found = append(found, difference{"phrase", got.messages, phrase})
+		}
+	}
+	if !sameStatus {
+		return append(found, difference{fmt.Sprint("status=", got.status), got.messages, e.Status})
+	}
 	if e.ContentType != "" && got.contentType != e.ContentType {
 		found = append(found, difference{"Content-Type", got.contentType, e.ContentType})
 	}
 	if len(e.Status) == 1 && got.hasErrors != e.HasErrors {
 		found = append(found, difference{"errors", got.hasErrors, e.HasErrors})
-	}
-	ours := phrasesIn(got.messages)
-	for _, phrase := range e.Phrases {
-		if !slices.Contains(ours, phrase) {
-			found = append(found, difference{"phrase", got.messages, phrase})
-		}
 	}
 	inBody := matcher{slack: got.elapsed}.match("", e.Body, got.body)
 	for _, d := range inBody {

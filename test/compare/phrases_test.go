@@ -55,9 +55,12 @@ var phrases = []struct{ text, client string }{
 	{"not present in secret", "shell scripts that test whether a field exists"},
 }
 
-// unrecordedPhrases are shared too, but need a terminal, an auto seal or a cluster.
+// unrecordedPhrases are shared too, but are warnings, or need a terminal, an auto seal or a cluster.
 var unrecordedPhrases = []struct{ text, client, file string }{
 	{"(will be hidden):", "expect scripts that type a key share or a password", "internal/cli/prompt.go"},
+	{"Invalid path for a versioned K/V secrets engine", "Ansible's Vault modules, which then ask for the data/ path", "engine/kv/v2.go"},
+	{"keys haven't been configured yet", terraform, "engine/ssh/authority.go"},
+	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "engine/ssh/authority.go"},
 	{"Recovery Key", initShell, "internal/cli/operator_init.go"},
 	{"local node not active", "setup scripts, which retry until a leader is elected", "internal/server/httpapi/forward.go"},
 	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/node/snapshots.go"},
@@ -81,7 +84,7 @@ func TestPhrases(t *testing.T) {
 		steps := s.compared()
 		for i, e := range readRecording(t, s) {
 			waived := slices.ContainsFunc(steps[i].accepted, func(a *acceptance) bool {
-				return a.covers(steps[i].text, difference{path: "phrase"}) || strings.Contains(a.paths.String(), "status=")
+				return a.covers(steps[i].text, difference{path: "phrase"})
 			})
 			if !waived {
 				required = append(required, e.Phrases...)

@@ -27,7 +27,7 @@ type request struct {
 var (
 	expressions = regexp.MustCompile(`<<.*?>>`)
 	keepOption  = regexp.MustCompile(`^(\w+)<(.*)$`)
-	knownOption = regexp.MustCompile(`^(as=|wrap=|cert=|H:|\w+<|only=status$)`)
+	knownOption = regexp.MustCompile(`^(as=|wrap=|cert=|random=|H:|\w+<|only=status$)`)
 )
 
 func parseRequest(line string) (request, error) {
@@ -189,6 +189,11 @@ func (r request) send(t *testing.T, address string, vars *variables) result {
 		}
 		statusOnly = statusOnly || option == "only=status"
 	}
+	for _, option := range r.options {
+		if path, ok := strings.CutPrefix(option, "random="); ok {
+			blank(body, path)
+		}
+	}
 	if statusOnly {
 		return result{status: got.status}
 	}
@@ -222,6 +227,18 @@ func roundTrip(req *http.Request, certificates []tls.Certificate) (*http.Respons
 	defer resp.Body.Close()
 	raw, err := io.ReadAll(resp.Body)
 	return resp, raw, err
+}
+
+// blank replaces each character of a string in an object, so that only its length counts.
+func blank(body any, path string) {
+	parent, key := "", path
+	if i := strings.LastIndex(path, "."); i >= 0 {
+		parent, key = path[:i], path[i+1:]
+	}
+	object, _ := dig(body, parent).(map[string]any)
+	if value, ok := object[key].(string); ok {
+		object[key] = strings.Repeat("?", len(value))
+	}
 }
 
 // dig follows a path such as data.keys.0. A ~ stands for a dot inside a key.

@@ -1,12 +1,6 @@
 package render
 
-import (
-	"maps"
-	"slices"
-
-	"github.com/hashicorp/consul-template/dependency"
-	"github.com/hashicorp/vault/api"
-)
+import "maps"
 
 // snapshot fixes the values that templates see until the next call, and returns the readers of those that have changed.
 func (s *sourceSet) snapshot() map[*reader]bool {
@@ -59,47 +53,4 @@ func (s *Store) stopUnused() {
 			}
 		}
 	}
-}
-
-// templateValue converts a response to Consul Template's type, whose field names appear in toJSON. It copies the data,
-// because functions such as mergeMap and sprig_set change their arguments.
-func templateValue(value any) any {
-	switch value := value.(type) {
-	case []string:
-		return slices.Clone(value)
-	case *api.Secret:
-		secret := &dependency.Secret{
-			RequestID: value.RequestID, LeaseID: value.LeaseID, LeaseDuration: value.LeaseDuration, Renewable: value.Renewable, Warnings: value.Warnings,
-		}
-		secret.Data, _ = deepCopy(value.Data).(map[string]any)
-		if a := value.Auth; a != nil {
-			secret.Auth = &dependency.SecretAuth{
-				ClientToken: a.ClientToken, Accessor: a.Accessor, Policies: a.Policies, Metadata: a.Metadata, LeaseDuration: a.LeaseDuration, Renewable: a.Renewable,
-			}
-		}
-		if w := value.WrapInfo; w != nil {
-			secret.WrapInfo = &dependency.SecretWrapInfo{Token: w.Token, TTL: w.TTL, CreationTime: w.CreationTime, WrappedAccessor: w.WrappedAccessor}
-		}
-		return secret
-	}
-	return value
-}
-
-// deepCopy copies decoded JSON.
-func deepCopy(value any) any {
-	switch value := value.(type) {
-	case map[string]any:
-		copied := maps.Clone(value)
-		for key, item := range copied {
-			copied[key] = deepCopy(item)
-		}
-		return copied
-	case []any:
-		copied := slices.Clone(value)
-		for i, item := range copied {
-			copied[i] = deepCopy(item)
-		}
-		return copied
-	}
-	return value
 }

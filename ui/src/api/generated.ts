@@ -59,6 +59,9 @@ export interface components {
             role_id: string;
         };
         AuthApproleRoleInfo: {
+            alias_metadata: {
+                [key: string]: string;
+            };
             bind_secret_id: boolean;
             bound_cidrs?: string[];
             local_secret_ids: boolean;
@@ -118,13 +121,16 @@ export interface components {
             };
         };
         AuthCertRoleInfo: {
+            alias_metadata: {
+                [key: string]: string;
+            };
             allowed_common_names: string[];
             allowed_dns_sans: string[];
             allowed_email_sans: string[];
             allowed_metadata_extensions: string[];
             allowed_names: string[];
             allowed_organizational_units: string[];
-            allowed_organizations?: string[];
+            allowed_organizations: string[] | null;
             allowed_uri_sans: string[];
             bound_cidrs?: string[];
             /** @description PEM. */
@@ -187,6 +193,9 @@ export interface components {
             jwks_url: string;
         };
         AuthJwtRoleInfo: {
+            alias_metadata: {
+                [key: string]: string;
+            };
             allowed_redirect_uris: string[];
             bound_audiences: string[];
             bound_cidrs?: string[];
@@ -243,6 +252,9 @@ export interface components {
             use_annotations_as_alias_metadata: boolean;
         };
         AuthKubernetesRoleInfo: {
+            alias_metadata: {
+                [key: string]: string;
+            };
             /** @enum {string} */
             alias_name_source: "serviceaccount_uid" | "serviceaccount_name";
             audience?: string;
@@ -268,6 +280,9 @@ export interface components {
             ttl?: number;
         };
         AuthLdapConfigInfo: {
+            alias_metadata: {
+                [key: string]: string;
+            };
             anonymous_group_search: boolean;
             binddn: string;
             bound_cidrs?: string[];
@@ -294,7 +309,7 @@ export interface components {
             /** @description Seconds. */
             request_timeout: number;
             /** @enum {string} */
-            schema?: "openldap";
+            schema: "openldap";
             starttls: boolean;
             /** @enum {string} */
             tls_max_version: "tls10" | "tls11" | "tls12" | "tls13";
@@ -329,6 +344,9 @@ export interface components {
             policies: string[];
         };
         AuthShows: {
+            alias_metadata: {
+                [key: string]: string;
+            };
             bound_cidrs?: string[];
             max_ttl?: number;
             num_uses?: number;
@@ -395,6 +413,9 @@ export interface components {
             root_credentials_rotate_statements: string[];
             verify_connection: boolean;
         };
+        DatabaseCredentialConfig: {
+            password_policy?: string;
+        };
         DatabaseCredentials: {
             password: string;
             username: string;
@@ -413,8 +434,13 @@ export interface components {
             username?: string;
             username_template?: string;
         };
+        DatabaseReloaded: {
+            connections: string[];
+            count: number;
+        };
         DatabaseRole: {
             creation_statements: string[];
+            credential_config?: components["schemas"]["DatabaseCredentialConfig"];
             credential_type: string;
             db_name: string;
             default_ttl: number;
@@ -435,6 +461,7 @@ export interface components {
             username: string;
         };
         DatabaseStaticRole: {
+            credential_config?: components["schemas"]["DatabaseCredentialConfig"];
             credential_type: string;
             db_name: string;
             /** Format: date-time */
@@ -699,12 +726,6 @@ export interface components {
             };
             keys: string[];
         };
-        NamedSysGroupAliasListed: {
-            key_info: {
-                [key: string]: components["schemas"]["SysGroupAliasListed"];
-            };
-            keys: string[];
-        };
         NamedSysGroupListed: {
             key_info: {
                 [key: string]: components["schemas"]["SysGroupListed"];
@@ -823,6 +844,8 @@ export interface components {
             error_description: string;
             /** @description The client's address, with the error, if the browser may go there. */
             location?: string;
+            /** @description The state of the authentication request. */
+            state?: string;
         };
         OidcapiRole: {
             client_id: string;
@@ -873,8 +896,8 @@ export interface components {
             allow_role_ext_key_usage: boolean;
             allowed_issuers: string[];
             allowed_roles: string[];
-            challenge_excluded_ip_ranges: string[];
-            challenge_permitted_ip_ranges: string[];
+            challenge_excluded_ip_ranges: string[] | null;
+            challenge_permitted_ip_ranges: string[] | null;
             default_directory_policy: string;
             dns_resolver: string;
             eab_policy: string;
@@ -922,6 +945,8 @@ export interface components {
             subject: string;
         };
         PkiCertificateInfo: {
+            /** @description Identifies the issuer's key. Bytes in hexadecimal, with colons. */
+            authority_key_id?: string;
             ca_chain?: string[];
             certificate: string;
             /** @description Seconds since 1970. */
@@ -1088,6 +1113,8 @@ export interface components {
             state: string;
         };
         PkiRootInfo: {
+            /** @description Identifies the issuer's key. Bytes in hexadecimal, with colons. */
+            authority_key_id?: string;
             ca_chain?: string[];
             certificate: string;
             /** @description Seconds since 1970. */
@@ -1106,7 +1133,7 @@ export interface components {
             success: boolean;
         };
         PkiStoredInfo: {
-            /** @description Of a stored certificate. Bytes in hexadecimal, with colons. */
+            /** @description Identifies the issuer's key. Bytes in hexadecimal, with colons. */
             authority_key_id?: string;
             ca_chain?: string;
             certificate: string;
@@ -1267,6 +1294,9 @@ export interface components {
             "auth/token/accessors": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["Keys"];
             };
+            "auth/token/lookup": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["SysTokenInfo"];
+            };
             "auth/token/lookup-self": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysTokenInfo"];
             };
@@ -1336,10 +1366,10 @@ export interface components {
                 data: components["schemas"]["SysEntityInfo"];
             };
             "identity/group-alias/id": components["schemas"]["Envelope"] & {
-                data: components["schemas"]["NamedSysGroupAliasListed"];
+                data: components["schemas"]["NamedSysEntityAliasListed"];
             };
             "identity/group-alias/id/{id}": components["schemas"]["Envelope"] & {
-                data: components["schemas"]["SysAliasInfo"];
+                data: components["schemas"]["SysEntityAlias"];
             };
             "identity/group/id": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["NamedSysGroupListed"];
@@ -1438,9 +1468,6 @@ export interface components {
             };
             "kv-v2/config": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["KvSettings"];
-            };
-            "kv-v2/data/{path}": components["schemas"]["Envelope"] & {
-                data: components["schemas"]["KvSecret"];
             };
             "kv-v2/metadata/{path}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["KvMetadata"];
@@ -1556,7 +1583,7 @@ export interface components {
                     allow_glob_domains: boolean;
                     /** @description IP addresses are allowed. */
                     allow_ip_sans: boolean;
-                    /** @description localhost and localdomain are allowed. */
+                    /** @description localhost and localdomain are allowed; with allow_subdomains also names below localhost. */
                     allow_localhost: boolean;
                     /** @description Names may be below an allowed domain, wildcards included. */
                     allow_subdomains: boolean;
@@ -1620,8 +1647,8 @@ export interface components {
                     organization: string[];
                     /** @description Organizational units in the subject. */
                     ou: string[];
-                    /** @description OIDs of certificate policies. */
-                    policy_identifiers: string[];
+                    /** @description Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice. */
+                    policy_identifiers: unknown;
                     /** @description Postal codes in the subject. */
                     postal_code: string[];
                     /** @description Provinces in the subject. */
@@ -1822,6 +1849,9 @@ export interface components {
             "sys/plugins/catalog/{type}/{name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysPlugin"];
             } & components["schemas"]["SysPlugin"];
+            "sys/plugins/pins": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["SysPluginPins"];
+            };
             "sys/policies/acl": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysPolicyNames"];
             } & components["schemas"]["SysPolicyNames"];
@@ -2158,7 +2188,9 @@ export interface components {
             custom_metadata: {
                 [key: string]: string;
             } | null;
+            external_id: string;
             id: string;
+            issuer: string;
             last_update_time: string;
             local: boolean;
             merged_from_canonical_ids: string[] | null;
@@ -2179,6 +2211,9 @@ export interface components {
                 [key: string]: string;
             } | null;
             local: boolean;
+            metadata: {
+                [key: string]: string;
+            } | null;
             mount_accessor: string;
             mount_path: string;
             mount_type: string;
@@ -2192,6 +2227,7 @@ export interface components {
             creation_time: string;
             direct_group_ids: string[];
             disabled: boolean;
+            external_id: string;
             group_ids: string[];
             id: string;
             inherited_group_ids: string[];
@@ -2250,27 +2286,20 @@ export interface components {
             mount_type?: string;
             name?: string;
         };
-        SysGroupAliasListed: {
-            canonical_id: string;
-            mount_accessor: string;
-            mount_path: string;
-            mount_type: string;
-            name: string;
-        };
         SysGroupInfo: {
             alias: components["schemas"]["SysGroupAlias"];
             creation_time: string;
             id: string;
             last_update_time: string;
             member_entity_ids: string[] | null;
-            member_group_ids: string[];
+            member_group_ids: string[] | null;
             metadata: {
                 [key: string]: string;
             } | null;
             modify_index: number;
             name: string;
             namespace_id: string;
-            parent_group_ids: string[];
+            parent_group_ids: string[] | null;
             policies: string[];
             /** @enum {string} */
             type: "internal" | "external";
@@ -2402,6 +2431,14 @@ export interface components {
             by_namespace: components["schemas"]["SysLockedNamespace"][];
             total: number;
         };
+        SysLockoutTuning: {
+            /** @description Seconds. */
+            user_lockout_counter_reset_duration?: number;
+            user_lockout_disable?: boolean;
+            /** @description Seconds. */
+            user_lockout_duration?: number;
+            user_lockout_threshold?: number;
+        };
         SysMountConfig: {
             allowed_response_headers?: string[];
             audit_non_hmac_request_keys?: string[];
@@ -2416,6 +2453,8 @@ export interface components {
             passthrough_request_headers?: string[];
             /** @description Of an auth method. */
             token_type?: string;
+            trim_request_trailing_slashes?: boolean;
+            user_lockout_config?: components["schemas"]["SysLockoutTuning"];
         };
         SysMountInfo: {
             accessor: string;
@@ -2451,6 +2490,7 @@ export interface components {
             };
             passthrough_request_headers?: string[];
             token_type?: string;
+            trim_request_trailing_slashes?: boolean;
             /** @description Seconds. */
             user_lockout_counter_reset_duration?: number;
             user_lockout_disable?: boolean;
@@ -2505,6 +2545,9 @@ export interface components {
             name: string;
             type: string;
             version: string;
+        };
+        SysPluginPins: {
+            pinned_versions: string[];
         };
         SysPlugins: {
             auth: string[];
@@ -2597,6 +2640,7 @@ export interface components {
         };
         SysReplicationStatus: {
             dr: components["schemas"]["SysReplicationMode"];
+            mode: string;
             performance: components["schemas"]["SysReplicationMode"];
         };
         SysReported: {
@@ -2636,8 +2680,8 @@ export interface components {
         };
         SysRotateConfig: {
             enabled: boolean;
-            /** @description Seconds; 0: none. */
-            interval: number;
+            /** @description A duration such as "48h0m0s", or the number 0 for none. */
+            interval: unknown;
             max_operations: number;
         };
         SysSanitizedConfig: {
@@ -2793,7 +2837,7 @@ export interface components {
             /** @description The token, if the request had it. */
             id: string;
             identity_policies?: string[];
-            issue_time?: string;
+            issue_time: string;
             last_renewal?: string;
             /** @description Seconds since 1970. */
             last_renewal_time?: number;
@@ -2809,7 +2853,7 @@ export interface components {
             /** @description Seconds. */
             period?: number;
             policies: string[];
-            renewable?: boolean;
+            renewable: boolean;
             role?: string;
             /** @description Seconds left. */
             ttl: number;
@@ -3020,6 +3064,8 @@ export interface components {
             key_version?: number;
             plaintext?: string;
             /** Format: byte */
+            public_key?: string;
+            /** Format: byte */
             publickey?: string;
             reference?: string;
             signature?: string;
@@ -3056,6 +3102,9 @@ export interface components {
             "auth/approle/role/{role_name}": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     bind_secret_id?: boolean;
                     bound_cidr_list?: string[];
                     local_secret_ids?: boolean;
@@ -3215,6 +3264,9 @@ export interface components {
             "auth/cert/certs/{name}": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     allowed_common_names?: string[];
                     allowed_dns_sans?: string[];
                     allowed_email_sans?: string[];
@@ -3342,6 +3394,9 @@ export interface components {
             "auth/jwt/role/{name}": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     allowed_redirect_uris?: string[];
                     bound_audiences?: string[];
                     bound_cidrs?: string[];
@@ -3411,6 +3466,9 @@ export interface components {
             "auth/kubernetes/role/{name}": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     /** @enum {string} */
                     alias_name_source?: "serviceaccount_uid" | "serviceaccount_name";
                     audience?: string;
@@ -3438,6 +3496,9 @@ export interface components {
             "auth/ldap/config": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     anonymous_group_search?: boolean;
                     binddn?: string;
                     bindpass?: string;
@@ -3586,6 +3647,9 @@ export interface components {
             "auth/oidc/role/{name}": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     allowed_redirect_uris?: string[];
                     bound_audiences?: string[];
                     bound_cidrs?: string[];
@@ -3810,6 +3874,9 @@ export interface components {
             "auth/userpass/users/{username}": {
                 answers: null;
                 takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
                     bound_cidrs?: string[];
                     max_ttl?: string;
                     password?: string;
@@ -3872,6 +3939,12 @@ export interface components {
                     verify_connection?: boolean;
                 };
             };
+            "database/reload/{plugin_name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["DatabaseReloaded"];
+                };
+                takes: Record<string, never>;
+            };
             "database/reset/{name}": {
                 answers: null;
                 takes: Record<string, never>;
@@ -3925,7 +3998,9 @@ export interface components {
                         [key: string]: unknown;
                     };
                     entity_id?: string;
+                    external_id?: string;
                     id?: string;
+                    issuer?: string;
                     mount_accessor?: string;
                     name?: string;
                 };
@@ -3940,6 +4015,8 @@ export interface components {
                         [key: string]: unknown;
                     };
                     entity_id?: string;
+                    external_id?: string;
+                    issuer?: string;
                     mount_accessor?: string;
                     name?: string;
                 };
@@ -3950,6 +4027,7 @@ export interface components {
                 }) | null;
                 takes: {
                     disabled?: boolean;
+                    external_id?: string;
                     id?: string;
                     metadata?: {
                         [key: string]: unknown;
@@ -3968,7 +4046,9 @@ export interface components {
                         [key: string]: unknown;
                     };
                     entity_id?: string;
+                    external_id?: string;
                     id?: string;
+                    issuer?: string;
                     mount_accessor?: string;
                     name?: string;
                 };
@@ -3983,6 +4063,8 @@ export interface components {
                         [key: string]: unknown;
                     };
                     entity_id?: string;
+                    external_id?: string;
+                    issuer?: string;
                     mount_accessor?: string;
                     name?: string;
                 };
@@ -3999,6 +4081,7 @@ export interface components {
                 }) | null;
                 takes: {
                     disabled?: boolean;
+                    external_id?: string;
                     metadata?: {
                         [key: string]: unknown;
                     };
@@ -4021,6 +4104,7 @@ export interface components {
                 }) | null;
                 takes: {
                     disabled?: boolean;
+                    external_id?: string;
                     id?: string;
                     metadata?: {
                         [key: string]: unknown;
@@ -4375,7 +4459,9 @@ export interface components {
                         [key: string]: unknown;
                     };
                     entity_id?: string;
+                    external_id?: string;
                     id?: string;
+                    issuer?: string;
                     metadata?: {
                         [key: string]: unknown;
                     };
@@ -4393,6 +4479,8 @@ export interface components {
                         [key: string]: unknown;
                     };
                     entity_id?: string;
+                    external_id?: string;
+                    issuer?: string;
                     metadata?: {
                         [key: string]: unknown;
                     };
@@ -4443,6 +4531,7 @@ export interface components {
                         [key: string]: unknown;
                     };
                     delete_version_after?: string;
+                    exclude_deleted?: boolean;
                     limit?: number;
                     max_versions?: number;
                 };
@@ -4501,6 +4590,8 @@ export interface components {
                     interval_duration?: string;
                     issuer_safety_buffer?: string;
                     maintain_stored_certificate_counts?: boolean;
+                    max_startup_backoff_duration?: string;
+                    min_startup_backoff_duration?: string;
                     pause_duration?: string;
                     publish_stored_certificate_count_metrics?: boolean;
                     revocation_queue_safety_buffer?: string;
@@ -5030,6 +5121,8 @@ export interface components {
                     key_name?: string;
                     /** @enum {string} */
                     key_type?: "rsa" | "ec" | "ed25519";
+                    managed_key_id?: string;
+                    managed_key_name?: string;
                     private_key_format?: string;
                 };
             };
@@ -5043,6 +5136,8 @@ export interface components {
                     key_name?: string;
                     /** @enum {string} */
                     key_type?: "rsa" | "ec" | "ed25519";
+                    managed_key_id?: string;
+                    managed_key_name?: string;
                     private_key_format?: string;
                 };
             };
@@ -5056,6 +5151,8 @@ export interface components {
                     key_name?: string;
                     /** @enum {string} */
                     key_type?: "rsa" | "ec" | "ed25519";
+                    managed_key_id?: string;
+                    managed_key_name?: string;
                     private_key_format?: string;
                 };
             };
@@ -5069,6 +5166,8 @@ export interface components {
                     key_name?: string;
                     /** @enum {string} */
                     key_type?: "rsa" | "ec" | "ed25519";
+                    managed_key_id?: string;
+                    managed_key_name?: string;
                     private_key_format?: string;
                 };
             };
@@ -5111,7 +5210,7 @@ export interface components {
                         allow_glob_domains: boolean;
                         /** @description IP addresses are allowed. */
                         allow_ip_sans: boolean;
-                        /** @description localhost and localdomain are allowed. */
+                        /** @description localhost and localdomain are allowed; with allow_subdomains also names below localhost. */
                         allow_localhost: boolean;
                         /** @description Names may be below an allowed domain, wildcards included. */
                         allow_subdomains: boolean;
@@ -5175,8 +5274,8 @@ export interface components {
                         organization: string[];
                         /** @description Organizational units in the subject. */
                         ou: string[];
-                        /** @description OIDs of certificate policies. */
-                        policy_identifiers: string[];
+                        /** @description Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice. */
+                        policy_identifiers: unknown;
                         /** @description Postal codes in the subject. */
                         postal_code: string[];
                         /** @description Provinces in the subject. */
@@ -5240,7 +5339,7 @@ export interface components {
                     not_before_duration?: string;
                     organization?: string[];
                     ou?: string[];
-                    policy_identifiers?: string[];
+                    policy_identifiers?: unknown;
                     postal_code?: string[];
                     province?: string[];
                     require_cn?: boolean;
@@ -5696,6 +5795,7 @@ export interface components {
                     plugin_version?: string;
                     seal_wrap?: boolean;
                     token_type?: string;
+                    trim_request_trailing_slashes?: boolean;
                     type?: string;
                     user_lockout_config?: {
                         [key: string]: unknown;
@@ -5941,6 +6041,7 @@ export interface components {
                     plugin_version?: string;
                     seal_wrap?: boolean;
                     token_type?: string;
+                    trim_request_trailing_slashes?: boolean;
                     type?: string;
                     user_lockout_config?: {
                         [key: string]: unknown;
@@ -6783,8 +6884,10 @@ export type AutopilotServer = components['schemas']['AutopilotServer'];
 export type AutopilotState = components['schemas']['AutopilotState'];
 export type ConsumerResource = components['schemas']['ConsumerResource'];
 export type DatabaseConnection = components['schemas']['DatabaseConnection'];
+export type DatabaseCredentialConfig = components['schemas']['DatabaseCredentialConfig'];
 export type DatabaseCredentials = components['schemas']['DatabaseCredentials'];
 export type DatabaseDetails = components['schemas']['DatabaseDetails'];
+export type DatabaseReloaded = components['schemas']['DatabaseReloaded'];
 export type DatabaseRole = components['schemas']['DatabaseRole'];
 export type DatabaseStaticCredentials = components['schemas']['DatabaseStaticCredentials'];
 export type DatabaseStaticRole = components['schemas']['DatabaseStaticRole'];
@@ -6821,7 +6924,6 @@ export type NamedPkiKeyListed = components['schemas']['NamedPkiKeyListed'];
 export type NamedSshRoleListed = components['schemas']['NamedSshRoleListed'];
 export type NamedSysEntityAliasListed = components['schemas']['NamedSysEntityAliasListed'];
 export type NamedSysEntityListed = components['schemas']['NamedSysEntityListed'];
-export type NamedSysGroupAliasListed = components['schemas']['NamedSysGroupAliasListed'];
 export type NamedSysGroupListed = components['schemas']['NamedSysGroupListed'];
 export type NamedSysInstalledVersion = components['schemas']['NamedSysInstalledVersion'];
 export type NamedSysNamespaceInfo = components['schemas']['NamedSysNamespaceInfo'];
@@ -6911,7 +7013,6 @@ export type SysFounded = components['schemas']['SysFounded'];
 export type SysGeneratedPassword = components['schemas']['SysGeneratedPassword'];
 export type SysGrantedHere = components['schemas']['SysGrantedHere'];
 export type SysGroupAlias = components['schemas']['SysGroupAlias'];
-export type SysGroupAliasListed = components['schemas']['SysGroupAliasListed'];
 export type SysGroupInfo = components['schemas']['SysGroupInfo'];
 export type SysGroupListed = components['schemas']['SysGroupListed'];
 export type SysGroupMade = components['schemas']['SysGroupMade'];
@@ -6931,6 +7032,7 @@ export type SysLeaseInfo = components['schemas']['SysLeaseInfo'];
 export type SysLockedMount = components['schemas']['SysLockedMount'];
 export type SysLockedNamespace = components['schemas']['SysLockedNamespace'];
 export type SysLockedUsers = components['schemas']['SysLockedUsers'];
+export type SysLockoutTuning = components['schemas']['SysLockoutTuning'];
 export type SysMountConfig = components['schemas']['SysMountConfig'];
 export type SysMountInfo = components['schemas']['SysMountInfo'];
 export type SysMountTuning = components['schemas']['SysMountTuning'];
@@ -6944,6 +7046,7 @@ export type SysPasswordPolicyText = components['schemas']['SysPasswordPolicyText
 export type SysPlainToken = components['schemas']['SysPlainToken'];
 export type SysPlugin = components['schemas']['SysPlugin'];
 export type SysPluginInfo = components['schemas']['SysPluginInfo'];
+export type SysPluginPins = components['schemas']['SysPluginPins'];
 export type SysPlugins = components['schemas']['SysPlugins'];
 export type SysPolicyNames = components['schemas']['SysPolicyNames'];
 export type SysPolicyRules = components['schemas']['SysPolicyRules'];

@@ -1,0 +1,21 @@
+package render
+
+import (
+	"strings"
+	"testing"
+	"text/template"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// Earlier releases gave templates these fields, which Consul Template's type lacks.
+func TestTemplatesSeeEveryFieldOfAResponse(t *testing.T) {
+	secret := &api.Secret{
+		MountType: "kv", Auth: &api.SecretAuth{TokenPolicies: []string{"app"}}, WrapInfo: &api.SecretWrapInfo{CreationPath: "secret/a"},
+	}
+	var out strings.Builder
+	fields := template.Must(template.New("").Parse("{{ .MountType }} {{ .Auth.TokenPolicies }} {{ .WrapInfo.CreationPath }}"))
+	if err := fields.Execute(&out, templateValue(secret)); err != nil || out.String() != "kv [app] secret/a" {
+		t.Errorf("rendered %q: %v", out.String(), err)
+	}
+}
