@@ -154,6 +154,8 @@ func maskedForm(value any) any {
 func (m merger) mergeTexts(texts []text) string {
 	first := texts[0]
 	switch {
+	case first.masked == thisHost && !m.words[first.raw]:
+		return thisHost
 	case m.isProse(first):
 		return anyString
 	case sameBy(texts, func(t text) string { return t.raw }):

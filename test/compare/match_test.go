@@ -28,7 +28,7 @@ func (d difference) String() string {
 	return fmt.Sprintf("%s: ours %.200s, Vault %.200s", d.path, encodeJSON(d.got), encodeJSON(d.want))
 }
 
-// differences compares a result with its expectation. Keys that only we have do not count, nor does wording.
+// differences compares a result with its expectation. Wording does not count, nor do most keys that only we have.
 func (e expectation) differences(got result) []difference {
 	var found []difference
 	sameStatus, bothFailed := slices.Contains(e.Status, got.status), e.HasErrors && got.hasErrors
@@ -106,23 +106,34 @@ func isEmpty(value any) bool {
 	return value == nil || isList && len(list) == 0 || isObject && len(object) == 0
 }
 
+var (
+	// closedObjects hold users' data or a certificate's claims, so an extra key is a difference.
+	closedObjects = regexp.MustCompile(`!$|^data\.(data|custom_metadata|versions|keys|key_info|subkeys)$`)
+	// secretKeys must never be an extra key with a value.
+	secretKeys = regexp.MustCompile(`^(password|password_hash|bindpass|private_key|secret_id|plaintext|token_reviewer_jwt|\w*client_secret|\w+_tls_key)$`)
+)
+
 func (m matcher) matchObject(path string, want, got map[string]any) []difference {
 	var found []difference
+	extra := maps.Clone(got)
 	for _, key := range slices.Sorted(maps.Keys(want)) {
-		value, ok := got[key]
+		ours := key
 		for other := range got {
-			if !ok && anonymous(other) == key {
-				value, ok = got[other], true
+			if _, ok := got[key]; !ok && (anonymous(other) == key || other == thisHost && isHostname(key)) {
+				ours = other
 			}
 		}
+		value, ok := got[ours]
 		if !ok {
 			value = absent{}
 		}
+		delete(extra, ours)
 		found = append(found, m.match(join(path, key), want[key], value)...)
 	}
-	for _, key := range slices.Sorted(maps.Keys(got)) {
-		if _, ok := want[key]; !ok && strings.HasSuffix(path, "!") {
-			found = append(found, difference{join(path, key), got[key], absent{}})
+	for _, key := range slices.Sorted(maps.Keys(extra)) {
+		value, _ := extra[key].(text)
+		if closedObjects.MatchString(path) || secretKeys.MatchString(key) && value.raw != "" {
+			found = append(found, difference{join(path, key), extra[key], absent{}})
 		}
 	}
 	return found

@@ -65,12 +65,20 @@ var variableName = regexp.MustCompile(` \$\w+>`)
 // anonymous removes the names of variables from a masked string.
 func anonymous(masked string) string { return variableName.ReplaceAllString(masked, ">") }
 
+// thisHost masks the machine's name, which a recording must not contain.
+const thisHost = "$HOSTNAME"
+
+func isHostname(s string) bool {
+	host, err := os.Hostname()
+	return err == nil && s == host
+}
+
 func (v *variables) newText(raw string) text {
 	for _, place := range v.places {
 		raw = strings.ReplaceAll(raw, place[0], place[1])
 	}
-	if host, err := os.Hostname(); err == nil && raw == host && host != "localhost" {
-		raw = "$HOSTNAME"
+	if isHostname(raw) {
+		return text{raw: raw, masked: thisHost}
 	}
 	masked := raw
 	for _, part := range randomParts {

@@ -13,6 +13,8 @@ func TestDifferencesAreFound(t *testing.T) {
 	in := func(d time.Duration) string { return `"` + time.Now().Add(d).UTC().Format(time.RFC3339) + `"` }
 	for _, c := range []struct{ name, first, second, ours, want string }{
 		{"same", `{"a":[1,"x",true]}`, "", `{"a":[1,"x",true],"extra":1}`, ""},
+		{"extra key in a secret", `{"data":{"data":{}}}`, "", `{"data":{"data":{"a":1}}}`, "data.data.a"},
+		{"leaked password", `{"data":{"a":1}}`, "", `{"data":{"a":1,"password":"x"}}`, "data.password"},
 		{"missing field", `{"a":{"b":null}}`, "", `{"a":{}}`, "a.b"},
 		{"value", `{"a":"x"}`, "", `{"a":"x\n"}`, "a"},
 		{"type", `{"a":1}`, "", `{"a":"1"}`, "a"},

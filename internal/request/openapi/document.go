@@ -132,6 +132,9 @@ func pathParameters(at Place, path string, fields []engine.Field) []schema.Objec
 func (d *Document) operation(item schema.Object, at Place, path string, r *engine.Route, op engine.Operation, body []engine.Field) {
 	method := map[engine.Operation]string{engine.Read: "get", engine.List: "get", engine.Scan: "get", engine.Update: "post", engine.Patch: "patch", engine.Delete: "delete"}[op]
 	if have, ok := item[method].(schema.Object); ok { // reads, lists and scans
+		if answer, _ := r.Answer(op); answer == (engine.Never{}) {
+			return // a list that is always refused must not hide the read's response
+		}
 		params, _ := have["parameters"].([]schema.Object)
 		for _, p := range params { // of a list that may be a scan too, neither flag must be set
 			if p["in"] == "query" && p["name"] == string(engine.List) {

@@ -1469,6 +1469,9 @@ export interface components {
             "kv-v2/config": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["KvSettings"];
             };
+            "kv-v2/data/{path}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["KvSecret"];
+            };
             "kv-v2/metadata/{path}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["KvMetadata"];
             };
