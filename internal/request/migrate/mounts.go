@@ -38,8 +38,6 @@ func (r *run) place(ctx context.Context, in *realm, m *oldMount) error {
 	default:
 		if err := in.table.Add(e); err != nil {
 			m.lost = "not imported: " + err.Error()
-		} else if m.Config.TrimSlashes {
-			r.report.Lose(at, "trim_request_trailing_slashes is not imported: clients must write to paths without a trailing slash")
 		}
 	}
 	if m.lost != "" {

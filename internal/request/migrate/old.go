@@ -85,8 +85,7 @@ type oldConfig struct {
 		Reset     time.Duration `json:"lockout_counter_reset"`
 		Disable   bool          `json:"disable_lockout"`
 	} `json:"user_lockout_config"`
-	PluginName  string `json:"plugin_name"` // the real type of a mount of the type "plugin"
-	TrimSlashes bool   `json:"trim_request_trailing_slashes"`
+	PluginName string `json:"plugin_name"` // the real type of a mount of the type "plugin"
 
 	unknown []string // the settings that this server does not know, and that may be restrictions
 }

@@ -14,10 +14,7 @@ test('what the server refuses stands at its field, in the words of the label', (
   expect(of('missing password: give password or db_name')).toEqual(['password', 'Password is required: give password or “DB name”.'])
   expect(of('missing required field: db_name')).toEqual(['db_name', 'DB name is required.'])
   expect(of('rate must be a number')).toEqual(['rate', 'Rate must be a number.'])
-  expect(of('invalid value for field "token_ttl": it must be a duration')).toEqual([
-    'token_ttl',
-    'Token TTL: it must be a duration.',
-  ])
+  expect(of('invalid value for field "token_ttl": it must be a duration')).toEqual(['token_ttl', 'Token TTL: it must be a duration.'])
   expect(of('token_ttl must not be longer than token_max_ttl')).toEqual(['token_ttl', 'Token TTL must not be longer than “Token max TTL”.'])
   expect(of('the database refuses the password; set token_ttl or db_name')).toBeUndefined()
   expect(of('the password policy "x" is not there')).toBeUndefined()
