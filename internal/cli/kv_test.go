@@ -32,7 +32,7 @@ func kvAnswers(answers map[string]answer) map[string]answer {
 		"GET sys/internal/ui/mounts/secret":           ok(mountV2),
 		"GET sys/internal/ui/mounts/old/app":          ok(mountV1),
 		"GET sys/internal/ui/mounts/old":              ok(mountV1),
-		"GET sys/internal/ui/mounts/forbidden/secret": {403, `{"errors":["preflight capability check returned 403, please ensure client's policies grant access to path \"forbidden/secret/\""]}`},
+		"GET sys/internal/ui/mounts/forbidden/secret": {403, `{"errors":["preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at \"forbidden/secret/\""]}`},
 	}
 	maps.Copy(all, answers)
 	return all
@@ -137,7 +137,7 @@ warnings: null
 		answers: kvAnswers(nil),
 		code:    2,
 		stderr: "Error making API request.\n\nURL: GET {url}/v1/sys/internal/ui/mounts/forbidden/secret\nCode: 403. Errors:\n\n" +
-			"* preflight capability check returned 403, please ensure client's policies grant access to path \"forbidden/secret/\"\n",
+			"* preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at \"forbidden/secret/\"\n",
 	}, {
 		name:    "kv get without permission",
 		args:    []string{"kv", "get", "secret/app"},

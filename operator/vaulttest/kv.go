@@ -88,7 +88,7 @@ func (k *KV) describeMount(w http.ResponseWriter, bearer *token, path string) {
 	mount, version := k.mountOf(path)
 	known := mount != "" && slices.ContainsFunc(bearer.role.Paths, func(p string) bool { return strings.HasPrefix(p, mount) })
 	if !known {
-		refuse(w, http.StatusForbidden, fmt.Sprintf("preflight capability check returned 403, please ensure client's policies grant access to path %q", path+"/"))
+		refuse(w, http.StatusForbidden, fmt.Sprintf("preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at %q", path+"/"))
 		return
 	}
 	answer(w, http.StatusOK, map[string]any{"data": map[string]any{

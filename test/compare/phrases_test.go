@@ -63,6 +63,7 @@ var unrecordedPhrases = []struct{ text, client, file string }{
 	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "engine/ssh/authority.go"},
 	{"Recovery Key", initShell, "internal/cli/operator_init.go"},
 	{"local node not active", "setup scripts, which retry until a leader is elected", "internal/server/httpapi/forward.go"},
+	{"preflight capability check returned 403", "none that we know. People search for these words", "internal/request/sys/ui.go"},
 	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/node/snapshots.go"},
 }
 

@@ -209,7 +209,7 @@ destroyed        false
 URL: GET {addr}/v1/sys/internal/ui/mounts/secret/folder/x
 Code: 403. Errors:
 
-* preflight capability check returned 403, please ensure client's policies grant access to path "secret/folder/x/"
+* preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at "secret/folder/x/"
 `},
 		{run: "vault no-such-command", code: 127, stderr: "{any}Unknown command: vault no-such-command{rest}"},
 		{run: "vault kv get", code: 1, stderr: "An argument is missing. Usage: vault kv get [options] KEY\n"},

@@ -54,7 +54,7 @@ type Config struct {
 	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that audit shows in plain."`
 	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty" help:"Request headers given to the engine."`
 	AllowedResponseHeaders    []string `json:"allowed_response_headers,omitempty" help:"Response headers the engine may set."`
-	TrimTrailingSlashes       bool     `json:"trim_request_trailing_slashes,omitempty" help:"Ignore a slash at the end of a write's path."`
+	TrimTrailingSlashes       bool     `json:"trim_request_trailing_slashes,omitempty" help:"Ignore a trailing slash in write requests."`
 
 	UserLockout *UserLockout `json:"user_lockout,omitempty" param:"-"` // of an auth method
 }

@@ -116,7 +116,7 @@ func readUIMount(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 		m, _, ok = p.Routing.Find(rest)
 	}
 	if !ok || !c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path) { // the same answer for both: mounts are not told to strangers
-		return nil, engine.Errorf(engine.Denied, "preflight capability check returned 403, please ensure client's policies grant access to path %q", strings.TrimSuffix(path, "/")+"/")
+		return nil, engine.Errorf(engine.Denied, "preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at %q", strings.TrimSuffix(path, "/")+"/")
 	}
 	out := describe(m)
 	out["path"] = below + m.Entry.Path

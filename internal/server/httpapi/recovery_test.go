@@ -124,7 +124,7 @@ func TestRestoreWithAutoSeal(t *testing.T) {
 	for _, p := range peers {
 		p.want(200, `"v":1`, "GET", "secret/data/k", root, "")
 	}
-	peers[1].restore(400, "different autoseal key", "snapshot", root, foreign)
+	peers[1].restore(400, "did not sign the snapshot", "snapshot", root, foreign)
 	peers[1].restore(200, "unseal them with the keys", "snapshot-force", root, foreign)
 	eventually(t, "every node to serve the other cluster's data", func() bool {
 		for _, p := range peers {
