@@ -49,9 +49,9 @@ type Field struct {
 	Zero string
 }
 
-// IsZeroWord reports whether the JSON value raw is f.Zero.
+// IsZeroWord reports whether the JSON value raw is f.Zero. Vault's CLI sends "system" as "-1s" when it enables a mount.
 func (f Field) IsZeroWord(raw json.RawMessage) bool {
-	return f.Zero != "" && len(raw) > 0 && textOf(raw) == f.Zero
+	return f.Zero != "" && len(raw) > 0 && (textOf(raw) == f.Zero || f.Zero == "system" && textOf(raw) == "-1s")
 }
 
 // Data holds a request's parameters in their Go forms: string, int64, bool,

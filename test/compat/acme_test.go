@@ -30,7 +30,7 @@ func TestACMEGuide(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(s.home, ".vault-token"), []byte("root"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, stderr, code := s.shell(t, "set -e\nexec 2>&1\n"+blocks[0][1]); code != 0 || strings.Contains(out, "WARNING") {
+	if out, stderr, code := s.shell(t, "set -e\nexec 2>&1\n"+blocks[0][1]); code != 0 || strings.Count(out, "  * ") != 1 || !strings.Contains(out, "own loopback") {
 		t.Fatalf("code %d\n%s\n%s", code, out, stderr)
 	}
 	key := func() crypto.Signer {

@@ -96,7 +96,7 @@ func TestRekeyPGP(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = sys.RekeyRetrieveBackup()
-	refused(t, err, 404, "no backed-up keys")
+	refused(t, err, 400, "no backed-up keys")
 	if err := sys.Seal(); err != nil {
 		t.Fatal(err)
 	}
