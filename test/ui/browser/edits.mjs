@@ -4,7 +4,7 @@ import { api, both, check, enter, equal, keys, setting } from './lib.mjs'
 import { each, field, openForm, submit, withRecords } from './records.mjs'
 
 async function stored(path) {
-  const { last_update_time, updated_time, ...fields } = (await api('GET', path)).data
+  const { last_update_time, updated_time, modify_index, ...fields } = (await api('GET', path)).data
   return fields
 }
 
