@@ -158,6 +158,20 @@ func (t task) respond(ctx context.Context, do func(*item) (result, error)) (*eng
 	return t.response(results), nil
 }
 
+// respondValidity is respond for verifications. An item that fails says valid=false beside its error.
+func (t task) respondValidity(ctx context.Context, do func(*item) (result, error)) (*engine.Response, error) {
+	results, _, err := t.run(ctx, do)
+	if err != nil {
+		return nil, err
+	}
+	for i := range results {
+		if results[i].Valid == nil {
+			results[i].Valid = new(bool)
+		}
+	}
+	return t.response(results), nil
+}
+
 func (t task) response(results []result) *engine.Response {
 	if !t.batch {
 		return &engine.Response{Data: &results[0]}

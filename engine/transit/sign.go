@@ -119,7 +119,7 @@ func (h *signing) verify(ctx context.Context, req *engine.Request) (*engine.Resp
 	if err != nil {
 		return nil, err
 	}
-	return t.respond(ctx, func(it *item) (result, error) {
+	return t.respondValidity(ctx, func(it *item) (result, error) {
 		input, err := it.input("missing input")
 		if err != nil {
 			return result{}, err
@@ -191,7 +191,7 @@ func (h *signing) verifyMACs(ctx context.Context, req *engine.Request, t task, k
 	if err != nil {
 		return nil, err
 	}
-	return t.respond(ctx, func(it *item) (result, error) {
+	return t.respondValidity(ctx, func(it *item) (result, error) {
 		input, err := it.input("missing input")
 		if err != nil {
 			return result{}, err

@@ -186,6 +186,11 @@ func (r *release) compare(t *testing.T, args []string, want string) {
 func lost(had, has any, at string) string {
 	object, ok := had.(map[string]any)
 	if !ok {
+		// Releases returned [] for a group without member or parent groups. Vault returns null, and so do we.
+		corrected := at == "/data/member_group_ids" || at == "/data/parent_group_ids"
+		if corrected && has == nil {
+			has = []any{}
+		}
 		if !reflect.DeepEqual(had, has) {
 			return at
 		}

@@ -51,8 +51,8 @@ type groupInfo struct {
 	Metadata        map[string]string `json:"metadata" api:"null"`
 	Alias           groupAlias        `json:"alias"`
 	MemberEntityIDs []string          `json:"member_entity_ids" api:"null"`
-	MemberGroupIDs  []string          `json:"member_group_ids"`
-	ParentGroupIDs  []string          `json:"parent_group_ids"`
+	MemberGroupIDs  []string          `json:"member_group_ids" api:"null"`
+	ParentGroupIDs  []string          `json:"parent_group_ids" api:"null"`
 	ModifyIndex     int               `json:"modify_index"`
 	CreationTime    string            `json:"creation_time"`
 	LastUpdateTime  string            `json:"last_update_time"`

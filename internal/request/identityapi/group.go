@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/identity"
@@ -152,8 +151,8 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 	}
 	return &engine.Response{Data: map[string]any{
 		"alias": alias, "creation_time": instant(g.Created), "id": g.ID, "last_update_time": instant(g.Updated), "member_entity_ids": nullableList(members),
-		"member_group_ids": auth.Shown(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
-		"parent_group_ids": auth.Shown(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
+		"member_group_ids": nullableList(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
+		"parent_group_ids": nullableList(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
 	}}, nil
 }
 

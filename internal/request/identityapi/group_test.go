@@ -81,7 +81,7 @@ func TestGroupsHaveNoCircles(t *testing.T) {
 	s.Must(s.Root, engine.Update, "identity/group/name/c", `{"member_group_ids":[]}`)
 	s.Must(s.Root, engine.Update, "identity/group/name/a", `{"member_group_ids":["`+c+`"]}`)
 	s.Must(s.Root, engine.Delete, "identity/group/name/a", "")
-	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/b", "")); len(got["member_group_ids"].([]any)) != 0 {
+	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/b", "")); got["member_group_ids"] != nil {
 		t.Errorf("b keeps a deleted member: %v", got)
 	}
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/group/name/c", "")); got["parent_group_ids"] != nil {

@@ -2295,14 +2295,14 @@ export interface components {
             id: string;
             last_update_time: string;
             member_entity_ids: string[] | null;
-            member_group_ids: string[];
+            member_group_ids: string[] | null;
             metadata: {
                 [key: string]: string;
             } | null;
             modify_index: number;
             name: string;
             namespace_id: string;
-            parent_group_ids: string[];
+            parent_group_ids: string[] | null;
             policies: string[];
             /** @enum {string} */
             type: "internal" | "external";
