@@ -225,7 +225,7 @@ func TestLogin(t *testing.T) {
 	if g, err := f.login(id, ""); err != nil || g.Metadata["role_name"] != "r" || len(g.Metadata) != 1 {
 		t.Errorf("%+v, %v", g, err)
 	}
-	f.fails(engine.Update, "role/r/secret-id", nil, "bind_secret_id is not set")
+	f.fails(engine.Update, "role/r/secret-id", nil, "bind_secret_id=false")
 }
 
 // Lesson: an unknown role is answered as a wrong secret is, and both count as guesses.

@@ -43,7 +43,11 @@ func TestReadOfMissingIssuerIsWhatTerraformExpects(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
 	for _, path := range []string{"issuer/gone", "issuer/gone/pem", "issuer/gone/json", "issuer/gone/crl", "key/gone"} {
-		if _, err := call(m, "GET "+path, ""); err == nil || engine.KindOf(err) != engine.Internal || !strings.HasPrefix(err.Error(), "unable to find PKI ") {
+		want := "unable to find PKI issuer for reference"
+		if path == "key/gone" {
+			want = "no key has the name"
+		}
+		if _, err := call(m, "GET "+path, ""); err == nil || engine.KindOf(err) != engine.Internal || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}

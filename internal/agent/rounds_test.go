@@ -119,8 +119,9 @@ func TestDeletedSecretLeavesAList(t *testing.T) {
 				time.Sleep(time.Minute)
 				a.store.Wake("db/b")
 			})
-		if ran != "ab;a;" || server.reads["b"] != 2 {
-			t.Errorf("the command saw %q after %d reads of the deleted secret, want \"ab;a;\" after 2", ran, server.reads["b"])
+		// The list is read at the same time. If it returns first, the secret is not read again.
+		if ran != "ab;a;" || server.reads["b"] > 2 {
+			t.Errorf("the command saw %q after %d reads of the deleted secret, want \"ab;a;\" after at most 2", ran, server.reads["b"])
 		}
 	})
 }

@@ -113,7 +113,7 @@ func TestLessonConnectionStringsReadNoFiles(t *testing.T) {
 	}
 	s := settings("host=db user=u sslmode=prefer")
 	s.CA = "x"
-	for _, why := range []string{"no certificate in PEM", "tls_certificate and private_key must"} {
+	for _, why := range []string{"there is no PEM block", "tls_certificate and private_key must"} {
 		if _, err := Open(s); err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("%v, want %q", err, why)
 		}
