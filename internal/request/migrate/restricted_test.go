@@ -143,7 +143,7 @@ func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 		"has the same alias":       {{"logical/", ":\x03bob", ":\x03OFF"}},
 		"identity.Entitz":          {{"logical/", "identity.Entity", "identity.Entitz"}},
 		"tuned with only_mondays":  {{"core/auth", `"options":null`, `"config":{"only_mondays":true}`}},
-		"the group":                {policyRecord("groups", `path "kv/{{identity.groups.names.x.id}}" { capabilities = ["deny"] }`)},
+		"the group":                {policyRecord("groups", `path "kv/{{identity.groups.names.x.id}}" { capabilities = ["deny"] }`), {"logical/", "/org/outer", "\norg/outer"}},
 		"provider/default":         {{"logical/", `"allowed_client_ids":["*"],"scopes`, `"only_mondays":true,"allowed_client_ids":["*"],"scopes`}},
 	} {
 		c := restricted(t, patches...)
