@@ -30,7 +30,7 @@ const (
 	sizedStrings = "<string %d>"
 )
 
-// expect merges several runs of a scenario. What varies between them is random, so only its type and size count.
+// expect merges several runs of a scenario. A value that varies between them is random, so only its type and size count.
 func expect(s *scenario, runs [][]result) []expectation {
 	m := merger{words: map[string]bool{}}
 	for _, step := range s.steps {

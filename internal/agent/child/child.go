@@ -139,7 +139,7 @@ func (p *Process) exited() bool {
 }
 
 // Stop sends s, and waits until the process and all that it has started have exited. A program gets the signal first, so that
-// it can stop its own workers. What is left after the grace period is killed.
+// it can stop its own workers. Processes that still run after the grace period are killed.
 func (p *Process) Stop(s syscall.Signal) {
 	all := p.signalled
 	if !p.exited() || p.grouped {

@@ -34,7 +34,7 @@ type Config struct {
 	Listeners        []Listener
 	Token            string   // use_auto_auth_token: OwnToken, LentToken or ForcedToken; empty is the first
 	PrependNamespace bool     // the namespace of a request is relative to that of the vault block
-	Cache            bool     // remember what is lent by a lease
+	Cache            bool     // cache responses that have a lease
 	Persist          *Persist // nil: nothing is kept on disk
 	Telemetry        metrics.Options
 }

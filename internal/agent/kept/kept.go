@@ -41,7 +41,7 @@ type File struct {
 	before map[string]json.RawMessage // what the last agent left, as long as nobody has taken it
 	now    map[string]json.RawMessage
 	secret []byte // that the file is encrypted with
-	over   bool   // nothing is written: there is no path, or the content was handed over
+	over   bool   // nothing is written: there is no path, or another cache took over the content
 	opened time.Time
 }
 

@@ -43,7 +43,7 @@ type Result struct {
 	Findings []Finding
 }
 
-// Run performs the enabled checks on a mount. What the token may not read is a finding; any other failure is an error.
+// Run performs the enabled checks on a mount. A path that the token may not read is a finding; any other failure is an error.
 func (c Config) Run(ctx context.Context, client *api.Client, path string) ([]Result, error) {
 	m := &mount{client: client, path: path, responses: map[string]response{}}
 	if err := m.loadIssuers(ctx); err != nil {

@@ -24,7 +24,7 @@ const (
 	maxPacket      = 1400             // bytes, so that a datagram is not fragmented
 )
 
-// Push sends metrics to the configured sinks until ctx ends, and once more then. What a sink does not accept in time is dropped and reported to warn.
+// Push sends metrics to the configured sinks until ctx is done, and then flushes. It drops metrics that a sink does not accept in time, and reports that to warn.
 func (r *Registry) Push(ctx context.Context, warn func(error)) {
 	var sinks sync.WaitGroup
 	for _, sink := range r.options.Sinks {

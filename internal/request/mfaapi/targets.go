@@ -10,7 +10,7 @@ import (
 )
 
 // checkTargets refuses a type, group or entity that does not exist: after such a typo, logins would need no second factor.
-// What the enforcement had before may stay, so that deleting an entity does not block later updates.
+// Targets that the enforcement already had may stay, so that deleting an entity does not block later updates.
 func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
 	for _, list := range []struct {
 		name, advice string
