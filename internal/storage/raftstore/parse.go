@@ -34,11 +34,19 @@ var errStream = errors.New("raftstore: damaged state stream")
 // torn, altered or something else is an error, and what was visited before it
 // counts for nothing. visit may be nil; its error ends the reading.
 func CheckStream(r io.Reader, visit func(key string, size int) error) error {
+	if visit == nil {
+		return ScanStream(r, nil)
+	}
+	return ScanStream(r, func(key string, value []byte) error { return visit(key, len(value)) })
+}
+
+// ScanStream is CheckStream with the stored values. A value is valid only during the call.
+func ScanStream(r io.Reader, visit func(key string, value []byte) error) error {
 	p := newParser(func(key, stored []byte) error {
 		if visit == nil {
 			return nil
 		}
-		return visit(string(key), len(stored)-versionSize)
+		return visit(string(key), stored[versionSize:])
 	})
 	if _, err := io.Copy(p, r); err != nil {
 		return err

@@ -35,15 +35,23 @@ type Checked struct {
 // visit (nil for none) sees every key and its value's size in bytes, in order.
 // What is wrong with the file is an ErrDamaged.
 func Check(r io.Reader, visit func(key string, size int) error) (*Checked, error) {
+	if visit == nil {
+		return Scan(r, nil)
+	}
+	return Scan(r, func(key string, value []byte) error { return visit(key, len(value)) })
+}
+
+// Scan is Check with the stored values, which are still encrypted. A value is valid only during the call.
+func Scan(r io.Reader, visit func(key string, value []byte) error) (*Checked, error) {
 	a, err := open(r)
 	if err != nil {
 		return nil, err
 	}
 	sum := sha256.New()
 	var refused error // by visit: no fault of the file
-	err = raftstore.CheckStream(io.TeeReader(a.state(), sum), func(key string, size int) error {
+	err = raftstore.ScanStream(io.TeeReader(a.state(), sum), func(key string, value []byte) error {
 		if visit != nil {
-			refused = visit(key, size)
+			refused = visit(key, value)
 		}
 		return refused
 	})
