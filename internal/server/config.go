@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/declare"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
@@ -41,6 +42,7 @@ type Config struct {
 	PIDFile     string // empty: none
 
 	Declared     *declare.Plan        // nil: nothing
+	Restore      *restore.Source      // nil: none
 	Registration *ServiceRegistration // nil: none
 
 	MaxMemory       int64 // bytes that the node may take while clients send it all that they can; 0: httpapi.DefaultMemory
@@ -232,6 +234,7 @@ func (d *decoder) finish(c *Config) error {
 	if !c.DisableMlock {
 		d.Warnf("memory is not locked in this release, so keep it off the disk: turn swap off or encrypt it, and say so with disable_mlock = true")
 	}
+	d.warnOfRestore(c)
 	return d.advertise(c)
 }
 

@@ -40,6 +40,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"audit":                           settings.Labelled("file", func(kind string, body *settings.Block) error { return d.audit(c, kind, body) }),
 		"user_lockout":                    settings.Labelled("all", func(kind string, body *settings.Block) error { return d.userLockout(c, kind, body) }),
 		"initialize":                      settings.Labelled("name", func(name string, body *settings.Block) error { return d.initialize(c, name, body) }),
+		"restore":                         settings.Labelled("aws-s3", func(kind string, body *settings.Block) error { return d.restore(c, kind, body) }),
 		"audit_directories":               settings.Folders(&c.Audit.Folders),
 		"unsafe_allow_api_audit_creation": settings.Boolean(&c.Audit.AllowAPI),
 		"allow_audit_log_prefixing":       settings.Boolean(&c.Audit.AllowPrefix),

@@ -1,0 +1,78 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/settings"
+)
+
+// restore decodes restore "aws-s3" { … }. Unknown settings are errors: a misspelled "at" would restore another snapshot.
+func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
+	if kind != "aws-s3" {
+		return fmt.Errorf("%s: restore %q is not supported: use restore \"aws-s3\"", body.At, kind)
+	}
+	if c.Restore != nil {
+		return fmt.Errorf("%s: a second restore block: keep one", body.At)
+	}
+	s := new(restore.Source)
+	known := settings.Setters{
+		"url":              settings.Parsed(&s.URL, parseRestoreURL),
+		"endpoint":         settings.Text(&s.Endpoint),
+		"region":           settings.Text(&s.Region),
+		"force_path_style": settings.Boolean(&s.ForcePathStyle),
+		"ca_cert_file":     settings.Text(&s.CACertFile),
+		"at":               settings.Parsed(&s.At, parseRestoreTime),
+		"cluster_id":       settings.Text(&s.ClusterID),
+		"nodes":            settings.Count(&s.Nodes, 0, 1000),
+	}
+	for _, f := range body.Fields {
+		if _, ok := known[strings.ToLower(f.Name)]; !ok {
+			return f.Errorf("a restore block has only url, endpoint, region, force_path_style, ca_cert_file, at, cluster_id and nodes. " +
+				"Credentials come from the AWS_* variables or the pod's identity")
+		}
+	}
+	if err := d.Decode(body, known); err != nil {
+		return err
+	}
+	if s.URL == "" {
+		return fmt.Errorf("%s: restore: url is missing, such as s3://BUCKET/PREFIX", body.At)
+	}
+	c.Restore = s
+	return nil
+}
+
+func parseRestoreURL(text string) (string, error) {
+	if rest, ok := strings.CutPrefix(text, "s3://"); !ok || rest == "" || rest[0] == '/' {
+		return "", errors.New("must be s3://BUCKET/PREFIX")
+	}
+	return text, nil
+}
+
+func parseRestoreTime(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil || at.IsZero() {
+		return at, errors.New("must be a time in RFC 3339, such as 2026-03-01T12:00:00Z")
+	}
+	return at, nil
+}
+
+// warnOfRestore reports at every start what would block a restore on the day that it is needed.
+func (d *decoder) warnOfRestore(c *Config) {
+	joins := c.Storage.RetryJoin
+	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
+	switch {
+	case c.Restore == nil:
+	case discovers && c.Restore.Nodes == 0:
+		d.Warnf("the restore block cannot restore: auto_join does not tell how many nodes the cluster has. Set nodes in the block")
+	case !discovers && c.Restore.Nodes > max(len(joins), 1):
+		d.Warnf("the restore block cannot restore: it must ask %d nodes whether they have data, and retry_join names %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
+	}
+}
