@@ -203,6 +203,7 @@ func TestLoginUnreachable(t *testing.T) {
 		{"expired", expired.URL, expiredCA, "expired"},
 		{"expired, hint", expired.URL, expiredCA, "check kubernetes_ca_cert"},
 		{"another CA", other.URL, otherCA, "unknown authority; check kubernetes_ca_cert"},
+		{"another CA, after a restore", other.URL, otherCA, "on a new Kubernetes cluster, write the config again"},
 		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "check kubernetes_ca_cert, and that kubernetes_host is a name"},
 	} {
 		f, _ := ready(t, other, object{"kubernetes_host": c.host, "kubernetes_ca_cert": c.ca}, nil)

@@ -233,6 +233,9 @@ func unreachable(host string, err error) error {
 	if unknown || invalid || name {
 		hint = "check kubernetes_ca_cert, and that kubernetes_host is a name in the API server's certificate"
 	}
+	if unknown {
+		hint += ". After a restore on a new Kubernetes cluster, write the config again"
+	}
 	cause := err.Error()
 	if errors.Is(err, context.DeadlineExceeded) {
 		cause = "no answer in time"
