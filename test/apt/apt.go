@@ -25,14 +25,11 @@ func Install(name, answers string, there func() bool) error {
 		}
 		return fmt.Errorf("a test needs what Debian has in the package %s: install it (apt-get install %s), or its like", name, name)
 	}
-	lock, err := os.OpenFile(filepath.Join(os.TempDir(), "strongroom-apt.lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := acquire() // before anything is looked at: what is being installed is there only in part
 	if err != nil {
 		return err
 	}
-	defer lock.Close() // which ends the lock. It is taken before anything is looked at: what is being installed is there only in part
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return fmt.Errorf("wait for other tests that install packages: %w", err)
-	}
+	defer lock.Close()
 	for end := time.Now().Add(patience); !there(); {
 		cmd := exec.Command("sh", "-c", `printf '%s\n' "$2" | debconf-set-selections && apt-get update -q && apt-get install -qy --no-install-recommends "$1"`, "sh", name, answers)
 		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
@@ -52,4 +49,17 @@ func Install(name, answers string, there func() bool) error {
 // busy says whether apt-get, or debconf, has given up because another of them runs.
 func busy(out []byte) bool {
 	return bytes.Contains(out, []byte("Could not get lock")) || bytes.Contains(out, []byte("Unable to acquire the dpkg frontend lock")) || bytes.Contains(out, []byte("is locked by another process"))
+}
+
+// acquire waits for other tests that use apt. Closing the file releases the lock.
+func acquire() (*os.File, error) {
+	lock, err := os.OpenFile(filepath.Join(os.TempDir(), "strongroom-apt.lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		lock.Close()
+		return nil, fmt.Errorf("wait for other tests that install packages: %w", err)
+	}
+	return lock, nil
 }
