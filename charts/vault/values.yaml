@@ -295,6 +295,21 @@ server:
   # {{identity.entity.id}} stays as it is; secrets come from extraSecretEnvironmentVars or mounted files by eval_source. See docs/declarative.md.
   initialize: ""
 
+  # The bucket from which an empty cluster restores itself. Servers that have data ignore it. See docs/backup.md.
+  restore:
+    # s3://BUCKET/PREFIX; empty: no restore.
+    url: ""
+    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_ENDPOINT_URL and AWS_REGION. Schedules without their own
+    # credentials use it too. Empty: the pod's identity.
+    secretName: ""
+    # These take precedence over the Secret.
+    endpoint: ""
+    region: ""
+    # Restore the last snapshot before this time (RFC 3339), and not the newest.
+    at: ""
+    # Needed only if the prefix has snapshots of several clusters.
+    clusterId: ""
+
   # Requests and limits of the server's container. A request of 256Mi and 250m is a good start.
   resources: {}
 
@@ -717,7 +732,9 @@ serverTelemetry:
   prometheusRules:
     enabled: false
     selectors: {}
-    # Rules of one group.
+    # Alerts for missing, failing and stale snapshots. See docs/backup.md.
+    backupAlerts: true
+    # Your own rules, as one more group.
     rules: []
     # - alert: vault-sealed
     #   expr: vault_core_unsealed == 0

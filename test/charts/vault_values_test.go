@@ -32,6 +32,7 @@ func TestVaultValues(t *testing.T) {
 	testEachValue(t, vault, everything, map[string]string{
 		"server.route.":               "{global: {openshift: true}, server: {route: {enabled: true}}}",
 		"server.serviceCA.":           "{global: {openshift: true}, server: {serviceCA: {enabled: true}}}",
+		"server.restore.":             "{server: {restore: {url: 's3://z'}}}",
 		"server.tls.":                 "{server: {tls: {enabled: true}}}",
 		"server.tls.issuerRef.":       "{server: {tls: {enabled: true, source: certManager, issuerRef: {name: z}}}}",
 		"server.dev.devRootToken":     "{server: {dev: {enabled: true}, " + noPeers + "}}",

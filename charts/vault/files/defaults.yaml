@@ -307,6 +307,13 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
   resources: {}
+  restore:
+    at: ""
+    clusterId: ""
+    endpoint: ""
+    region: ""
+    secretName: ""
+    url: ""
   route:
     activeService: true
     annotations: {}
@@ -394,6 +401,7 @@ server:
   volumes: null
 serverTelemetry:
   prometheusRules:
+    backupAlerts: true
     enabled: false
     rules: []
     selectors: {}

@@ -11,6 +11,7 @@
   {{- fail "server.ha.enabled needs server.ha.raft.enabled=true: the servers keep their data themselves and replicate it by Raft, and use no storage elsewhere, such as Consul. Or write a whole configuration to server.ha.config" -}}
 {{- end -}}
 {{- include "vault.config.checks" . -}}
+{{- include "vault.restore.checks" . -}}
 {{- if and $server.tls.enabled (eq (include "vault.mode" .) "dev") -}}
   {{- fail "server.tls.enabled: development mode speaks plain HTTP. Use standalone mode (server.dev.enabled=false)" -}}
 {{- end -}}

@@ -45,6 +45,10 @@
     {{- $config = printf "%s\n\nseal \"peer\" {\n  token_path = %q\n  audience = %q\n}" $config "/var/run/secrets/peer/token" .audience -}}
   {{- end -}}
 {{- end -}}
+{{- if include "vault.restore.on" .root -}}
+  {{- if regexMatch "(?m)^[ \\t]*restore[ \\t]" $config }}{{ fail "server.restore.url is set, and the configuration has its own restore block. Remove one of them" }}{{ end -}}
+  {{- $config = printf "%s\n\n%s" $config (include "vault.restore.hcl" .root) -}}
+{{- end -}}
 {{- with .root.Values.server.initialize -}}
   {{- $config = printf "%s\n\n%s" $config (trim .) -}}
 {{- end -}}
@@ -71,6 +75,10 @@
   {{- if and .enabled (not (hasKey $config "seal")) -}}
     {{- $_ := set $config "seal" (dict "peer" (dict "token_path" "/var/run/secrets/peer/token" "audience" .audience)) -}}
   {{- end -}}
+{{- end -}}
+{{- if include "vault.restore.on" .root -}}
+  {{- if hasKey $config "restore" }}{{ fail "server.restore.url is set, and the configuration has its own \"restore\". Remove one of them" }}{{ end -}}
+  {{- $_ := set $config "restore" (dict "aws-s3" (include "vault.restore.settings" .root | fromJson)) -}}
 {{- end -}}
 {{- toJson $config -}}
 {{- end -}}

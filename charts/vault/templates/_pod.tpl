@@ -138,6 +138,7 @@ priorityClassName: {{ . }}
 - name: VAULT_CACERT
   value: /vault/tls/ca.crt
 {{- end }}
+{{- include "vault.restore.env" . }}
 {{- with $server.logLevel }}
 - name: VAULT_LOG_LEVEL
   value: {{ . | quote }}

@@ -4,6 +4,9 @@
 {{- $rules := print (include "vault.warnings.unsupported" .) (include "vault.warnings.mode" .) (include "vault.warnings.network" .) (include "vault.warnings.overridden" .) -}}
 {{- include "strongroom.values.ignored" (dict "rules" $rules "implicit" (include "vault.warnings.implicit" .) "open" $open "root" .) -}}
 {{- include "strongroom.image.warnings" (dict "images" (include "vault.images" .) "name" "strongroom" "root" .) -}}
+{{- if and (include "vault.restore.on" .) .Values.server.restore.at }}
+server.restore.at: remove it after the restore. Otherwise the next restore ignores all newer snapshots
+{{- end -}}
 {{- if and (include "vault.injector.offByDefault" .) (include "vault.externalAddr" .) (not (include "vault.csi.on" .)) (not .Values.csi.driver.enabled) }}
 injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set true to get one, or false
 {{- end -}}
@@ -52,9 +55,9 @@ injector.leaderElector: the injector's replicas need no leader
 {{- $mode := include "vault.mode" . -}}
 {{- $server := .Values.server -}}
 {{- if eq $mode "external" }}
-server.dev.enabled server.ha.enabled server.ingress.enabled server.route.enabled server.httproute.enabled server.networkPolicy.enabled server.initialize ui.enabled serverTelemetry global.serverTelemetry: this release has no server when global.externalVaultAddr is set
+server.dev.enabled server.ha.enabled server.ingress.enabled server.route.enabled server.httproute.enabled server.networkPolicy.enabled server.initialize server.restore ui.enabled serverTelemetry global.serverTelemetry: this release has no server when global.externalVaultAddr is set
 {{- else if eq $mode "dev" }}
-server.ha.enabled server.ha.raft server.ha.config server.standalone.config server.initialize server.dataStorage server.auditStorage server.affinity server.topologySpreadConstraints server.tolerations server.nodeSelector: server.dev.enabled is true
+server.ha.enabled server.ha.raft server.ha.config server.standalone.config server.initialize server.restore.url server.restore.at server.restore.clusterId server.dataStorage server.auditStorage server.affinity server.topologySpreadConstraints server.tolerations server.nodeSelector: server.dev.enabled is true
 {{- else if eq $mode "standalone" }}
 server.ha.replicas server.ha.raft server.ha.config server.ha.disruptionBudget.maxUnavailable ui.activeVaultPodOnly: server.ha.enabled is false
 {{- else if include "vault.raft" . }}
@@ -65,7 +68,7 @@ server.standalone.config server.ha.raft server.dataStorage: servers without serv
 {{- if not $server.serviceAccount.create }}
 server.serviceAccount.createSecret server.serviceAccount.annotations server.serviceAccount.extraLabels: server.serviceAccount.create is false
 {{- end }}
-{{- if not .Values.serverTelemetry.prometheusRules.rules }}
+{{- if not (or .Values.serverTelemetry.prometheusRules.rules (and .Values.serverTelemetry.prometheusRules.backupAlerts (ne $mode "dev"))) }}
 serverTelemetry.prometheusRules.enabled: serverTelemetry.prometheusRules.rules is empty
 {{- end }}
 {{- end -}}

@@ -1,13 +1,21 @@
 {{- include "vault.defaults" . -}}
 {{- $rules := .Values.serverTelemetry.prometheusRules }}
-{{- if and (include "vault.runs" .) $rules.enabled $rules.rules }}
+{{- $backup := and $rules.backupAlerts (ne (include "vault.mode" .) "dev") }}
+{{- if and (include "vault.runs" .) $rules.enabled (or $rules.rules $backup) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   {{- include "vault.metadata" (dict "name" (include "vault.fullname" .) "labels" ($rules.selectors | default (dict "release" "prometheus")) "root" .) | nindent 2 }}
 spec:
   groups:
-    - name: {{ include "vault.fullname" . }}
+    {{- with $rules.rules }}
+    - name: {{ include "vault.fullname" $ }}
       rules:
-        {{- toYaml $rules.rules | nindent 8 }}
+        {{- toYaml . | nindent 8 }}
+    {{- end }}
+    {{- if $backup }}
+    - name: {{ include "vault.fullname" . }}-backup
+      rules:
+        {{- include "vault.alerts.backup" . | nindent 8 }}
+    {{- end }}
 {{- end }}

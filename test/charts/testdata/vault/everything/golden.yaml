@@ -966,6 +966,31 @@ spec:
         - alert: vault-sealed
           expr: vault_core_unsealed == 0
           for: 5m
+    - name: vault-backup
+      rules:
+        - alert: StrongroomBackupMissing
+          expr: absent(vault_autosnapshots_last_success_age_seconds{namespace="vault",pod=~"vault-[0-9]+",storage_type!="local"})
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            summary: vault/vault writes no snapshots to a bucket
+            description: It has no schedule for a bucket, no active server, or no metrics. See docs/backup.md.
+        - alert: StrongroomBackupFailing
+          expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{namespace="vault",pod=~"vault-[0-9]+"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: The snapshots of vault/vault fail
+            description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
+        - alert: StrongroomBackupStale
+          expr: >-
+            max by (namespace, name) (vault_autosnapshots_last_success_age_seconds{namespace="vault",pod=~"vault-[0-9]+"})
+            > 2 * max by (namespace, name) (vault_autosnapshots_interval_seconds{namespace="vault",pod=~"vault-[0-9]+"})
+          for: 15m
+          labels: {severity: critical}
+          annotations:
+            summary: The last good snapshot of vault/vault is older than two intervals
+            description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
 ---
 # Source: vault/templates/prometheus-servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
