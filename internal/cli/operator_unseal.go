@@ -29,6 +29,7 @@ prompts for it, which keeps it out of the shell's history. "-" or a pipe reads i
 				}
 				opts := &api.UnsealOpts{Reset: reset, Migrate: migrate}
 				if !reset {
+					announceRestore(ctx, c, client)
 					if opts.Key, err = c.secretArg(ctx, 0, "Unseal Key"); err != nil {
 						return err
 					}
@@ -40,6 +41,19 @@ prompts for it, which keeps it out of the shell's history. "-" or a pipe reads i
 				return apiError("Error checking leader status", printStatus(ctx, c, client, &sealStatus{SealStatusResponse: *status}))
 			}
 		},
+	}
+}
+
+// announceRestore shows which snapshot a restored server has, before the prompt for the first key.
+func announceRestore(ctx context.Context, c *call, client *api.Client) {
+	if len(c.args) > 0 || c.ReadPassword == nil || c.options.nonInteractive {
+		return
+	}
+	retries := client.MaxRetries()
+	client.SetMaxRetries(0) // the unseal request reports an unreachable server
+	defer client.SetMaxRetries(retries)
+	if status, err := fetchStatus(ctx, client); err == nil && status.Restore != nil && status.Progress == 0 {
+		c.warnings(status.Warnings)
 	}
 }
 

@@ -61,17 +61,42 @@ func statusError(attempt string, err error) error {
 // sealStatus is the answer of `status`: that of sys/seal-status and of sys/leader in one.
 type sealStatus struct {
 	api.SealStatusResponse
-	Strongroom           string    `json:"strongroom_version,omitempty"`
-	VaultData            string    `json:"vault_data,omitempty"`
-	HAEnabled            bool      `json:"ha_enabled"`
-	IsSelf               bool      `json:"is_self,omitempty"`
-	ActiveTime           time.Time `json:"active_time"`
-	LeaderAddress        string    `json:"leader_address,omitempty"`
-	LeaderClusterAddress string    `json:"leader_cluster_address,omitempty"`
-	RaftCommittedIndex   uint64    `json:"raft_committed_index,omitempty"`
-	RaftAppliedIndex     uint64    `json:"raft_applied_index,omitempty"`
-	PerfStandby          bool      `json:"performance_standby,omitempty"`
-	LastWAL              uint64    `json:"last_wal,omitempty"`
+	Strongroom           string         `json:"strongroom_version,omitempty"`
+	VaultData            string         `json:"vault_data,omitempty"`
+	Restore              *restoreStatus `json:"restore,omitempty"`
+	HAEnabled            bool           `json:"ha_enabled"`
+	IsSelf               bool           `json:"is_self,omitempty"`
+	ActiveTime           time.Time      `json:"active_time"`
+	LeaderAddress        string         `json:"leader_address,omitempty"`
+	LeaderClusterAddress string         `json:"leader_cluster_address,omitempty"`
+	RaftCommittedIndex   uint64         `json:"raft_committed_index,omitempty"`
+	RaftAppliedIndex     uint64         `json:"raft_applied_index,omitempty"`
+	PerfStandby          bool           `json:"performance_standby,omitempty"`
+	LastWAL              uint64         `json:"last_wal,omitempty"`
+}
+
+// restoreStatus is how far the restore of an empty server is.
+type restoreStatus struct {
+	State    string `json:"state"`
+	Snapshot *struct {
+		ID          string    `json:"id"`
+		Created     time.Time `json:"created"`
+		ClusterID   string    `json:"cluster_id"`
+		ClusterName string    `json:"cluster_name"`
+		Source      string    `json:"source"`
+	} `json:"snapshot,omitempty"`
+}
+
+func (r *restoreStatus) rows() []string {
+	if r == nil {
+		return nil
+	}
+	rows := []string{row("Restore", r.State)}
+	if s := r.Snapshot; s != nil {
+		rows = append(rows, row("Snapshot Taken", s.Created.Format(time.RFC3339)), row("Snapshot Cluster Name", s.ClusterName),
+			row("Snapshot Cluster ID", s.ClusterID), row("Snapshot Source", s.Source))
+	}
+	return rows
 }
 
 // printStatus adds what sys/leader knows and prints both. A sealed or uninitialised server may not answer
@@ -115,6 +140,7 @@ func (s *sealStatus) table() string {
 	if s.VaultData != "" {
 		rows = append(rows, row("Vault Data", s.VaultData))
 	}
+	rows = append(rows, s.Restore.rows()...)
 	if s.Migration {
 		rows = append(rows, row("Seal Migration in Progress", s.Migration))
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -235,7 +236,7 @@ Next, run "vault login".
 }
 
 func TestOperatorUnseal(t *testing.T) {
-	answers := map[string]answer{"PUT sys/unseal": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)}
+	answers := map[string]answer{"GET sys/seal-status": ok(sealedStatus), "PUT sys/unseal": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)}
 	want := `PUT sys/unseal {"key":"share-1","reset":false,"migrate":false}`
 	typed, interrupted := "share-1\n", "^C"
 	for _, tc := range []struct {
@@ -268,11 +269,25 @@ func TestOperatorUnseal(t *testing.T) {
 			if tc.code == 0 && got.stdout != sealedTable {
 				t.Errorf("stdout\n%s\nwant\n%s", got.stdout, sealedTable)
 			}
-			lines := server.lines()
+			lines := slices.DeleteFunc(server.lines(), func(line string) bool { return line == "GET sys/seal-status" })
 			if sent := strings.Join(lines[:min(1, len(lines))], ""); sent != tc.sent {
 				t.Errorf("sent %s, want %s", sent, tc.sent)
 			}
 		})
+	}
+}
+
+func TestRestoredSnapshotIsShownBeforeTheFirstKey(t *testing.T) {
+	restored := `{"type":"shamir","initialized":true,"sealed":true,"t":3,"n":5,"warnings":["Restored from March."],"restore":{"state":"restored",` +
+		`"snapshot":{"id":"3-42-1","created":"2026-03-01T12:00:00Z","cluster_id":"id","cluster_name":"prod","source":"upload"}}}`
+	term := newTerminal(t, serve(t, map[string]answer{"GET sys/seal-status": ok(restored), "PUT sys/unseal": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)}))
+	want := "Restore restored Snapshot Taken 2026-03-01T12:00:00Z Snapshot Cluster Name prod Snapshot Cluster ID id Snapshot Source upload"
+	if got := term.run("status"); !strings.Contains(strings.Join(strings.Fields(got.stdout), " "), want) {
+		t.Errorf("status: %+v", got)
+	}
+	term.password = new("share-1\n")
+	if before, _, prompted := strings.Cut(term.run("operator", "unseal").stderr, "Unseal Key"); !prompted || !strings.Contains(before, "Restored from March.") {
+		t.Errorf("before the prompt: %q", before)
 	}
 }
 

@@ -12,6 +12,7 @@ var publicPaths = []string{
 	`sys/(health|seal-status|leader|experiments|replication/(\{kind\}/)?status|internal/ui/(mounts|feature-flags))`,
 	// The request has its own proof, or the server has no data yet.
 	`sys/(init|unseal|decode-token|wrapping/lookup|storage/import-in-place|storage/raft/(join|bootstrap/(challenge|answer)))`,
+	// Such a server also accepts sys/storage/raft/snapshot and snapshot-force. They are not listed, because they need a token ever after.
 	`ssh/verify`,
 	// Logins and their second factors.
 	`auth/(approle|cert|jwt|kubernetes|oidc)/login`, `auth/(ldap|userpass)/login/\{username\}`, `auth/(jwt|oidc)/oidc/(auth_url|callback|poll)`,

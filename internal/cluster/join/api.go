@@ -41,19 +41,23 @@ func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 	return t, nil
 }
 
+// client is for one request to the target's API.
+func (t Target) client() *http.Client {
+	transport := &http.Transport{TLSClientConfig: t.TLS, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
+	return &http.Client{Transport: transport, Timeout: 5 * time.Second}
+}
+
 // callAPI posts in to path of target and decodes "data" of the answer.
 func callAPI(ctx context.Context, target Target, path string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	transport := &http.Transport{TLSClientConfig: target.TLS, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
-	client := &http.Client{Transport: transport, Timeout: 5 * time.Second}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPut, strings.TrimSuffix(target.LeaderAPIAddr, "/")+"/v1/"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	resp, err := client.Do(req)
+	resp, err := target.client().Do(req)
 	if err != nil {
 		return err
 	}

@@ -176,11 +176,10 @@ func (j *Joiner) targets() []Target {
 	return j.config.Targets
 }
 
-// resolve returns the nodes of retry_join; those that a provider knows are
-// looked up.
-func (j *Joiner) resolve(ctx context.Context) []Target {
+// resolve replaces each auto_join in named by the nodes that its provider finds.
+func (j *Joiner) resolve(ctx context.Context, named []Target) []Target {
 	var targets []Target
-	for _, t := range j.targets() {
+	for _, t := range named {
 		if t.Resolve == nil {
 			targets = append(targets, t)
 			continue
@@ -241,7 +240,7 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 func (j *Joiner) Look(ctx context.Context) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	targets := j.resolve(ctx)
+	targets := j.resolve(ctx, j.targets())
 	answers := make(chan *invitation, len(targets))
 	asked := 0
 	var waiting atomic.Pointer[string]

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -35,6 +36,7 @@ type Founding struct {
 	// and is the one to found the cluster, then initializes it too.
 	Declared *declare.Plan
 	Founder  bool
+	Restore  *restore.Source // where an empty cluster restores itself from; nil: nowhere
 }
 
 // founder makes a new cluster of this one node.

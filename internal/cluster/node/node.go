@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -63,6 +64,7 @@ type Node struct {
 	InPlace    *InPlace
 	Joiner     *join.Joiner
 	Membership *membership.Membership
+	Restorer   *restore.Restorer
 	Snapshots  *Snapshots
 	Unsealer   *unseal.Unsealer
 
@@ -78,8 +80,13 @@ type Node struct {
 	restoring atomic.Bool                    // a snapshot is being restored: no Session begins
 	declaring declaring
 
-	watch   watch
-	failed  chan error    // why the node can go on no more
+	loop
+	watch  watch
+	failed chan error // why the node can go on no more
+}
+
+// loop is the state of the goroutine that owns the Session.
+type loop struct {
 	changed chan struct{} // tells the loop to look again
 	retryAt time.Time     // the loop's: when to try again to become active
 }
@@ -96,7 +103,7 @@ func (t *tasks) Go(task func(context.Context)) { t.done.Go(func() { task(t.ctx) 
 
 // New makes a node; Start makes it run.
 func New(config Config) *Node {
-	n := &Node{config: config, logger: config.Logger, changed: make(chan struct{}, 1), failed: make(chan error, 1)}
+	n := &Node{config: config, logger: config.Logger, loop: loop{changed: make(chan struct{}, 1)}, failed: make(chan error, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	files, lock := config.files(), member.NewLock()
 	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Logger: n.logger}
@@ -106,11 +113,13 @@ func New(config Config) *Node {
 	n.Joiner = join.New(n, lock, joining)
 	n.Membership = membership.New(n, membership.Config{Files: files, ClusterAddr: config.ClusterAddr, APIAddr: config.APIAddr, Version: config.Session.Version,
 		Rejoins: len(config.Join.Targets) > 0, Seal: func(ctx context.Context) error { return n.Unsealer.Seal(ctx) }, Logger: n.logger})
+	pending := restore.NewPending(files, n.logger.Named("restore"))
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
-		Lock: lock, Logger: n.logger})
+		Restore: pending, Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, n.Active, n.logger)
 	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
 	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, auto: config.Unseal.Seal, targets: len(config.Join.Targets), logger: n.logger}
+	n.Restorer = newRestorer(n, pending)
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr = config.APIAddr
@@ -128,7 +137,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		_, err := n.InPlace.start()
 		return err
 	}
-	if err := errors.Join(n.config.Volume.Resume(), n.Membership.Departure.Resume()); err != nil {
+	if err := errors.Join(n.config.Volume.Resume(), n.Membership.Departure.Resume(), n.Restorer.Resume()); err != nil {
 		return err
 	}
 	identity, err := n.config.files().LoadIdentity()
@@ -225,6 +234,9 @@ func (n *Node) Active() (*member.Member, error) {
 func (n *Node) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
 	if notice := n.InPlace.Notice(); notice != nil {
 		return nil, engine.Invalidf("Vault is already initialized. %s", notice.Text)
+	}
+	if err := n.Restorer.AllowInit(ctx); err != nil {
+		return nil, err
 	}
 	return n.founder.Init(ctx, r)
 }

@@ -82,6 +82,9 @@ func (u *Unsealer) unsealAlone(ctx context.Context) error {
 		return err
 	}
 	defer end()
+	if u.restore.NeedsKeys() {
+		return nil
+	}
 	m = u.node.Member() // the turn before may have been an init's
 	c, ok := seal.Config{}, true
 	if m == nil {

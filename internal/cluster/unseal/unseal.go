@@ -46,12 +46,21 @@ type Joiner interface {
 	AskForVote(context.Context, *member.Member)
 }
 
+// Restore is a restored snapshot that waits for its first unseal.
+type Restore interface {
+	// NeedsKeys reports whether an auto seal must wait for the recovery keys.
+	NeedsKeys() bool
+	// Verify checks the snapshot, if there is one, with the root key.
+	Verify(ctx context.Context, m *member.Member, rootKey secret.Bytes) error
+}
+
 // Config is what an Unsealer works with.
 type Config struct {
 	Options
 	NodeID  string
 	Node    Node
 	Joiner  Joiner
+	Restore Restore
 	Removed func() bool // this node from its cluster
 	Lock    member.Lock
 	Logger  hclog.Logger
@@ -64,6 +73,7 @@ type Unsealer struct {
 	id      string
 	node    Node
 	joiner  Joiner
+	restore Restore
 	removed func() bool
 	lock    member.Lock
 	logger  hclog.Logger
@@ -77,7 +87,7 @@ type Unsealer struct {
 
 // New makes the Unsealer of one node.
 func New(c Config) *Unsealer {
-	return &Unsealer{seals: &Seals{Current: c.Seal, Old: c.OldSeal}, peers: c.Peers, id: c.NodeID, node: c.Node, joiner: c.Joiner, removed: c.Removed, lock: c.Lock, logger: c.Logger}
+	return &Unsealer{seals: &Seals{Current: c.Seal, Old: c.OldSeal}, peers: c.Peers, id: c.NodeID, node: c.Node, joiner: c.Joiner, restore: c.Restore, removed: c.Removed, lock: c.Lock, logger: c.Logger}
 }
 
 // Run does what opens this node without shares, until ctx ends.
@@ -304,6 +314,9 @@ func (u *Unsealer) joinedConfig(ctx context.Context, m *member.Member, key seal.
 func (u *Unsealer) open(ctx context.Context, m *member.Member, root secret.Bytes) error {
 	if u.removed() {
 		return errRemoved
+	}
+	if err := u.restore.Verify(ctx, m, root); err != nil {
+		return err
 	}
 	if err := m.Barrier.Unseal(ctx, root); err != nil {
 		return err

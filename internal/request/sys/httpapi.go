@@ -3,6 +3,7 @@ package sys
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
@@ -58,6 +59,23 @@ type SealStatus struct {
 
 	VaultData string   `json:"vault_data,omitempty" help:"Set while the node does not serve because its storage directory has Vault's data: found or conflict."`
 	Warnings  []string `json:"warnings,omitempty" help:"What the node has found, and what to do."`
+
+	Restore *RestoreStatus `json:"restore,omitempty" help:"Set while an empty node expects a restore, and until the restored data is unsealed."`
+}
+
+// RestoreStatus is how far the restore of an empty node is.
+type RestoreStatus struct {
+	State    string            `json:"state" help:"waiting or restored."`
+	Snapshot *RestoredSnapshot `json:"snapshot,omitempty"`
+}
+
+// RestoredSnapshot identifies the snapshot that waits for its keys.
+type RestoredSnapshot struct {
+	ID          string    `json:"id"`
+	Created     time.Time `json:"created"`
+	ClusterID   string    `json:"cluster_id"`
+	ClusterName string    `json:"cluster_name"`
+	Source      string    `json:"source" help:"upload or bucket."`
 }
 
 // Leader is which node leads, as the one that is asked knows it
@@ -165,7 +183,7 @@ func httpRoutes() []engine.Route {
 		{Path: "storage/raft/bootstrap/challenge", Help: "Begin to join: a challenge to answer.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("server_id")},
 		{Path: "storage/raft/bootstrap/answer", Help: "Answer the challenge.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("answer", "server_id", "cluster_addr")},
 		{Path: "decode-token", Help: "Decode a token that was made for a one-time password.", Answers: engine.Answers{engine.Update: engine.Bare{Data: DecodedToken{}}}, Write: byHTTP, Fields: str("encoded_token", "otp")},
-		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore one of this cluster.", Sudo: true, Read: byHTTP, Write: byHTTP,
+		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore one of this cluster. A server that was never initialized restores any snapshot, without a token.", Sudo: true, Read: byHTTP, Write: byHTTP,
 			Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored}},
 		{Path: "storage/raft/snapshot-force", Help: "Restore a snapshot, whatever cluster it is from.", Sudo: true, Answers: engine.Answers{engine.Update: restored}, Write: byHTTP},
 	}

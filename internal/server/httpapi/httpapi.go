@@ -348,7 +348,7 @@ func (h *Handler) stream(x *exchange) func(*exchange) {
 	case x.path == snapshotPath && x.r.Method == http.MethodGet && x.r.URL.Query().Get("help") == "":
 		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.save) }
 	case (x.path == snapshotPath || x.path == snapshotForcePath) && isWrite(x.r.Method):
-		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.restore) }
+		return h.restoreSnapshot
 	case x.path == snapshotImportPath && isWrite(x.r.Method):
 		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.take) }
 	case x.path == exportPath && isWrite(x.r.Method):

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
@@ -37,6 +38,9 @@ type initRequest struct {
 
 func (s setup) init(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
+		if id := s.node.Restorer.EmptyID(); id != "" {
+			w.Header().Set(join.EmptyHeader, id)
+		}
 		writeJSON(w, http.StatusOK, sys.Initialized{Initialized: s.node.State().Initialized})
 		return
 	}
@@ -82,6 +86,7 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 	if s.node.InPlace.Notice() != nil {
 		s.node.Joiner.Invited(r.Context()) // another node may have imported the data just now
 	}
+	restored := s.node.Restorer.Status()
 	switch notice := s.node.InPlace.Notice(); {
 	case notice != nil:
 		s.respondError(w, "unseal", notice.Err())
@@ -103,6 +108,10 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 			s.respondError(w, "unseal", err)
 			return
 		}
+	}
+	if restored != nil && restored.Snapshot != nil && !s.node.State().Sealed { // with a threshold of one, this is the only response
+		s.status.writeSeal(w, "This server now serves "+restored.Snapshot.String()+".")
+		return
 	}
 	s.status.writeSeal(w)
 }

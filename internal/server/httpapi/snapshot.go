@@ -36,13 +36,18 @@ type snapshots struct{ *forwarder }
 // streamed serves x with serve on the active node, and elsewhere passes it on.
 // serve returns storage.ErrNotLeader only if nothing was read or written.
 func (s *snapshots) streamed(x *exchange, serve func(*exchange, node.Session) error) {
+	x.extendDeadlines()
+	s.atLeader(x, serve, s.pass)
+}
+
+// extendDeadlines lets a transfer take any time, as long as it does not stall.
+func (x *exchange) extendDeadlines() {
 	control := http.NewResponseController(x.w)
 	x.r.Body = struct {
 		io.Reader
 		io.Closer
 	}{patient{x.r.Body, control.SetReadDeadline}, x.r.Body}
 	x.w = &slowWriter{ResponseWriter: x.w, extend: control.SetWriteDeadline}
-	s.atLeader(x, serve, s.pass)
 }
 
 // requireToken refuses, and records, a request without a valid token before any of its body is read.

@@ -184,7 +184,7 @@ func TestDamagedSnapshot(t *testing.T) {
 func TestSnapshotAuthorization(t *testing.T) {
 	t.Parallel()
 	p := cluster(t, 1)[0]
-	p.restore(503, "not initialized", "snapshot", "", nil)
+	p.restore(400, "nothing was changed", "snapshot", "", nil)
 	shares, root := p.initialize()
 	p.restore(503, "sealed", "snapshot", root, nil)
 	p.unseal(shares)

@@ -21,7 +21,7 @@ func (s nodeStatus) seal(w http.ResponseWriter, r *http.Request) {
 	s.writeSeal(w)
 }
 
-func (s nodeStatus) writeSeal(w http.ResponseWriter) {
+func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 	st := s.node.State()
 	out := sys.SealStatus{Type: st.SealType, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: sys.APIVersion, Strongroom: st.Version, BuildDate: st.BuildDate, Migration: st.Migration, RecoverySeal: st.Recovery,
@@ -29,6 +29,8 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter) {
 	if st.Notice != nil {
 		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
 	}
+	out.Warnings = append(out.Warnings, warnings...)
+	addRestoreStatus(&out, s.node.Restorer.Status())
 	if st.Recovery {
 		out.RecoverySealType = seal.Shamir
 	}

@@ -2656,9 +2656,23 @@ export interface components {
             no_room: number;
             renew_seconds: number;
         };
+        SysRestoreStatus: {
+            snapshot?: components["schemas"]["SysRestoredSnapshot"];
+            /** @description waiting or restored. */
+            state: string;
+        };
         SysRestored: {
             request_id: string;
             warnings: string[];
+        };
+        SysRestoredSnapshot: {
+            cluster_id: string;
+            cluster_name: string;
+            /** Format: date-time */
+            created: string;
+            id: string;
+            /** @description upload or bucket. */
+            source: string;
         };
         SysResultantACL: {
             exact_paths: {
@@ -2762,6 +2776,8 @@ export interface components {
             recovery_seal: boolean;
             recovery_seal_type?: string;
             removed_from_cluster: boolean;
+            /** @description Set while an empty node expects a restore, and until the restored data is unsealed. */
+            restore?: components["schemas"]["SysRestoreStatus"];
             sealed: boolean;
             storage_type: string;
             /** @description Of this server. */
@@ -7065,7 +7081,9 @@ export type SysReloaded = components['schemas']['SysReloaded'];
 export type SysReplicationMode = components['schemas']['SysReplicationMode'];
 export type SysReplicationStatus = components['schemas']['SysReplicationStatus'];
 export type SysReported = components['schemas']['SysReported'];
+export type SysRestoreStatus = components['schemas']['SysRestoreStatus'];
 export type SysRestored = components['schemas']['SysRestored'];
+export type SysRestoredSnapshot = components['schemas']['SysRestoredSnapshot'];
 export type SysResultantAcl = components['schemas']['SysResultantACL'];
 export type SysRootStatus = components['schemas']['SysRootStatus'];
 export type SysRotateConfig = components['schemas']['SysRotateConfig'];

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// restoreTarget is the node as a restore.Restorer sees it.
+type restoreTarget struct{ *Node }
+
+func newRestorer(n *Node, pending *restore.Pending) *restore.Restorer {
+	f := n.founder
+	return restore.New(n.ctx, restore.Config{Node: restoreTarget{n}, Joiner: n.Joiner, Pending: pending, Files: f.files, Volume: f.volume, Lock: f.lock, Seal: f.auto,
+		Logger: n.logger.Named("restore"), Source: f.Restore, Founder: f.Founder, SelfInitializes: f.expected()})
+}
+
+// Found implements restore.Node. The membership is new: the active node replaces the snapshot's CA after the first unseal.
+// Saving the identity commits the restore.
+func (t restoreTarget) Found(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) (err error) {
+	made, err := t.founder.bootstrap(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			t.founder.abandon(made)
+		}
+	}()
+	if err := made.Store.Restore(ctx, open, keep); err != nil {
+		return fmt.Errorf("node: restore: %w", err)
+	}
+	if err := accept(made.Member); err != nil {
+		return err
+	}
+	tx := storage.Begin(made.Store)
+	if err := member.RecordFounder(tx, made.ca, made.identity); err != nil {
+		return err
+	}
+	if err := tx.Commit(ctx); err != nil {
+		return fmt.Errorf("node: restore: %w", err)
+	}
+	if err := t.founder.files.SaveIdentity(made.identity); err != nil {
+		return err
+	}
+	t.Unsealer.Forget()
+	t.adopt(made.Member)
+	return nil
+}

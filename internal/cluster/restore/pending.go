@@ -1,0 +1,221 @@
+package restore
+
+import (
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unicode"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// recordFile exists from before a restore writes Raft data until the first unseal. Without the node's identity beside
+// it, it marks the Raft data as that of an interrupted restore.
+const recordFile = "restore.json"
+
+// startOver is how to undo a restore.
+const startOver = "stop this server, delete its data and start it again (in Kubernetes, delete the pod and its PersistentVolumeClaim)"
+
+// Where a snapshot came from.
+const (
+	fromUpload = "upload"
+	fromBucket = "bucket"
+)
+
+// Snapshot identifies a restored snapshot. The sealed checksums cover these fields, so a false one fails the unseal.
+type Snapshot struct {
+	ID          string    `json:"id"`
+	Created     time.Time `json:"created"`
+	ClusterID   string    `json:"cluster_id"`
+	ClusterName string    `json:"cluster_name"`
+	Source      string    `json:"source"`
+}
+
+// String describes the snapshot to the person who unseals.
+func (s Snapshot) String() string {
+	return fmt.Sprintf("the snapshot of cluster %q taken at %s", s.ClusterName, s.Created.UTC().Format(time.RFC3339))
+}
+
+// record is the content of recordFile.
+type record struct {
+	Snapshot
+	Sums       []byte `json:"sums"`
+	SealedSums []byte `json:"sealed_sums"`
+}
+
+func newRecord(c *snapshot.Checked, source string) *record {
+	m := c.Meta
+	return &record{Snapshot{printable(m.ID), m.Created.UTC(), printable(m.ClusterID), printable(m.ClusterName), source}, c.Sums, c.Sealed}
+}
+
+// printable makes a string from an unverified snapshot safe for logs and terminals.
+func printable(text string) string {
+	return fmt.Sprintf("%.64s", strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, text))
+}
+
+var errAltered = errors.New("the snapshot was altered after it was taken")
+
+// verify checks the sealed checksums. It uses a barrier of its own, so that nothing is served meanwhile.
+func (r *record) verify(ctx context.Context, m *member.Member, rootKey secret.Bytes) error {
+	b := barrier.New(m.Store)
+	defer b.Seal()
+	if err := b.Unseal(ctx, rootKey); err != nil {
+		return err
+	}
+	sums, err := b.Decrypt(snapshot.SealPath, r.SealedSums)
+	if errors.Is(err, barrier.ErrCorrupt) || errors.Is(err, barrier.ErrSealed) || err == nil && subtle.ConstantTimeCompare(sums, r.Sums) != 1 {
+		return errAltered
+	}
+	return err
+}
+
+// Pending is a restore whose data was never unsealed. It is safe for concurrent use.
+type Pending struct {
+	files  member.Files
+	logger hclog.Logger
+	record atomic.Pointer[record] // nil: none
+}
+
+// NewPending returns the Pending of the node with these files. Restorer.Resume loads it.
+func NewPending(files member.Files, logger hclog.Logger) *Pending {
+	return &Pending{files: files, logger: logger}
+}
+
+// resume loads the record of a complete restore, or removes an interrupted one.
+func (p *Pending) resume() error {
+	if p.files.Dir == "" || !exists(p.files.Path(recordFile)) {
+		return nil
+	}
+	unlock, err := p.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if !exists(p.files.Identity()) {
+		p.logger.Warn("a restore was interrupted; this server is empty again")
+		return p.abort()
+	}
+	text, err := os.ReadFile(p.files.Path(recordFile))
+	if err != nil {
+		return fmt.Errorf("restore: %w", err)
+	}
+	r := new(record)
+	if err := json.Unmarshal(text, r); err != nil {
+		return fmt.Errorf("restore: %s is damaged, so the restored snapshot cannot be verified: %s", p.files.Path(recordFile), startOver)
+	}
+	p.record.Store(r)
+	p.log("this server has a restored snapshot that was not unsealed yet", r)
+	return nil
+}
+
+func (p *Pending) log(message string, r *record) {
+	p.logger.Warn(message, "id", r.ID, "created", r.Created.Format(time.RFC3339), "cluster_name", r.ClusterName, "cluster_id", r.ClusterID, "source", r.Source)
+}
+
+// lock keeps a second server on the same directory from removing a restore that is still running.
+func (p *Pending) lock() (unlock func(), err error) {
+	file, err := os.Open(p.files.Path(recordFile))
+	if err != nil {
+		return nil, fmt.Errorf("restore: %w", err)
+	}
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+		file.Close()
+		return nil, fmt.Errorf("restore: another server is restoring a snapshot in %s: stop it, or use another path", p.files.Path())
+	}
+	return func() { file.Close() }, nil
+}
+
+// begin stores r durably. The node must have no Raft data.
+func (p *Pending) begin(r *record) (unlock func(), err error) {
+	p.record.Store(r)
+	if p.files.Dir == "" {
+		return func() {}, nil
+	}
+	text, err := json.Marshal(r)
+	if err == nil {
+		err = cluster.WriteFile(p.files.Path(recordFile), append(text, '\n'))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("restore: %w", err)
+	}
+	return p.lock()
+}
+
+// abort removes the Raft data of a restore that did not complete, and then its record.
+func (p *Pending) abort() error {
+	if p.files.Dir != "" {
+		if exists(p.files.Identity()) {
+			return fmt.Errorf("restore: cannot remove %s", p.files.Identity())
+		}
+		if err := errors.Join(os.RemoveAll(p.files.Raft()), cluster.SyncDir(p.files.Path())); err != nil {
+			return fmt.Errorf("restore: remove the data of an incomplete restore: %w", err)
+		}
+	}
+	return p.clear()
+}
+
+// clear removes the record durably.
+func (p *Pending) clear() error {
+	if p.files.Dir != "" {
+		if err := os.Remove(p.files.Path(recordFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("restore: %w", err)
+		}
+		if err := cluster.SyncDir(p.files.Path()); err != nil {
+			return fmt.Errorf("restore: %w", err)
+		}
+	}
+	p.record.Store(nil)
+	return nil
+}
+
+// NeedsKeys reports whether an auto seal must wait for the recovery keys. Otherwise anyone with a stolen snapshot
+// and an old token could have this server's seal decrypt it.
+func (p *Pending) NeedsKeys() bool {
+	r := p.record.Load()
+	return r != nil && r.Source != fromBucket
+}
+
+// Verify checks the restored snapshot with the root key, before the barrier is unsealed. It does nothing if no restore is pending.
+func (p *Pending) Verify(ctx context.Context, m *member.Member, rootKey secret.Bytes) error {
+	r := p.record.Load()
+	if r == nil {
+		return nil
+	}
+	switch err := r.verify(ctx, m, rootKey); {
+	case errors.Is(err, errAltered):
+		p.log("the restored snapshot was altered after it was taken; this server stays sealed", r)
+		return engine.Invalidf("the keys are correct, but %v, so this server stays sealed. To restore another snapshot, %s", err, startOver)
+	case err != nil:
+		return err
+	}
+	if err := p.clear(); err != nil {
+		return err
+	}
+	p.log("verified the restored snapshot", r)
+	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist) // what cannot be inspected may be data
+}

@@ -1,0 +1,109 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+const (
+	// headLimit bounds the bytes of an archive before its state, and after it.
+	headLimit = 1 << 20
+	// A restore needs the archive, the state and room to compact it: copies times the state's size, and diskReserve for Raft's log.
+	copies      = 3
+	diskReserve = 64 << 20
+)
+
+// archive is a snapshot that was received whole and checked, except for its sealed checksums.
+type archive struct {
+	*snapshot.Checked
+	file *os.File // has no name, so it disappears with the process
+}
+
+// state returns the state stream from its beginning.
+func (a *archive) state() (io.Reader, error) {
+	_, state, err := snapshot.State(io.NewSectionReader(a.file, 0, math.MaxInt64))
+	return state, err
+}
+
+// receive stores the snapshot from r in dir, and checks it as it arrives. The sender may be anyone, so receive stops at
+// the first wrong byte, and never uses more than a third of the free space.
+func receive(ctx context.Context, dir string, r io.Reader) (*archive, error) {
+	if dir == "" {
+		dir = os.TempDir()
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, fmt.Errorf("restore: %w", err)
+	}
+	file, err := os.CreateTemp(dir, ".restore-*")
+	if err != nil {
+		return nil, fmt.Errorf("restore: %w", err)
+	}
+	a := &archive{file: file}
+	if err = os.Remove(file.Name()); err == nil {
+		a.Checked, err = check(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir)
+	}
+	if err != nil {
+		file.Close()
+		return nil, describeReceiveError(err)
+	}
+	return a, nil
+}
+
+func check(s *spool, dir string) (*snapshot.Checked, error) {
+	meta, _, err := snapshot.State(s)
+	if err != nil {
+		return nil, err
+	}
+	if usage, err := vfs.Default.GetDiskUsage(dir); err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies {
+		return nil, engine.Invalidf("the snapshot has %d MiB of data, and a restore needs %d times that plus %d MiB free in the server's data directory; nothing was changed. Use a larger volume",
+			meta.Size>>20, copies, diskReserve>>20)
+	}
+	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
+	checked, err := snapshot.Check(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), nil)
+	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
+		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, which cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
+	}
+	return checked, err
+}
+
+func describeReceiveError(err error) error {
+	if _, described := errors.AsType[*engine.Error](err); described {
+		return err
+	}
+	if errors.Is(err, snapshot.ErrDamaged) {
+		return &engine.Error{Kind: engine.Invalid, Text: err.Error() + "; nothing was changed", Err: err}
+	}
+	return &engine.Error{Kind: engine.Unavailable, Text: "the snapshot was not received completely; nothing was changed. Send it again", Err: err}
+}
+
+// spool is a reader that copies what it reads to a file, up to a limit.
+type spool struct {
+	ctx         context.Context
+	from        io.Reader
+	file        *os.File
+	size, limit int64
+}
+
+// Read implements io.Reader.
+func (s *spool) Read(p []byte) (int, error) {
+	if s.ctx.Err() != nil {
+		return 0, context.Cause(s.ctx)
+	}
+	n, err := s.from.Read(p)
+	if s.size += int64(n); s.size > s.limit {
+		return 0, fmt.Errorf("%w: it is longer than its header says", snapshot.ErrDamaged)
+	}
+	if _, err := s.file.Write(p[:n]); err != nil {
+		return 0, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot could not be stored; nothing was changed. Check that the server's data directory has room for it", Err: err}
+	}
+	return n, err
+}

@@ -1,0 +1,216 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/inplace"
+	"github.com/strongroom/strongroom/internal/cluster/join"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+)
+
+// Node is what a Restorer needs of the node.
+type Node interface {
+	// Member is nil while the node belongs to no cluster.
+	Member() *member.Member
+	// Found starts a cluster of this one node with the state that open returns. It makes the node a member only if accept succeeds.
+	Found(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) error
+	// Fail makes the process exit.
+	Fail(error)
+}
+
+// Config is what a Restorer works with.
+type Config struct {
+	Node    Node
+	Joiner  *join.Joiner
+	Pending *Pending
+	Files   member.Files
+	Volume  *inplace.Volume // may be nil
+	Lock    member.Lock
+	Seal    seal.Auto // nil: Shamir
+	Logger  hclog.Logger
+
+	Source          *Source // nil: the configuration has no restore block
+	Founder         bool    // this is the one node that may found its cluster by itself
+	SelfInitializes bool    // the cluster refuses sys/init
+}
+
+// Restorer restores a snapshot on a node without data. It is safe for concurrent use.
+type Restorer struct {
+	config    Config
+	ctx       context.Context // canceled when the node stops
+	id        string          // see join.EmptyHeader
+	uploading sync.Mutex
+	block     block
+}
+
+// New returns the Restorer of a node that runs until ctx is canceled.
+func New(ctx context.Context, c Config) *Restorer {
+	return &Restorer{config: c, ctx: ctx, id: rand.Text()}
+}
+
+// Resume runs at startup, before the node opens its data.
+func (r *Restorer) Resume() error { return r.config.Pending.resume() }
+
+// EmptyID is the value of join.EmptyHeader, or "" if this node has data.
+func (r *Restorer) EmptyID() string {
+	if r.checkEmpty() != nil {
+		return ""
+	}
+	return r.id
+}
+
+// checkEmpty refuses a restore on a node that has data of any kind, or is about to join a cluster.
+func (r *Restorer) checkEmpty() error {
+	c := r.config
+	if c.Node.Member() != nil {
+		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal it and restore with a token")
+	}
+	if _, invited := c.Joiner.Invitation(); invited {
+		return engine.Invalidf("this server has found a cluster to join; nothing was changed. Unseal it, or restore on that cluster with a token. If that cluster is gone, restart this server")
+	}
+	if notice := c.Volume.Notice(); notice != nil {
+		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
+	}
+	if c.Files.Dir != "" && exists(c.Files.Raft()) {
+		return engine.Invalidf("this server's data directory has Raft data without an identity, or is being initialized; nothing was changed. If no initialization is running, move its subdirectory \"raft\" away")
+	}
+	return nil
+}
+
+// uploadLimit is how long one upload may keep others out.
+const uploadLimit = time.Hour
+
+// Upload restores the snapshot in body, for a client without a token. It is allowed only where sys/init is.
+// It returns the next steps for the client. After an error the node is as it was.
+func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []string, err error) {
+	if !r.uploading.TryLock() {
+		return nil, engine.Errorf(engine.Unavailable, "this server is already receiving a snapshot; nothing was changed. Try again when that upload is over, or restart the server")
+	}
+	defer r.uploading.Unlock()
+	if err := r.admitUpload(ctx); err != nil {
+		return nil, err
+	}
+	receiving, cancel := context.WithTimeoutCause(ctx, uploadLimit, engine.Invalidf("the upload took more than an hour; nothing was changed. Send the snapshot from a machine closer to the server"))
+	defer cancel()
+	a, err := receive(receiving, r.config.Files.Path(), whileEmpty{r, body})
+	if err != nil {
+		return nil, err
+	}
+	defer a.file.Close()
+	var peers survey
+	if err := r.install(ctx, a, fromUpload, func() error { peers = r.survey(ctx); return peers.checkNoData() }); err != nil {
+		return nil, err
+	}
+	if status := r.Status(); status != nil {
+		warnings = append(warnings, status.Text)
+	}
+	if n := len(peers.unknown); n > 0 {
+		warnings = append(warnings, fmt.Sprintf("%d of the nodes in retry_join did not confirm that they are empty. A node that still has data does not join this cluster, and may have newer data than the snapshot.", n))
+	}
+	return warnings, nil
+}
+
+// admitUpload refuses an upload before any of it is read.
+func (r *Restorer) admitUpload(ctx context.Context) error {
+	if err := r.checkEmpty(); err != nil {
+		return err
+	}
+	if err := r.AllowInit(ctx); err != nil {
+		return err
+	}
+	if r.config.SelfInitializes { // or a stranger's own snapshot would own the cluster
+		return engine.Invalidf("this cluster initializes itself from the initialize blocks of its configuration, so it accepts no snapshot without a token. Name the snapshot in a restore block, or remove the initialize blocks")
+	}
+	return r.survey(ctx).checkNoData()
+}
+
+// whileEmpty is a reader that fails once the node is a member. An upload holds no lock, so sys/init can overtake it.
+type whileEmpty struct {
+	restorer *Restorer
+	from     io.Reader
+}
+
+// Read implements io.Reader.
+func (w whileEmpty) Read(p []byte) (int, error) {
+	if w.restorer.config.Node.Member() != nil {
+		return 0, w.restorer.checkEmpty()
+	}
+	return w.from.Read(p)
+}
+
+// install makes the node a sealed cluster of one with the state of a. checkPeers has the last word, as the transfer may have taken long.
+func (r *Restorer) install(ctx context.Context, a *archive, source string, checkPeers func() error) error {
+	c := r.config
+	release, err := c.Lock.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if err := cmp.Or(checkPeers(), r.checkEmpty(), ctx.Err()); err != nil {
+		return err
+	}
+	if err := c.Volume.Prepare(c.Files.NodeID); err != nil {
+		return err
+	}
+	rec := newRecord(a.Checked, source)
+	unlock, err := c.Pending.begin(rec)
+	if err == nil {
+		defer unlock()
+		// From here on it does not matter whether the client waits.
+		err = c.Node.Found(r.ctx, a.state, func(m *member.Member) error { return r.checkSeal(r.ctx, m, rec) })
+	}
+	if err != nil {
+		if err := c.Pending.abort(); err != nil {
+			c.Node.Fail(err) // the next start cleans up; until then the node must not join or found a cluster
+		}
+		return err
+	}
+	c.Pending.log("restored a snapshot", rec)
+	return nil
+}
+
+// checkSeal refuses a snapshot that this server could never unseal. With an auto seal, it also verifies the sealed checksums.
+func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record) error {
+	c, ok, err := m.Seal()
+	if _, nameErr := m.Name(ctx); err != nil || !ok || nameErr != nil || c.Validate() != nil || len(c.Wrapped) == 0 {
+		return engine.Invalidf("the snapshot has no valid seal configuration or cluster name; nothing was changed")
+	}
+	auto, configured := r.config.Seal, seal.Shamir
+	if auto != nil {
+		configured = auto.Type()
+	}
+	if c.Type != configured {
+		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
+			printable(c.Type), configured)
+	}
+	if auto == nil {
+		return nil
+	}
+	key, err := auto.Unwrap(ctx, c.Sealed)
+	defer clear(key)
+	if err != nil {
+		r.config.Logger.Warn("the seal does not open the snapshot", "error", err) // it can name the seal's server and keys, so the client does not get it
+		return engine.Invalidf("this server's %s seal does not open the snapshot; nothing was changed. Check that the seal is reachable, and has the key that the snapshot was taken with", configured)
+	}
+	root, err := seal.Key(key).Unwrap(ctx, c.Wrapped)
+	defer clear(root)
+	if err == nil {
+		err = rec.verify(ctx, m, root)
+	}
+	if errors.Is(err, errAltered) || errors.Is(err, secret.ErrOpen) {
+		return engine.Invalidf("%v; nothing was changed", errAltered)
+	}
+	return err
+}
