@@ -1,0 +1,190 @@
+package bucket
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// Config says where a bucket is and how to use it. Only Bucket is required.
+// Comments name the matching parameters of Vault Enterprise's automated snapshots.
+type Config struct {
+	Bucket   string // aws_s3_bucket
+	Prefix   string // path_prefix; slashes around it are ignored
+	Endpoint string // aws_s3_endpoint, with or without a scheme; empty means Amazon S3
+	Region   string // aws_s3_region; empty means the endpoint's region (auto for R2), or else us-east-1
+
+	// Without an access key, credentials come from the environment, the shared files, the pod or the node.
+	AccessKeyID     string // aws_access_key_id
+	SecretAccessKey string // aws_secret_access_key
+	SessionToken    string // aws_session_token
+
+	DisableTLS           bool   // aws_s3_disable_tls
+	ForcePathStyle       bool   // aws_s3_force_path_style; most endpoints other than Amazon's use path style anyway
+	EnableKMS            bool   // aws_s3_enable_kms
+	ServerSideEncryption bool   // aws_s3_server_side_encryption
+	KMSKey               string // aws_s3_kms_key
+	CACert               string // PEM; replaces the system's CAs for this endpoint
+
+	StallTimeout time.Duration       // how long a request may make no progress; 0 means 30 seconds
+	Getenv       func(string) string // reads the AWS_* variables; nil means os.Getenv
+}
+
+// Format prints the location only, so that no log line can hold the credentials.
+func (c Config) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "s3://%s/%s", c.Bucket, c.Prefix) }
+
+// env returns the first of the variables that is set.
+func (c Config) env(names ...string) string {
+	getenv := c.Getenv
+	if getenv == nil {
+		getenv = os.Getenv
+	}
+	for _, name := range names {
+		if value := trim(getenv(name)); value != "" {
+			return value
+		}
+	}
+	return ""
+}
+
+// trim removes what editors and `echo` leave around a value.
+func trim(s string) string { return strings.TrimSpace(strings.TrimPrefix(s, "\ufeff")) }
+
+// FromEnv returns c with its unset endpoint, region and CA certificate taken from AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL,
+// AWS_REGION, AWS_DEFAULT_REGION and AWS_CA_BUNDLE. It does not copy credentials: a [Bucket] finds those itself.
+func FromEnv(c Config) (Config, error) {
+	c.Endpoint = cmp.Or(trim(c.Endpoint), c.env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINTS", "AWS_S3_ENDPOINT"))
+	// R2 has one region, so a region in the environment is meant for another service.
+	if u, err := c.endpoint(); trim(c.Region) == "" && (err != nil || !isR2(u)) {
+		c.Region = c.env("AWS_REGION", "AWS_DEFAULT_REGION")
+	}
+	if file := c.env("AWS_CA_BUNDLE"); c.CACert == "" && file != "" {
+		pem, err := usertext.ReadPEM(file)
+		if err != nil {
+			return c, fmt.Errorf("read AWS_CA_BUNDLE: %w", err)
+		}
+		c.CACert = string(pem)
+	}
+	return c, nil
+}
+
+// ParseURL returns a Config with the Bucket and Prefix of s3://BUCKET/PREFIX.
+// As in Amazon's command line, the prefix is literal: it has no percent-encoding and no query.
+func ParseURL(s string) (Config, error) {
+	scheme, rest, _ := strings.Cut(trim(s), "://")
+	if !strings.EqualFold(scheme, "s3") {
+		return Config{}, errors.New("the URL must have the form s3://BUCKET/PREFIX; the endpoint is a separate setting")
+	}
+	name, prefix, _ := strings.Cut(rest, "/")
+	if err := checkBucketName(name); err != nil {
+		return Config{}, err
+	}
+	prefix, err := cleanPrefix(prefix)
+	return Config{Bucket: name, Prefix: prefix}, err
+}
+
+// checkBucketName does not quote a bad name, which may be a URL with credentials.
+func checkBucketName(name string) error {
+	if name == "" {
+		return errors.New("the bucket name is missing")
+	}
+	if s3utils.CheckValidBucketName(name) != nil || strings.Contains(name, ":") {
+		return errors.New("the bucket name is invalid: use only the name, of 3 to 63 letters, digits, dots and hyphens")
+	}
+	return nil
+}
+
+// cleanPrefix drops empty segments, and refuses what servers and proxies would rewrite.
+func cleanPrefix(prefix string) (string, error) {
+	segments := strings.FieldsFunc(trim(prefix), func(r rune) bool { return r == '/' })
+	for _, segment := range segments {
+		if segment == "." || segment == ".." {
+			return "", errors.New(`the prefix must not contain the segments "." or ".."`)
+		}
+	}
+	prefix = strings.Join(segments, "/")
+	if len(prefix) > 700 || !utf8.ValidString(prefix) || strings.ContainsFunc(prefix, unicode.IsControl) || prefix != trim(prefix) {
+		return "", errors.New("the prefix must be at most 700 bytes of UTF-8, without control characters or surrounding spaces")
+	}
+	return prefix, nil
+}
+
+// normalize trims c, fills in its defaults and checks it.
+func (c Config) normalize() (_ Config, endpoint *url.URL, err error) {
+	for _, field := range []*string{&c.Bucket, &c.Region, &c.AccessKeyID, &c.SecretAccessKey, &c.SessionToken, &c.KMSKey} {
+		*field = trim(*field)
+	}
+	if err := checkBucketName(c.Bucket); err != nil {
+		return c, nil, err
+	}
+	if c.Prefix, err = cleanPrefix(c.Prefix); err != nil {
+		return c, nil, err
+	}
+	if endpoint, err = c.endpoint(); err != nil {
+		return c, nil, err
+	}
+	c.Region = cmp.Or(c.Region, defaultRegion(endpoint))
+	c.StallTimeout = cmp.Or(c.StallTimeout, 30*time.Second)
+	switch {
+	case !regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`).MatchString(c.Region):
+		err = errors.New("the region is invalid: use a name such as us-east-1, or auto for R2")
+	case (c.AccessKeyID == "") != (c.SecretAccessKey == ""), c.SessionToken != "" && c.AccessKeyID == "":
+		err = errors.New("the credentials are incomplete: set both the access key ID and the secret access key, or neither")
+	case c.EnableKMS && c.ServerSideEncryption:
+		err = errors.New("aws_s3_enable_kms and aws_s3_server_side_encryption cannot both be set")
+	case c.KMSKey != "" && !c.EnableKMS:
+		err = errors.New("aws_s3_kms_key needs aws_s3_enable_kms=true")
+	}
+	return c, endpoint, err
+}
+
+// endpoint returns the scheme and host of the S3 API.
+func (c Config) endpoint() (*url.URL, error) {
+	raw := cmp.Or(trim(c.Endpoint), "s3.amazonaws.com")
+	if !strings.Contains(raw, "://") {
+		if raw = "https://" + raw; c.DisableTLS {
+			raw = "http" + strings.TrimPrefix(raw, "https")
+		}
+	}
+	u, err := url.Parse(raw)
+	if err != nil || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Scheme != "http" && u.Scheme != "https" {
+		return nil, errors.New("the endpoint must have the form https://HOST or https://HOST:PORT")
+	}
+	// R2's dashboard shows the endpoint with the bucket appended.
+	if path := strings.Trim(u.Path, "/"); path != "" && path != trim(c.Bucket) {
+		return nil, fmt.Errorf("the endpoint has a path that is not the bucket's name: use %s://%s", u.Scheme, u.Host)
+	}
+	u = &url.URL{Scheme: u.Scheme, Host: strings.ToLower(u.Host)}
+	// Backblaze's and Amazon's consoles show it with the bucket in front.
+	if host, ok := strings.CutPrefix(u.Host, trim(c.Bucket)+"."); ok && strings.HasPrefix(host, "s3.") &&
+		(strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".backblazeb2.com")) {
+		u.Host = host
+	}
+	return u, nil
+}
+
+func isR2(endpoint *url.URL) bool {
+	return strings.HasSuffix(endpoint.Hostname(), ".r2.cloudflarestorage.com")
+}
+
+// defaultRegion is never empty. With an empty region, the library would call GetBucketLocation, which narrow tokens may not.
+func defaultRegion(endpoint *url.URL) string {
+	if isR2(endpoint) {
+		return "auto"
+	}
+	if rest, ok := strings.CutSuffix(endpoint.Hostname(), ".backblazeb2.com"); ok {
+		return strings.TrimPrefix(rest, "s3.")
+	}
+	return cmp.Or(s3utils.GetRegionFromURL(*endpoint), "us-east-1")
+}

@@ -1,0 +1,106 @@
+package bucket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// maxResumes limits how often one download continues after a broken connection.
+const maxResumes = 100
+
+// Reader streams an object. After a broken connection it continues where it was, unless the object has changed.
+type Reader struct {
+	Size int64 // of the object; -1 if the server did not say
+
+	ctx       context.Context
+	bucket    *Bucket
+	key, etag string
+	body      io.ReadCloser
+	offset    int64
+	resumes   int
+	failures  int // since the last byte arrived
+	err       error
+}
+
+// Get opens an object. The caller closes the Reader. The error for a missing object matches [ErrNotFound].
+func (b *Bucket) Get(ctx context.Context, key string) (*Reader, error) {
+	r := &Reader{ctx: ctx, bucket: b, key: key}
+	if err := r.open(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *Reader) open() error {
+	return r.bucket.retry(r.ctx, "read", r.key, func() error {
+		var options minio.GetObjectOptions
+		if r.offset > 0 {
+			options.Set("Range", fmt.Sprintf("bytes=%d-", r.offset))
+		}
+		body, info, header, err := r.bucket.client.GetObject(r.ctx, r.bucket.config.Bucket, r.key, options)
+		switch {
+		case err != nil:
+			return err
+		case r.offset == 0:
+			r.Size, r.etag = info.Size, info.ETag
+		case info.ETag != r.etag:
+			body.Close()
+			return &causeError{ErrRefused, "the object changed during the download; try again"}
+		case !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", r.offset)):
+			body.Close()
+			return &causeError{ErrUnavailable, "the connection broke, and the server cannot resume a download; try again"}
+		}
+		r.body = body
+		return nil
+	})
+}
+
+// Read implements [io.Reader]. It returns io.EOF only after the whole object.
+func (r *Reader) Read(p []byte) (int, error) {
+	for r.err == nil {
+		n, err := r.body.Read(p)
+		if r.offset += int64(n); n > 0 {
+			r.failures = 0
+		}
+		switch {
+		case err == nil:
+			return n, nil
+		case r.offset == r.Size, err == io.EOF && r.Size < 0:
+			r.err = io.EOF
+		default:
+			r.err = r.resume(err)
+		}
+		if n > 0 {
+			return n, nil
+		}
+	}
+	return 0, r.err
+}
+
+func (r *Reader) resume(cause error) error {
+	r.body.Close()
+	r.failures++
+	r.resumes++
+	if err := r.bucket.explain(r.ctx, "read", r.key, cause); r.failures == attempts || r.resumes > maxResumes || !errors.Is(err, ErrUnavailable) {
+		return err
+	}
+	return r.open()
+}
+
+// Close releases the connection.
+func (r *Reader) Close() error { return r.body.Close() }
+
+// ReadAll returns the first limit bytes of an object.
+func (b *Bucket) ReadAll(ctx context.Context, key string, limit int64) ([]byte, error) {
+	r, err := b.Get(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.LimitReader(r, limit))
+}

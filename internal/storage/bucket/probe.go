@@ -1,0 +1,48 @@
+package bucket
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+const probeTimeout = 15 * time.Second
+
+// Probe writes, reads, lists and deletes a small object below the prefix, within 15 seconds.
+// A failure to delete is only a warning, because locked buckets and tokens that cannot delete still keep backups.
+func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, &causeError{ErrUnavailable,
+		fmt.Sprintf("no response from %s within %v; check the endpoint's address, and that firewalls and network policies allow it", b.endpoint.Host, probeTimeout)})
+	defer cancel()
+	content := rand.Text()
+	key := b.Prefix() + "strongroom-probe-" + content[:10]
+	if err := b.Put(ctx, key, strings.NewReader(content), int64(len(content))); err != nil {
+		return nil, err
+	}
+	err = b.findProbe(ctx, key, content)
+	if deleteErr := b.Delete(ctx, key); err == nil && deleteErr != nil {
+		warnings = append(warnings, fmt.Sprintf("Old snapshots cannot be deleted now, so they may accumulate unless a lifecycle rule expires them: %v", deleteErr))
+	}
+	return warnings, err
+}
+
+// findProbe checks that the object can be read and listed.
+func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
+	got, err := b.ReadAll(ctx, key, int64(len(content))+1)
+	if errors.Is(err, ErrNotFound) || err == nil && string(got) != content {
+		return fmt.Errorf("read %s: %w", b.URL(key), &causeError{ErrRefused, "the server did not return the object that was just written; check the endpoint and any proxy before it"})
+	}
+	if err != nil {
+		return err
+	}
+	// A policy may allow listing exactly the prefix, so this asks for no more than a catalog does.
+	for object, err := range b.List(ctx, b.Prefix()) {
+		if err != nil || object.Key == key {
+			return err
+		}
+	}
+	return fmt.Errorf("list %s: %w", b.URL(b.Prefix()), &causeError{ErrRefused, "the listing lacks the object that was just written; check that the endpoint does not contain the bucket's name"})
+}

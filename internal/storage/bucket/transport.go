@@ -1,0 +1,145 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/usertext"
+)
+
+const (
+	maxErrorBody    = 64 << 10
+	maxDocumentBody = 8 << 20 // a page of 1000 long keys, URL-encoded, takes 3 MiB
+
+	// codeNotS3 replaces the body of an error response that is not S3's.
+	codeNotS3 = "NotS3"
+)
+
+// transport cancels stalled requests, and bounds and checks responses before the library parses them.
+type transport struct {
+	base    *http.Transport
+	timeout time.Duration
+	skew    atomic.Int64 // how far our clock was ahead of the last response's Date, as a time.Duration
+}
+
+func newTransport(c Config) (*transport, error) {
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12}
+	if trim(c.CACert) != "" {
+		var err error
+		if tlsConfig.RootCAs, err = usertext.CertPool(c.CACert, usertext.AnyPurpose); err != nil {
+			return nil, fmt.Errorf("the bucket's CA certificate: %w", err)
+		}
+	}
+	return &transport{timeout: c.StallTimeout, base: &http.Transport{
+		Proxy:                  http.ProxyFromEnvironment,
+		DialContext:            (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+		TLSClientConfig:        tlsConfig,
+		IdleConnTimeout:        time.Minute,
+		MaxResponseHeaderBytes: 64 << 10,
+		DisableCompression:     true, // a snapshot is gzip, and must arrive as it was stored
+	}}, nil
+}
+
+func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	timeout := t.timeout
+	if req.Method == http.MethodPost {
+		timeout *= 4 // the server may assemble a large object before it responds
+	}
+	ctx, cancel := context.WithCancelCause(req.Context())
+	stalled := func() {
+		cancel(&causeError{ErrUnavailable, fmt.Sprintf("the connection to %s stalled for %v; check the endpoint's address and the network", req.URL.Host, timeout)})
+	}
+	timer := time.AfterFunc(timeout, stalled)
+	defer timer.Stop()
+	req = req.WithContext(ctx)
+	var responded atomic.Bool
+	if req.Body != nil {
+		req.Body = &requestBody{req.Body, func() {
+			if !responded.Load() {
+				timer.Reset(timeout)
+			}
+		}}
+	}
+	resp, err := t.base.RoundTrip(req)
+	responded.Store(true)
+	if err != nil {
+		cancel(nil)
+		return nil, err
+	}
+	timer.Stop()
+	var skew time.Duration
+	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
+		skew = time.Since(date)
+	}
+	t.skew.Store(int64(skew))
+	resp.Body = &responseBody{resp.Body, timer, timeout, cancel}
+	if err := checkResponse(req, resp); err != nil {
+		return nil, err
+	}
+	return resp, nil
+}
+
+// checkResponse buffers every body but an object's. The library would take any web page for an empty listing,
+// and any 404 for a missing object. A cluster that finds no snapshot may initialize itself, so both must be errors.
+func checkResponse(req *http.Request, resp *http.Response) error {
+	failed, listing := resp.StatusCode >= 300, req.URL.Query().Has("list-type")
+	if !failed && req.Method == http.MethodGet && req.URL.RawQuery == "" && resp.Header.Get("Last-Modified") != "" {
+		return nil
+	}
+	limit := int64(maxDocumentBody)
+	if failed {
+		limit = maxErrorBody
+	}
+	body, err := io.ReadAll(io.LimitReader(resp.Body, limit))
+	resp.Body.Close()
+	switch {
+	case err != nil:
+		return err
+	case failed && !bytes.Contains(body, []byte("<Code>")):
+		body = []byte("<Error><Code>" + codeNotS3 + "</Code></Error>")
+	case !failed && (listing && !bytes.Contains(body, []byte("<ListBucketResult")) || req.Method == http.MethodGet && req.URL.RawQuery == ""):
+		return notS3(req.URL.Host, resp.StatusCode)
+	case !failed && req.Method == http.MethodDelete && !strings.Contains(resp.Header.Get("Content-Type"), "html"):
+		resp.StatusCode = http.StatusNoContent // some servers respond with 200
+	}
+	resp.Body = io.NopCloser(bytes.NewReader(body))
+	return nil
+}
+
+// requestBody reports each read as progress.
+type requestBody struct {
+	io.ReadCloser
+	progress func()
+}
+
+func (b *requestBody) Read(p []byte) (int, error) {
+	b.progress()
+	return b.ReadCloser.Read(p)
+}
+
+// responseBody runs the timer only during a read, so that a slow consumer is not a stall.
+type responseBody struct {
+	body    io.ReadCloser
+	timer   *time.Timer
+	timeout time.Duration
+	cancel  context.CancelCauseFunc
+}
+
+func (b *responseBody) Read(p []byte) (int, error) {
+	b.timer.Reset(b.timeout)
+	defer b.timer.Stop()
+	return b.body.Read(p)
+}
+
+func (b *responseBody) Close() error {
+	defer b.cancel(nil)
+	return b.body.Close()
+}

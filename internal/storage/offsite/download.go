@@ -1,0 +1,104 @@
+package offsite
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+)
+
+// Download writes s to w, and resumes after a broken connection. It checks size and SHA-256 against the receipt, if s has one.
+// After an error, the caller must discard what was written. The error for a mismatch matches [ErrDamaged] and names s.Previous.
+// progress may be nil. Its total is -1 if the size is unknown.
+func (c *Catalog) Download(ctx context.Context, s Snapshot, w io.Writer, progress func(done, total int64)) error {
+	if s.Receipt == nil {
+		var err error
+		if s.Receipt, err = c.optionalReceipt(ctx, s); err != nil {
+			return err
+		}
+	}
+	r, err := c.open(ctx, s, progress)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	_, err = io.Copy(w, r)
+	return err
+}
+
+// optionalReceipt returns nil if s has no usable receipt. A snapshot also has checksums of its own.
+func (c *Catalog) optionalReceipt(ctx context.Context, s Snapshot) (*Receipt, error) {
+	receipt, err := c.Receipt(ctx, s)
+	// Amazon reports a missing object as forbidden to those who may not list.
+	if errors.Is(err, bucket.ErrNotFound) || errors.Is(err, bucket.ErrPermission) || errors.Is(err, ErrDamaged) {
+		return nil, nil
+	}
+	return receipt, err
+}
+
+// Find returns the snapshot at url, with or without a receipt. It refuses a URL that is not below the prefix.
+func (c *Catalog) Find(ctx context.Context, url string) (Snapshot, error) {
+	location, err := bucket.ParseURL(url)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if !strings.HasPrefix("s3://"+location.Bucket+"/"+location.Prefix, c.URL()) || !strings.HasSuffix(location.Prefix, snapshotSuffix) {
+		return Snapshot{}, fmt.Errorf("the URL must name a .snap object below %s", c.URL())
+	}
+	return c.find(ctx, location.Prefix)
+}
+
+func (c *Catalog) find(ctx context.Context, key string) (Snapshot, error) {
+	s, _ := parseKey(key)
+	r, err := c.bucket.Get(ctx, key)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	r.Close()
+	s.URL, s.Size = c.bucket.URL(key), r.Size
+	s.Receipt, err = c.optionalReceipt(ctx, s)
+	return s, err
+}
+
+// verifyingReader returns io.EOF only if the content matches the snapshot's receipt.
+type verifyingReader struct {
+	*bucket.Reader
+	snapshot Snapshot
+	hash     hash.Hash
+	done     int64
+	progress func(done, total int64)
+}
+
+func (c *Catalog) open(ctx context.Context, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
+	r, err := c.bucket.Get(ctx, s.Key)
+	if errors.Is(err, bucket.ErrNotFound) && s.Receipt != nil {
+		return nil, damaged(s, "the bucket does not have it")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &verifyingReader{Reader: r, snapshot: s, hash: sha256.New(), progress: progress}, nil
+}
+
+func (r *verifyingReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	r.hash.Write(p[:n])
+	r.done += int64(n)
+	if r.progress != nil && n > 0 {
+		r.progress(r.done, r.Size)
+	}
+	switch want := r.snapshot.Receipt; {
+	case want == nil:
+	case r.done > want.Size, err == io.EOF && r.done < want.Size:
+		return 0, damaged(r.snapshot, fmt.Sprintf("its size is not the %d bytes that were uploaded", want.Size))
+	case err == io.EOF && hex.EncodeToString(r.hash.Sum(nil)) != want.SHA256:
+		return 0, damaged(r.snapshot, "its SHA-256 differs from what was uploaded")
+	}
+	return n, err
+}

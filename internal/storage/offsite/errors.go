@@ -1,0 +1,39 @@
+package offsite
+
+import (
+	"errors"
+	"fmt"
+)
+
+// The reasons why there is no snapshot to use, for [errors.Is]. Failed requests match the errors of package bucket instead.
+var (
+	// ErrEmpty means that the bucket was listed and has no trace of a snapshot, at any depth below the prefix.
+	// Only after this error may a cluster initialize itself.
+	ErrEmpty = errors.New("no snapshot")
+	// ErrNoMatch means that there are snapshots, but none is valid, matches the query and is directly below the prefix.
+	ErrNoMatch = errors.New("no matching snapshot")
+	// ErrAmbiguous means that the user must choose between clusters or writers.
+	ErrAmbiguous = errors.New("ambiguous snapshots")
+	// ErrDamaged means that a snapshot is missing or differs from its receipt, or that the receipt is invalid.
+	ErrDamaged = errors.New("damaged snapshot")
+)
+
+// reasonError is one of the Err values with a message for the user.
+type reasonError struct {
+	reason  error
+	message string
+}
+
+func (e *reasonError) Error() string { return e.message }
+func (e *reasonError) Unwrap() error { return e.reason }
+
+func refuse(reason error, format string, args ...any) error {
+	return &reasonError{reason, fmt.Sprintf(format, args...)}
+}
+
+func damaged(s Snapshot, problem string) error {
+	if s.Previous != "" {
+		problem += "; to use the snapshot before it, name " + s.Previous
+	}
+	return refuse(ErrDamaged, "the snapshot %s is damaged: %s", s.URL, problem)
+}

@@ -1,0 +1,54 @@
+package offsite
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+const (
+	receiptVersion = 1
+	maxReceiptSize = 16 << 10
+)
+
+// Receipt records that a snapshot was read back and checked. It is not signed: it detects accidents only.
+type Receipt struct {
+	Version       int       `json:"version"`
+	Size          int64     `json:"size"`
+	SHA256        string    `json:"sha256"`
+	Created       time.Time `json:"created"`
+	Index         uint64    `json:"index"`
+	ClusterID     string    `json:"cluster_id"`
+	ClusterName   string    `json:"cluster_name,omitempty"`
+	ServerVersion string    `json:"server_version,omitempty"`
+	Writer        string    `json:"writer"`
+	Schedule      string    `json:"schedule"`
+	Origin        *Origin   `json:"origin,omitempty"`
+}
+
+// Receipt reads the receipt of s. The error matches [bucket.ErrNotFound] if there is none, and [ErrDamaged] if it is invalid.
+func (c *Catalog) Receipt(ctx context.Context, s Snapshot) (*Receipt, error) {
+	content, err := c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
+	if err != nil {
+		return nil, err
+	}
+	return parseReceipt(content, s)
+}
+
+func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {
+	var r Receipt
+	err := json.Unmarshal(content, &r)
+	if r.Version > receiptVersion {
+		return nil, damaged(s, fmt.Sprintf("its receipt has version %d, which needs a newer Strongroom", r.Version))
+	}
+	sum, sumErr := hex.DecodeString(r.SHA256)
+	if err != nil || sumErr != nil || len(sum) != 32 || r.Version != receiptVersion || r.Size < 0 {
+		return nil, damaged(s, "its receipt is invalid")
+	}
+	if s.WriterID != "" && (r.Writer != s.WriterID || r.ClusterID != s.ClusterID || r.Index != s.Index) {
+		return nil, damaged(s, "its receipt belongs to another snapshot")
+	}
+	return &r, nil
+}

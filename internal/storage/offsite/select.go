@@ -1,0 +1,118 @@
+package offsite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+)
+
+// Query narrows a selection. The zero value selects the newest snapshot.
+type Query struct {
+	At        time.Time // the last snapshot created at or before this time
+	ClusterID string
+}
+
+func (q Query) matchesCluster(s Snapshot) bool {
+	return q.ClusterID == "" || strings.EqualFold(s.ClusterID, q.ClusterID)
+}
+
+func (q Query) matches(s Snapshot) bool {
+	return q.matchesCluster(s) && (q.At.IsZero() || !s.Created.After(q.At))
+}
+
+// Select returns the snapshot to restore, with its receipt. It never guesses, and never skips a damaged snapshot:
+// see [ErrEmpty], [ErrNoMatch], [ErrAmbiguous] and [ErrDamaged].
+// If the catalog's prefix names one snapshot, Select returns that one, with or without a receipt.
+func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
+	if key, exact := c.exactKey(); exact {
+		return c.selectExact(ctx, key, q)
+	}
+	l, err := c.List(ctx)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	all := newestFirst(slices.Concat(l.Snapshots, l.Lost))
+	if len(all) == 0 {
+		return Snapshot{}, c.explainNone(ctx, l)
+	}
+	candidates := filter(all, q.matches)
+	if len(candidates) == 0 {
+		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the time or cluster ID; it has %s", c.URL(), describeClusters(all))
+	}
+	if slices.ContainsFunc(candidates, func(s Snapshot) bool { return s.ClusterID != candidates[0].ClusterID }) {
+		return Snapshot{}, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
+			c.URL(), describeClusters(candidates))
+	}
+	s, err := c.newestOfCluster(ctx, candidates, all)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	s.Previous = previous(s, filter(l.Snapshots, q.matches))
+	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
+		return Snapshot{}, damaged(s, "the bucket has only its receipt")
+	}
+	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
+		err = damaged(s, "its receipt has just been deleted")
+	}
+	if err != nil {
+		return Snapshot{}, err
+	}
+	return s, nil
+}
+
+func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
+	s, err := c.find(ctx, key)
+	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
+		return Snapshot{}, refuse(ErrNoMatch, "the name %s does not match the time or cluster ID; omit them when you name a snapshot", s.URL)
+	}
+	return s, err
+}
+
+// previous returns the URL of the snapshot before s: of its own writer if possible.
+func previous(s Snapshot, valid []Snapshot) string {
+	others := filter(valid, func(other Snapshot) bool { return other.Key != s.Key })
+	if len(others) == 0 {
+		return ""
+	}
+	return others[max(0, slices.IndexFunc(others, func(other Snapshot) bool { return other.WriterID == s.WriterID }))].URL
+}
+
+// explainNone says why a listing has no receipt.
+func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
+	if len(l.Unverified) > 0 {
+		l.foreign = l.Unverified[0].Key
+	}
+	if l.foreign != "" {
+		return refuse(ErrNoMatch, "%s has only snapshots without a receipt, which may be incomplete; to use one anyway, name it, such as %q", c.URL(), c.bucket.URL(l.foreign))
+	}
+	if l.directories {
+		below, err := c.Below(ctx)
+		if err != nil {
+			return err
+		}
+		if len(below) > 0 {
+			return refuse(ErrNoMatch, "%s has no snapshots itself; use the prefix that has them: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
+		}
+	}
+	return refuse(ErrEmpty, "%s has no snapshots; check the bucket and the prefix", c.URL())
+}
+
+// describeClusters summarizes the first five clusters of snapshots, which are sorted newest first.
+func describeClusters(snapshots []Snapshot) string {
+	var parts []string
+	for len(snapshots) > 0 && len(parts) < 5 {
+		id := snapshots[0].ClusterID
+		own := filter(snapshots, func(s Snapshot) bool { return s.ClusterID == id })
+		parts = append(parts, fmt.Sprintf("%s (%d from %s to %s)", id, len(own), own[len(own)-1].Created.Format(time.RFC3339), own[0].Created.Format(time.RFC3339)))
+		snapshots = filter(snapshots, func(s Snapshot) bool { return s.ClusterID != id })
+	}
+	if len(snapshots) > 0 {
+		parts = append(parts, "and more")
+	}
+	return strings.Join(parts, ", ")
+}

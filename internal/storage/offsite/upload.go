@@ -1,0 +1,116 @@
+package offsite
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+)
+
+// Upload describes a snapshot to store.
+type Upload struct {
+	File io.ReaderAt // usually an *os.File; it is read more than once
+	Size int64
+
+	Writer     Writer
+	FilePrefix string    // starts the object's name
+	Created    time.Time // when the state was captured; stored in milliseconds
+	Index      uint64    // of the last Raft entry in the snapshot
+
+	ClusterName, ServerVersion string // for the receipt; optional
+
+	// Check receives the snapshot as it is read back from the bucket. An error fails the upload. It may be nil.
+	Check func(io.Reader) error
+}
+
+// URLFor returns the URL that u will have.
+func (c *Catalog) URLFor(u Upload) string { return c.bucket.URL(c.keyFor(u)) }
+
+func (c *Catalog) keyFor(u Upload) string {
+	return c.bucket.Prefix() + formatName(u.Writer, u.FilePrefix, u.Created, u.Index)
+}
+
+// Upload stores a snapshot, reads it back, compares its SHA-256, runs u.Check, and only then writes the receipt.
+// After a failure it removes the object if it can; [Catalog.Clean] removes the rest later.
+// If only the response to the receipt is lost, Upload fails although the snapshot is valid.
+func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
+	s, ok := parseKey(c.keyFor(u))
+	if !ok || !u.Writer.Owns(s) || strings.Contains(u.FilePrefix, "/") {
+		return Snapshot{}, errors.New("cannot name the snapshot: the file prefix has a slash, or the cluster ID or writer ID is invalid")
+	}
+	s.URL, s.Size = c.bucket.URL(s.Key), u.Size
+	hash := sha256.New()
+	if _, err := io.CopyN(hash, io.NewSectionReader(u.File, 0, u.Size), u.Size); err != nil {
+		return Snapshot{}, fmt.Errorf("read the snapshot's file: %w", err)
+	}
+	s.Receipt = &Receipt{
+		Version: receiptVersion, Size: u.Size, SHA256: hex.EncodeToString(hash.Sum(nil)), Created: s.Created, Index: u.Index,
+		ClusterID: s.ClusterID, ClusterName: u.ClusterName, ServerVersion: u.ServerVersion,
+		Writer: s.WriterID, Schedule: u.Writer.Schedule, Origin: u.Writer.Origin,
+	}
+	err := c.bucket.Put(ctx, s.Key, u.File, u.Size)
+	if err == nil {
+		err = c.readBack(ctx, s, u.Check)
+	}
+	if err != nil {
+		ctx, cancel := bucket.CleanupContext(ctx)
+		defer cancel()
+		_ = c.bucket.Delete(ctx, s.Key) // without a receipt it is harmless
+		return Snapshot{}, err
+	}
+	if err := c.writeReceipt(ctx, s); err != nil {
+		return Snapshot{}, err
+	}
+	return s, nil
+}
+
+func (c *Catalog) readBack(ctx context.Context, s Snapshot, check func(io.Reader) error) error {
+	r, err := c.open(ctx, s, nil)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	var checkErr error
+	if check != nil {
+		checkErr = check(r)
+	}
+	// A failure of the transfer takes precedence, because it explains the check's.
+	if _, err := io.Copy(io.Discard, r); err != nil {
+		return err
+	}
+	if checkErr != nil {
+		return fmt.Errorf("check %s after the upload: %w", s.URL, checkErr)
+	}
+	return nil
+}
+
+// writeReceipt stores the receipt and reads it back. If the outcome is unknown, it keeps the snapshot:
+// the receipt may still arrive, and without its snapshot it would stop a restore.
+func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
+	content, err := json.Marshal(s.Receipt)
+	if err != nil {
+		return err
+	}
+	content = append(content, '\n')
+	if err = c.bucket.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err == nil {
+		var stored []byte
+		stored, err = c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
+		if errors.Is(err, bucket.ErrNotFound) || err == nil && !bytes.Equal(stored, content) {
+			err = damaged(s, "the bucket did not return its receipt as written")
+		}
+	}
+	if err != nil && ctx.Err() == nil && !errors.Is(err, bucket.ErrUnavailable) {
+		ctx, cancel := bucket.CleanupContext(ctx)
+		defer cancel()
+		_ = c.Delete(ctx, s)
+	}
+	return err
+}
