@@ -101,6 +101,16 @@ type Batch struct {
 	// nothing was written, or where this Store does not learn the outcome. Other
 	// writes wait for it, so it is short and never blocks.
 	Applied func(version uint64)
+	// Routine marks a batch that is not worth a backup of its own, such as a login's. It is not stored.
+	Routine bool
+}
+
+// Watcher is told about the writes to a Store.
+type Watcher struct {
+	// Wants selects the batches to report. It runs for every batch, so it must be fast.
+	Wants func(Batch) bool
+	// Applied is called like Batch.Applied, for each selected batch and for each Merge.
+	Applied func(version uint64)
 }
 
 // Check demands that Key is at Version when the batch is applied (0: absent).

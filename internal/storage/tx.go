@@ -24,7 +24,8 @@ type Tx struct {
 	writes map[string]Write
 	size   int // of writes, in bytes
 
-	applied func(version uint64)
+	applied            func(version uint64)
+	routine, essential bool
 }
 
 // scan is how many reads are searched one by one: most requests make fewer.
@@ -173,6 +174,12 @@ func (tx *Tx) OnApplied(f func(version uint64)) {
 	tx.applied = f
 }
 
+// MarkRoutine sets Batch.Routine, unless MarkEssential is called too.
+func (tx *Tx) MarkRoutine() { tx.routine = true }
+
+// MarkEssential overrides MarkRoutine, for a lasting change that is part of a login.
+func (tx *Tx) MarkEssential() { tx.essential = true }
+
 // Size is how many bytes Commit would write, keys included.
 func (tx *Tx) Size() int { return tx.size }
 
@@ -187,7 +194,7 @@ func (tx *Tx) Commit(ctx context.Context) error {
 	if !tx.Dirty() {
 		return tx.validate(ctx)
 	}
-	b := Batch{Checks: tx.reads, Writes: make([]Write, 0, len(tx.writes)), Applied: tx.applied}
+	b := Batch{Checks: tx.reads, Writes: make([]Write, 0, len(tx.writes)), Applied: tx.applied, Routine: tx.routine && !tx.essential}
 	for _, w := range tx.writes {
 		b.Writes = append(b.Writes, w)
 	}

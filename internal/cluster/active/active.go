@@ -28,6 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
@@ -43,6 +44,7 @@ type Config struct {
 	Inspect sys.Inspect
 	Lockout lockout.Defaults
 	Scratch func() (Scratch, error) // opens the temporary store of an import
+	Host    schedule.Host           // of scheduled snapshots
 	// Version and BuildDate are this server's own.
 	Version, BuildDate string
 	APIAddr            string // URL at which clients reach this node; "": nobody knows
@@ -63,7 +65,8 @@ type Session struct {
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 
-	mounts *mount.Manager
+	mounts    *mount.Manager
+	schedules *schedule.Scheduler
 
 	browsers  *browser.Store
 	importing importing
@@ -86,6 +89,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	}
 	deps := &sys.Config{Audit: journal, Node: c.Node, Version: c.Version, APIAddr: c.APIAddr, Metrics: c.Metrics, Inspect: c.Inspect, Browser: browser.Open(),
 		Quotas: quota.Open(namespace.RootID), Lockouts: lockout.New(lockedNames), Factors: mfa.NewGuard(), Consumers: consumer.New(consumer.DefaultLimits)}
+	deps.Schedules = newScheduler(c)
 	types := deps.Types()
 	maps.Copy(types, c.Types)
 	deps.Mounts = mount.NewManager(types, c.Limits, c.Logger)
@@ -94,7 +98,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
 	}
-	s := &Session{store: c.Store, mounts: deps.Mounts, browsers: deps.Browser, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
+	s := &Session{store: c.Store, mounts: deps.Mounts, schedules: deps.Schedules, browsers: deps.Browser, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
 // start starts what the active node does by itself, until s is closed.
@@ -28,9 +27,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"do what engines have to do elsewhere": workers.Sweep})
 		workers.Wait()
 	})
-	s.done.Go(func() {
-		(&snapshot.Scheduler{Store: c.Store, Source: c.Node, Logger: c.Logger.Named("snapshot")}).Run(ctx)
-	})
+	s.done.Go(func() { s.schedules.Run(ctx) })
 }
 
 // storageJobs are the jobs that only change what is stored.

@@ -59,6 +59,7 @@ func (s *Session) Usage(ctx context.Context, emit metrics.Emit) {
 		emit("events.published", float64(st.Published))
 		emit("events.cut_off", float64(st.Cut))
 	}
+	s.emitSchedules(ctx, emit)
 	if c := s.usage.get(ctx); c != nil {
 		emit("expire.num_leases", float64(c.leases))
 		emit("token.count", float64(c.tokens))

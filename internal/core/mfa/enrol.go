@@ -53,6 +53,7 @@ func (p Person) enrol(ctx context.Context, f *factor, by enroller) error {
 	if err := p.mayEnrol(ctx, f.method, by); err != nil {
 		return err
 	}
+	p.Tx.MarkEssential() // it may be part of a login
 	return f.save(p.Tx)
 }
 

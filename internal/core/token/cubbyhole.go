@@ -65,6 +65,7 @@ func (Sweeper) SweepCubbyholes(ctx context.Context, store storage.Store, own fun
 		}
 		for left := true; left; {
 			tx := storage.Begin(store)
+			tx.MarkRoutine()
 			n := 0
 			for _, prefix := range prefixes {
 				for key, err := range store.Keys(ctx, prefix+id+"/", "") {

@@ -215,6 +215,9 @@ func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	if v.isLoginOrRenewal() {
+		v.Tx.MarkRoutine()
+	}
 	announce(g.bus, v.Tx, v.Here, v.Mount, v.engReq)
 	out := &Response{Empty: resp == nil, Auth: v.Auth, MountType: v.Mount.Entry.Type, LeaseID: v.LeaseID, Route: v.route, settled: v.Settled}
 	if resp != nil {

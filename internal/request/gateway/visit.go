@@ -47,6 +47,11 @@ func (v *visit) local() bool {
 	return v.engReq.Operation.Reads() && v.Wrap.TTL == 0 && !v.route.External && (v.route.AnyNode || !v.system()) && !v.unwrapsByCubbyhole()
 }
 
+// isLoginOrRenewal reports whether the handler has served a step of a login, or has issued or renewed a token.
+func (v *visit) isLoginOrRenewal() bool {
+	return v.Auth != nil || v.route.Public && strings.HasPrefix(v.Mount.Entry.Path, "auth/")
+}
+
 // system says whether the server itself serves the request.
 func (v *visit) system() bool { return v.Mount.System }
 

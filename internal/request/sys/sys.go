@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/mfaapi"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
@@ -42,6 +43,7 @@ type Config struct {
 	Leases   Leases
 
 	Consumers *consumer.Registry
+	Schedules *schedule.Scheduler
 }
 
 // Node is what sys asks of the node it runs on.
@@ -97,6 +99,7 @@ func (c *Config) system() []engine.Route {
 		rootOnly(slices.Concat(
 			raftRoutes{c.Node}.routes(),
 			snapshotRoutes(),
+			scheduleRoutes{c.Schedules}.routes(),
 			exportRoutes(),
 			ceremonyRoutes(),
 			rotateRoutes{c.Node}.routes(),

@@ -242,7 +242,7 @@ func TestScheduledSnapshots(t *testing.T) {
 	p.want(404, "", "LIST", config, root, "")
 	for body, text := range map[string]string{
 		`{"interval":"1h","path_prefix":"/x"}`:                                                 "storage_type is required",
-		`{"storage_type":"aws-s3","interval":"1h","path_prefix":"x/"}`:                         "not in this release",
+		`{"storage_type":"google-gcs","interval":"1h","path_prefix":"x/"}`:                     `google-gcs\" is not supported`,
 		`{"storage_type":"local","path_prefix":"/x"}`:                                          "interval is required",
 		`{"storage_type":"local","interval":"1h","path_prefix":"x"}`:                           "absolute",
 		`{"storage_type":"local","interval":"1h","path_prefix":"/x","retain":0}`:               "retain",
@@ -281,7 +281,7 @@ func TestScheduledSnapshots(t *testing.T) {
 	p.want(204, "", "POST", config+"/bad", root, `{"storage_type":"local","interval":"1h","path_prefix":"`+files[0]+`/below"}`)
 	eventually(t, "the failure", func() bool {
 		_, answer := p.call("GET", status+"/bad", root, "")
-		return strings.Contains(answer, `"consecutive_errors":1`) && strings.Contains(answer, "not a directory")
+		return !strings.Contains(answer, `"consecutive_errors":0`) && strings.Contains(answer, "not a directory")
 	})
 }
 

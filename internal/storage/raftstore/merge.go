@@ -34,7 +34,7 @@ func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 		if err != nil {
 			return notChanged(err)
 		}
-		if _, err := r.proposals.propose(context.WithoutCancel(ctx), encodeMerge(id, count, m), nil); err != nil {
+		if _, err := r.proposals.propose(context.WithoutCancel(ctx), encodeMerge(id, count, m), s.onMerged()); err != nil {
 			return fmt.Errorf("raftstore: commit the merge: %w", err)
 		}
 		return nil

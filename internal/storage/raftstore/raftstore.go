@@ -87,6 +87,7 @@ type Store struct {
 	stop       context.CancelFunc // ends what waits to write
 	running    sync.WaitGroup     // leadership.watch, flushes and the watch on the disk
 	settled    atomic.Uint64      // all batches up to this index are in the state
+	watcher    atomic.Pointer[storage.Watcher]
 }
 
 // Open opens or makes the storage folder and starts Raft. A node without state
@@ -256,7 +257,7 @@ func (s *Store) Apply(ctx context.Context, batch storage.Batch) error {
 	if err := s.writable(); err != nil {
 		return err
 	}
-	index, err := s.proposals.propose(ctx, encodeEntry(batch), batch.Applied)
+	index, err := s.proposals.propose(ctx, encodeEntry(batch), s.onApplied(batch))
 	if st := s.home.current.Load(); st != nil && err == nil {
 		st.values.replaced(batch, index)
 	}

@@ -1941,8 +1941,14 @@ export interface components {
             "sys/storage/raft/snapshot-auto/config/{name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysSnapshotPlan"];
             };
+            "sys/storage/raft/snapshot-auto/snapshots/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["SysStoredSnapshots"];
+            };
             "sys/storage/raft/snapshot-auto/status/{name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysSnapshotPlanStatus"];
+            };
+            "sys/storage/raft/snapshot-auto/summary": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["SysBackupSummary"];
             };
             "sys/version-history": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["NamedSysInstalledVersion"];
@@ -2143,6 +2149,18 @@ export interface components {
             max_trailing_logs: number;
             min_quorum: number;
             server_stabilization_time: string;
+        };
+        SysBackupSummary: {
+            /** @description Age of the oldest change that is in no bucket; 0 if there is none, or no bucket. */
+            behind_seconds: number;
+            /** @description Whether there are schedules that write to a bucket, and all of them work. */
+            healthy: boolean;
+            /** @description Time of the newest good snapshot in a bucket, RFC 3339; empty if there is none. */
+            last_offsite_snapshot: string;
+            /** @description Whether any schedule writes to a bucket. */
+            offsite: boolean;
+            /** @description Why healthy is false. */
+            problem: string;
         };
         SysBootstrap: {
             data: unknown;
@@ -2818,24 +2836,62 @@ export interface components {
             voter: boolean;
         };
         SysSnapshotPlan: {
+            autoload_enabled: boolean;
+            aws_s3_bucket: string;
+            aws_s3_ca_certificate: string;
+            aws_s3_disable_tls: boolean;
+            aws_s3_enable_kms: boolean;
+            aws_s3_endpoint: string;
+            aws_s3_force_path_style: boolean;
+            aws_s3_kms_key: string;
+            aws_s3_region: string;
+            aws_s3_server_side_encryption: boolean;
+            credentials_source: string;
             file_prefix: string;
-            /** @description Seconds. */
             interval: number;
-            /** @description Bytes; 0: no limit. */
             local_max_space: number;
+            on_change: number;
             path_prefix: string;
             retain: number;
+            retain_daily: number;
+            retain_hourly: number;
+            retain_recent: number;
+            retain_weekly: number;
             storage_type: string;
         };
         SysSnapshotPlanStatus: {
+            /** @description Age of the oldest change that is in no good snapshot; 0 if there is none. */
+            behind_seconds: number;
             consecutive_errors: number;
+            /** Format: date-time */
             last_snapshot_end: string;
             last_snapshot_error: string;
+            /** Format: date-time */
             last_snapshot_start: string;
             last_snapshot_url: string;
+            /** Format: date-time */
             next_snapshot_start: string;
+            /** @description This cluster is a restored copy, and the original still writes to the bucket. */
+            paused: boolean;
+            /** Format: date-time */
             snapshot_start: string;
             snapshot_url: string;
+            storage_type: string;
+        };
+        SysStoredSnapshot: {
+            cluster_id: string;
+            /** Format: date-time */
+            created: string;
+            /** @description Whether this schedule's retention applies to the snapshot. */
+            own: boolean;
+            /** @description Bytes. */
+            size: number;
+            url: string;
+            /** @description Changes with every restore. Empty for a local file. */
+            writer_id: string;
+        };
+        SysStoredSnapshots: {
+            snapshots: components["schemas"]["SysStoredSnapshot"][];
         };
         SysTokenCounter: {
             service_tokens: components["schemas"]["SysTotal"];
@@ -6372,13 +6428,35 @@ export interface components {
             "sys/storage/raft/snapshot-auto/config/{name}": {
                 answers: null;
                 takes: {
+                    autoload_enabled?: boolean;
+                    aws_access_key_id?: string;
+                    aws_s3_bucket?: string;
+                    aws_s3_ca_certificate?: string;
+                    aws_s3_disable_tls?: boolean;
+                    aws_s3_enable_kms?: boolean;
+                    aws_s3_endpoint?: string;
+                    aws_s3_force_path_style?: boolean;
+                    aws_s3_kms_key?: string;
+                    aws_s3_region?: string;
+                    aws_s3_server_side_encryption?: boolean;
+                    aws_secret_access_key?: string;
+                    aws_session_token?: string;
                     file_prefix?: string;
                     interval?: string;
                     local_max_space?: number;
+                    on_change?: string;
                     path_prefix?: string;
                     retain?: number;
+                    retain_daily?: number;
+                    retain_hourly?: number;
+                    retain_recent?: string;
+                    retain_weekly?: number;
                     storage_type?: string;
                 };
+            };
+            "sys/storage/raft/snapshot-auto/resume/{name}": {
+                answers: null;
+                takes: Record<string, never>;
             };
             "sys/storage/raft/snapshot-force": {
                 answers: components["schemas"]["SysRestored"] | null;
@@ -7014,6 +7092,7 @@ export type SysAuditDevice = components['schemas']['SysAuditDevice'];
 export type SysAuditHash = components['schemas']['SysAuditHash'];
 export type SysAuditedHeaders = components['schemas']['SysAuditedHeaders'];
 export type SysAutopilotConfig = components['schemas']['SysAutopilotConfig'];
+export type SysBackupSummary = components['schemas']['SysBackupSummary'];
 export type SysBootstrap = components['schemas']['SysBootstrap'];
 export type SysClusterCa = components['schemas']['SysClusterCA'];
 export type SysConsumers = components['schemas']['SysConsumers'];
@@ -7099,6 +7178,8 @@ export type SysSeenMount = components['schemas']['SysSeenMount'];
 export type SysServer = components['schemas']['SysServer'];
 export type SysSnapshotPlan = components['schemas']['SysSnapshotPlan'];
 export type SysSnapshotPlanStatus = components['schemas']['SysSnapshotPlanStatus'];
+export type SysStoredSnapshot = components['schemas']['SysStoredSnapshot'];
+export type SysStoredSnapshots = components['schemas']['SysStoredSnapshots'];
 export type SysTokenCounter = components['schemas']['SysTokenCounter'];
 export type SysTokenInfo = components['schemas']['SysTokenInfo'];
 export type SysTokenRole = components['schemas']['SysTokenRole'];

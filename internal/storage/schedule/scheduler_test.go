@@ -1,8 +1,9 @@
-package snapshot
+package schedule
 
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
 // fakeCluster is a cluster whose snapshots can be made to fail.
@@ -26,12 +28,24 @@ type fakeCluster struct {
 	failure error
 	torn    bool // snapshots end early, without an error
 	taken   int
+	takes   time.Duration // each snapshot, after it has read the state
+
+	scheduler *Scheduler
+	stop      func()
 }
 
-func (f *fakeCluster) Snapshot(_ context.Context, w io.Writer) error {
+func (f *fakeCluster) Snapshot(ctx context.Context, w io.Writer) error {
+	f.mu.Lock()
+	f.taken++
+	takes := f.takes
+	f.mu.Unlock()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(takes):
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.taken++
 	data := f.archive
 	if f.torn || f.failure != nil {
 		data = data[:len(data)/2]
@@ -43,8 +57,14 @@ func (f *fakeCluster) Snapshot(_ context.Context, w io.Writer) error {
 }
 
 func (f *fakeCluster) CheckSnapshot(_ context.Context, r io.Reader) error {
-	_, err := Check(r, nil)
+	_, err := snapshot.Check(r, nil)
 	return err
+}
+
+func (f *fakeCluster) slow(takes time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.takes = takes
 }
 
 func (f *fakeCluster) set(failure error, torn bool) {
@@ -53,35 +73,59 @@ func (f *fakeCluster) set(failure error, torn bool) {
 	f.failure, f.torn = failure, torn
 }
 
+// emptyArchive is a snapshot of a state without keys.
+func emptyArchive(t *testing.T) []byte {
+	t.Helper()
+	state := append([]byte("SRSTATE\x01"), make([]byte, 17)...) // index 0, the end mark, no pairs
+	sum := sha256.Sum256(state)
+	state = append(state, sum[:]...)
+	var b bytes.Buffer
+	if err := snapshot.Write(&b, snapshot.Meta{Size: int64(len(state)), ClusterID: "id"}, bytes.NewReader(state), func(sums []byte) ([]byte, error) { return sums, nil }); err != nil {
+		t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+// start runs a scheduler until stop is called.
+func (f *fakeCluster) start(t *testing.T, store storage.Store) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var done sync.WaitGroup
+	f.scheduler = New(Config{Store: store, Source: f, Logger: hclog.NewNullLogger()})
+	done.Go(func() { f.scheduler.Run(ctx) })
+	f.stop = func() { cancel(); done.Wait() }
+}
+
+func (f *fakeCluster) report(t *testing.T) Report {
+	t.Helper()
+	synctest.Wait()
+	r, ok, err := f.scheduler.Report(t.Context(), "local")
+	if !ok || err != nil {
+		t.Fatal(ok, err)
+	}
+	return r
+}
+
+func save(t *testing.T, store storage.Store, name string, p Plan) {
+	t.Helper()
+	if err := transact(t.Context(), store, func(tx *storage.Tx) error { return p.Save(t.Context(), tx, name) }); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // planned runs a scheduler with one plan in a synctest bubble.
-func planned(t *testing.T, change func(*Plan), f func(dir string, cluster *fakeCluster, store storage.Store, status func() Status)) {
+func planned(t *testing.T, change func(*Plan), f func(t *testing.T, dir string, cluster *fakeCluster, store storage.Store, status func() Status)) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
-	cluster := &fakeCluster{archive: archiveOf(t, stateOf("a", "1"))}
+	cluster := &fakeCluster{archive: emptyArchive(t)}
 	synctest.Test(t, func(t *testing.T) {
 		store := storage.NewMem()
-		tx := storage.Begin(store)
 		p := Plan{Interval: time.Hour, Retain: 3, PathPrefix: dir, FilePrefix: "nightly[1]"}
 		if change != nil {
 			change(&p)
 		}
-		if err := errors.Join(p.Save(tx, "local"), tx.Commit(t.Context())); err != nil {
-			t.Fatal(err)
-		}
-		ctx, stop := context.WithCancel(t.Context())
-		var done sync.WaitGroup
-		done.Go(func() {
-			(&Scheduler{Store: store, Source: cluster, Logger: hclog.NewNullLogger()}).Run(ctx)
-		})
-		f(dir, cluster, store, func() Status {
-			synctest.Wait()
-			_, st, ok, err := LoadPlan(t.Context(), storage.Begin(store), "local")
-			if !ok || err != nil {
-				t.Fatal(ok, err)
-			}
-			return st
-		})
-		stop()
-		done.Wait()
+		save(t, store, "local", p)
+		cluster.start(t, store)
+		defer func() { cluster.stop() }()
+		f(t, dir, cluster, store, func() Status { return cluster.report(t).Status })
 	})
 }
 
@@ -99,7 +143,7 @@ func namesIn(t *testing.T, dir string) []string {
 }
 
 func TestSchedule(t *testing.T) {
-	planned(t, nil, func(dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
+	planned(t, nil, func(t *testing.T, dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
 		began := time.Now()
 		time.Sleep(2 * time.Second)
 		first := status()
@@ -132,28 +176,27 @@ func TestSchedule(t *testing.T) {
 	})
 }
 
-// A failure is visible, leaves nothing behind, deletes nothing, and is tried
-// again when the next snapshot is due.
+// A failure is visible, leaves nothing behind, deletes nothing, and is retried with backoff.
 func TestScheduleFailures(t *testing.T) {
-	planned(t, nil, func(dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
+	planned(t, nil, func(t *testing.T, dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
 		time.Sleep(2 * time.Second)
 		good := status()
 		cluster.set(errors.New("no leader"), false)
-		time.Sleep(2 * time.Hour)
+		time.Sleep(time.Hour + time.Minute) // attempts after 0, 5, 15 and 35 seconds
 		st := status()
-		if st.ConsecutiveErrors != 2 || st.LastError != "no leader" || st.LastURL != good.LastURL || cluster.taken != 3 {
+		if st.ConsecutiveErrors != 4 || st.LastError != "no leader" || st.LastURL != good.LastURL || cluster.taken != 5 {
 			t.Fatalf("%d taken: %+v", cluster.taken, st)
 		}
 		cluster.set(nil, true) // a torn file, which only reading it again tells
 		time.Sleep(time.Hour)
-		if st = status(); st.ConsecutiveErrors != 3 || !strings.Contains(st.LastError, "cannot be restored and was deleted") {
+		if st = status(); st.ConsecutiveErrors != 18 || !strings.Contains(st.LastError, "cannot be restored and was deleted") {
 			t.Fatalf("%+v", st)
 		}
 		if names := namesIn(t, dir); len(names) != 1 {
 			t.Fatalf("left %q", names)
 		}
 		cluster.set(nil, false)
-		time.Sleep(time.Hour)
+		time.Sleep(longestRetry)
 		if st = status(); st.ConsecutiveErrors != 0 || st.LastError != "" || !st.LastStart.After(good.LastStart) {
 			t.Fatalf("%+v", st)
 		}
@@ -161,10 +204,10 @@ func TestScheduleFailures(t *testing.T) {
 }
 
 func TestScheduleSpace(t *testing.T) {
-	size := int64(len(archiveOf(t, stateOf("a", "1"))))
-	planned(t, func(p *Plan) { p.LocalMaxSpace = 2*size + size/2 }, func(dir string, _ *fakeCluster, _ storage.Store, status func() Status) {
+	size := int64(len(emptyArchive(t)))
+	planned(t, func(p *Plan) { p.LocalMaxSpace = 2*size + size/2 }, func(t *testing.T, dir string, _ *fakeCluster, _ storage.Store, status func() Status) {
 		time.Sleep(3 * time.Hour)
-		if st := status(); st.ConsecutiveErrors != 1 || !strings.Contains(st.LastError, "local_max_space") {
+		if st := status(); st.ConsecutiveErrors == 0 || !strings.Contains(st.LastError, "local_max_space") {
 			t.Fatalf("%+v", st)
 		}
 		if names := namesIn(t, dir); len(names) != 2 {
@@ -176,27 +219,26 @@ func TestScheduleSpace(t *testing.T) {
 // A plan that is deleted stops, and no status is left of it; a changed interval
 // counts from the last snapshot.
 func TestScheduleChanges(t *testing.T) {
-	planned(t, nil, func(dir string, cluster *fakeCluster, store storage.Store, status func() Status) {
+	planned(t, nil, func(t *testing.T, dir string, cluster *fakeCluster, store storage.Store, status func() Status) {
 		time.Sleep(2 * time.Second)
-		tx := storage.Begin(store)
-		p, st, _, err := LoadPlan(t.Context(), tx, "local")
+		p, st := cluster.report(t).Plan, status()
 		p.Interval = time.Minute
-		if err = errors.Join(err, p.Save(tx, "local"), tx.Commit(t.Context())); err != nil {
-			t.Fatal(err)
-		}
+		save(t, store, "local", p)
 		time.Sleep(time.Minute)
 		if now := status(); now.LastStart.Sub(st.LastStart) != time.Minute {
 			t.Fatalf("%+v after %+v", now, st)
 		}
-		tx = storage.Begin(store)
-		DeletePlan(tx, "local")
+		tx := storage.Begin(store)
+		Delete(tx, "local")
 		if err := tx.Commit(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		for k := range store.Keys(t.Context(), "core/", "") {
-			t.Errorf("left %s", k)
+			if k != anchorKey {
+				t.Errorf("left %s", k)
+			}
 		}
 		if cluster.taken != 2 || len(namesIn(t, dir)) != 2 {
 			t.Errorf("%d taken", cluster.taken)
@@ -209,7 +251,7 @@ func TestNext(t *testing.T) {
 	now := time.Unix(1_000_000, 0)
 	p := Plan{Interval: time.Hour}
 	for start, want := range map[time.Time]time.Time{{}: now, now.Add(time.Hour): now, now: now.Add(time.Hour), now.Add(-2 * time.Hour): now.Add(-time.Hour)} {
-		if got := p.Next(Status{Start: start}, now); !got.Equal(want) {
+		if got := p.next(Status{Start: start}, time.Time{}, now); !got.Equal(want) {
 			t.Errorf("after %v: %v, want %v", start, got, want)
 		}
 	}

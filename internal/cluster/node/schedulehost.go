@@ -1,0 +1,21 @@
+package node
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
+)
+
+// scheduleHost is what scheduled snapshots need of a node. They run in a Session, so the node has a member.
+func scheduleHost(current func() *member.Member, files member.Files) schedule.Host {
+	return schedule.Host{
+		Watch:   func(w *storage.Watcher) func() { return current().Store.Watch(w) },
+		DataDir: func() string { return files.Path() },
+		ClusterID: func(ctx context.Context) (string, error) {
+			name, err := current().Name(ctx)
+			return name.ID, err
+		},
+	}
+}

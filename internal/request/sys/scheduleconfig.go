@@ -1,0 +1,183 @@
+package sys
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
+)
+
+// snapshotPlan has the parameters of a schedule of snapshots.
+type snapshotPlan struct {
+	StorageType   string        `param:"storage_type" help:"local or aws-s3."`
+	Interval      time.Duration `param:"interval" help:"Time between two snapshots."`
+	OnChange      time.Duration `param:"on_change" help:"Also take a snapshot this long after a change of secrets, keys, policies, roles or mounts. 0 turns it off."`
+	PathPrefix    string        `param:"path_prefix" help:"For local, an absolute directory on the nodes. For aws-s3, the prefix in the bucket."`
+	FilePrefix    string        `param:"file_prefix" help:"What the names of the snapshots start with; vault-snapshot if not given."`
+	Retain        int64         `param:"retain" help:"How many of the newest snapshots to keep; 1 if not given. With on_change, also the last snapshot of that many intervals."`
+	Thinning      schedule.Thinning
+	LocalMaxSpace int64 `param:"local_max_space" help:"Bytes that all snapshots of a local schedule may use on a node; 0 is no limit."`
+	S3            schedule.S3
+	Autoload      bool   `param:"autoload_enabled" help:"Must be false: load a snapshot when you need it."`
+	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
+}
+
+func parametersOf(p schedule.Plan) snapshotPlan {
+	in := snapshotPlan{StorageType: p.StorageType(), Interval: p.Interval, OnChange: p.OnChange, PathPrefix: p.PathPrefix, FilePrefix: p.FilePrefix,
+		Retain: int64(p.Retain), Thinning: p.Thinning, LocalMaxSpace: p.LocalMaxSpace}
+	if p.S3 != nil {
+		in.S3, in.Credentials = *p.S3, p.CredentialsSource()
+	}
+	return in
+}
+
+func (in snapshotPlan) plan() schedule.Plan {
+	p := schedule.Plan{Interval: in.Interval, OnChange: in.OnChange, PathPrefix: in.PathPrefix, FilePrefix: in.FilePrefix, Retain: int(in.Retain), Thinning: in.Thinning}
+	if in.StorageType == schedule.AWSS3 {
+		p.S3 = &in.S3
+	} else {
+		p.PathPrefix, p.LocalMaxSpace = path.Clean(p.PathPrefix), in.LocalMaxSpace
+	}
+	return p
+}
+
+func readPlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	p, err := requestedPlan(ctx, c, req)
+	if err != nil {
+		return nil, err
+	}
+	return &engine.Response{Data: param.Show(new(parametersOf(p)))}, nil
+}
+
+// writePlan creates or updates a schedule, and keeps what is not given.
+func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	name := req.Data.String("name")
+	old, exists, err := schedule.LoadPlan(ctx, c.Tx, name)
+	if err != nil {
+		return nil, err
+	}
+	in := snapshotPlan{Retain: 1, FilePrefix: "vault-snapshot"}
+	if exists {
+		in = parametersOf(old)
+	}
+	if err := in.update(req.Data); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(in.validateStorage(req.Data), in.validateSchedule()); err != nil {
+		return nil, err
+	}
+	p := in.plan()
+	twin, err := p.Twin(ctx, c.Tx, name)
+	if err != nil {
+		return nil, err
+	}
+	if twin != "" {
+		return nil, engine.Invalidf("the schedule %q writes files of the same names to the same folder, and each would delete the other's: give this one its own path_prefix or file_prefix", twin)
+	}
+	var resp *engine.Response
+	if p.S3 != nil {
+		warnings, err := s.probeOnce(ctx, req, p)
+		if err != nil {
+			return nil, err
+		}
+		if len(warnings) > 0 {
+			resp = &engine.Response{Warnings: warnings}
+		}
+	}
+	return resp, p.Save(ctx, c.Tx, name)
+}
+
+// probeOnce probes the bucket at the request's first attempt only: after conflicts, the gateway reruns a handler while
+// it holds locks that other requests wait for.
+func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p schedule.Plan) ([]string, error) {
+	type probe struct {
+		plan     schedule.Plan
+		warnings []string
+	}
+	first, err := engine.Once(req, "probe", func() (probe, error) {
+		warnings, err := s.scheduler.Probe(ctx, p)
+		return probe{p, warnings}, err
+	})
+	switch {
+	case err != nil:
+		return nil, engine.Invalidf("the schedule was not saved: %v", err)
+	case *first.plan.S3 != *p.S3 || first.plan.PathPrefix != p.PathPrefix:
+		return nil, engine.Invalidf("another request changed the schedule while this one tested the bucket: send it again")
+	}
+	return first.warnings, nil
+}
+
+// update applies the given parameters, and the defaults that depend on them.
+func (in *snapshotPlan) update(d engine.Data) error {
+	// The defaults are stored, so that turning on_change off later does not delete the history.
+	if in.OnChange == 0 && d.Duration("on_change") > 0 {
+		t, def := &in.Thinning, schedule.DefaultThinning()
+		*t = schedule.Thinning{Recent: cmp.Or(t.Recent, def.Recent), Hourly: cmp.Or(t.Hourly, def.Hourly), Daily: cmp.Or(t.Daily, def.Daily), Weekly: cmp.Or(t.Weekly, def.Weekly)}
+	}
+	// A secret key and a session token belong to one key ID.
+	if d.Has("aws_access_key_id") && strings.TrimSpace(d.String("aws_access_key_id")) != in.S3.AccessKeyID {
+		in.S3.SecretAccessKey, in.S3.SessionToken = "", ""
+	}
+	return param.Update(d, in)
+}
+
+func (in snapshotPlan) validateSchedule() error {
+	t := in.Thinning
+	switch {
+	case in.Interval < time.Second:
+		return engine.Invalidf("interval is required, and is a second at least")
+	case in.OnChange != 0 && in.OnChange < time.Second:
+		return engine.Invalidf("on_change must be at least 1s, or 0 to turn it off")
+	case in.Retain < 1:
+		return engine.Invalidf("retain must be at least 1")
+	case t.Recent < 0 || t.Hourly < 0 || t.Daily < 0 || t.Weekly < 0:
+		return engine.Invalidf("retain_recent, retain_hourly, retain_daily and retain_weekly cannot be negative")
+	case in.OnChange > 0 && t.Recent < schedule.MinRecent:
+		return engine.Invalidf("with on_change, retain_recent must be at least %.0fm: otherwise a few writes would push out every older snapshot", schedule.MinRecent.Minutes())
+	case in.FilePrefix == "" || len(in.FilePrefix) > 128 || strings.ContainsFunc(in.FilePrefix, func(r rune) bool { return r == '/' || r < ' ' || r == 0x7f }):
+		return engine.Invalidf("file_prefix must be the beginning of a file's name, of 1 to 128 bytes")
+	case in.Autoload:
+		return engine.Invalidf("autoload_enabled is not supported: load a snapshot when you need it, with sys/storage/raft/snapshot-auto/snapshot-load/NAME")
+	}
+	return nil
+}
+
+func (in snapshotPlan) validateStorage(d engine.Data) error {
+	switch in.StorageType {
+	case "":
+		return engine.Invalidf("storage_type is required: local or aws-s3")
+	case schedule.Local:
+		switch {
+		case d.String("aws_s3_bucket") != "":
+			return engine.Invalidf("aws_s3_bucket needs storage_type=aws-s3")
+		case !path.IsAbs(in.PathPrefix) || strings.ContainsRune(in.PathPrefix, 0):
+			return engine.Invalidf("path_prefix must be the absolute path of a folder")
+		case in.LocalMaxSpace < 0:
+			return engine.Invalidf("local_max_space cannot be negative")
+		}
+		return nil
+	case schedule.AWSS3:
+		return validateS3(in.S3)
+	}
+	return engine.Invalidf("storage_type %q is not supported: use local, or aws-s3 for any service with an S3 API", in.StorageType)
+}
+
+func validateS3(s schedule.S3) error {
+	switch {
+	case s.Bucket == "":
+		return engine.Invalidf("aws_s3_bucket is required")
+	case (s.AccessKeyID == "") != (s.SecretAccessKey == "") || s.AccessKeyID == "" && s.SessionToken != "":
+		return engine.Invalidf("give both aws_access_key_id and aws_secret_access_key, or no credentials to use the server's own")
+	case s.EnableKMS && s.ServerSideEncryption:
+		return engine.Invalidf("aws_s3_enable_kms and aws_s3_server_side_encryption cannot be used together")
+	case s.KMSKey != "" && !s.EnableKMS:
+		return engine.Invalidf("aws_s3_kms_key needs aws_s3_enable_kms=true")
+	}
+	return nil
+}

@@ -1,0 +1,157 @@
+package sys
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
+)
+
+// scheduleRoutes serve sys/storage/raft/snapshot-auto
+// (https://developer.hashicorp.com/vault/api-docs/system/storage/raftautosnapshots).
+type scheduleRoutes struct{ scheduler *schedule.Scheduler }
+
+func (s scheduleRoutes) routes() []engine.Route {
+	const auto = "storage/raft/snapshot-auto/"
+	name := []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}}
+	return []engine.Route{
+		{Path: auto + "config", Help: "List the schedules of snapshots.", Sudo: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPlans)},
+		{Path: auto + "config/{name}", Help: "Read, write or delete a schedule of snapshots.", Sudo: true, Fields: append(name[:1:1], param.Fields[snapshotPlan]()...),
+			Answers: engine.Answers{engine.Read: param.Answer[snapshotPlan]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
+		{Path: auto + "status/{name}", Help: "Read the status of a schedule of snapshots.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
+		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
+		{Path: auto + "resume/{name}", Help: "Resume a schedule that a restored cluster has paused.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
+		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
+	}
+}
+
+type snapshotPlanStatus struct {
+	ConsecutiveErrors int       `json:"consecutive_errors"`
+	LastStart         time.Time `json:"last_snapshot_start"`
+	LastEnd           time.Time `json:"last_snapshot_end"`
+	LastURL           string    `json:"last_snapshot_url"`
+	LastError         string    `json:"last_snapshot_error"`
+	NextStart         time.Time `json:"next_snapshot_start"`
+	Start             time.Time `json:"snapshot_start"`
+	URL               string    `json:"snapshot_url"`
+	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that is in no good snapshot; 0 if there is none."`
+	StorageType       string    `json:"storage_type"`
+	Paused            bool      `json:"paused" help:"This cluster is a restored copy, and the original still writes to the bucket."`
+}
+
+type storedSnapshots struct {
+	Snapshots []storedSnapshot `json:"snapshots"`
+}
+
+type storedSnapshot struct {
+	URL       string    `json:"url"`
+	Created   time.Time `json:"created"`
+	Size      int64     `json:"size" help:"Bytes."`
+	ClusterID string    `json:"cluster_id"`
+	WriterID  string    `json:"writer_id" help:"Changes with every restore. Empty for a local file."`
+	Own       bool      `json:"own" help:"Whether this schedule's retention applies to the snapshot."`
+}
+
+type backupSummary struct {
+	Offsite       bool   `json:"offsite" help:"Whether any schedule writes to a bucket."`
+	Last          string `json:"last_offsite_snapshot" help:"Time of the newest good snapshot in a bucket, RFC 3339; empty if there is none."`
+	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is in no bucket; 0 if there is none, or no bucket."`
+	Healthy       bool   `json:"healthy" help:"Whether there are schedules that write to a bucket, and all of them work."`
+	Problem       string `json:"problem" help:"Why healthy is false."`
+}
+
+func listPlans(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
+	names, err := schedule.Names(ctx, c.Tx)
+	if err != nil {
+		return nil, err
+	}
+	if len(names) == 0 {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: map[string]any{"keys": names}}, nil
+}
+
+// requestedPlan loads the plan that the request names, or returns engine.ErrNotFound.
+func requestedPlan(ctx context.Context, c *call.Call, req *engine.Request) (schedule.Plan, error) {
+	p, ok, err := schedule.LoadPlan(ctx, c.Tx, req.Data.String("name"))
+	if err == nil && !ok {
+		err = engine.ErrNotFound
+	}
+	return p, err
+}
+
+func deletePlan(_ context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	schedule.Delete(c.Tx, req.Data.String("name"))
+	return nil, nil
+}
+
+func resumePlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	ok, err := schedule.Resume(ctx, c.Tx, req.Data.String("name"))
+	if err == nil && !ok {
+		err = engine.Errorf(engine.NotFound, "there is no snapshot schedule %q", req.Data.String("name"))
+	}
+	return nil, err
+}
+
+func (s scheduleRoutes) status(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	r, ok, err := s.scheduler.Report(ctx, req.Data.String("name"))
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: snapshotPlanStatus{
+		ConsecutiveErrors: r.ConsecutiveErrors, LastStart: r.LastStart, LastEnd: r.LastEnd, LastURL: r.LastURL, LastError: r.LastError, NextStart: r.Next,
+		Start: r.Start, URL: r.URL, BehindSeconds: int64(r.Behind / time.Second), StorageType: r.Plan.StorageType(), Paused: r.Bucket.Paused,
+	}}, nil
+}
+
+func (s scheduleRoutes) snapshots(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	p, err := requestedPlan(ctx, c, req)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.scheduler.Snapshots(ctx, p)
+	if err != nil {
+		// Not 503, which makes clients and load balancers look for another node.
+		return nil, engine.Invalidf("cannot list the snapshots: %v", err)
+	}
+	out := storedSnapshots{Snapshots: make([]storedSnapshot, len(all))}
+	for i, one := range all {
+		out.Snapshots[i] = storedSnapshot{URL: one.URL, Created: one.Created, Size: one.Size, ClusterID: one.ClusterID, WriterID: one.Writer, Own: one.Own}
+	}
+	return &engine.Response{Data: out}, nil
+}
+
+func (s scheduleRoutes) summary(ctx context.Context, _ *engine.Request) (*engine.Response, error) {
+	reports, err := s.scheduler.Reports(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var out backupSummary
+	var last time.Time
+	for _, r := range reports {
+		if r.Plan.S3 == nil {
+			continue
+		}
+		if behind := int64(r.Behind / time.Second); !out.Offsite || behind < out.BehindSeconds {
+			out.BehindSeconds = behind
+		}
+		if r.LastStart.After(last) {
+			last, out.Last = r.LastStart, r.LastStart.Format(time.RFC3339)
+		}
+		if out.Offsite = true; out.Problem == "" {
+			out.Problem = r.Problem()
+		}
+	}
+	if !out.Offsite {
+		out.Problem = "No schedule writes snapshots to a bucket."
+	}
+	out.Healthy = out.Problem == ""
+	return &engine.Response{Data: out}, nil
+}

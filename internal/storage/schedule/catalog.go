@@ -1,0 +1,50 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Snapshot is a stored snapshot that counts.
+type Snapshot struct {
+	URL       string
+	Created   time.Time
+	Size      int64
+	ClusterID string // "" if the name of a local file is all that is known
+	Writer    string // "" for a local file
+	Own       bool   // the plan's retention applies to it
+}
+
+// ErrForeignURL means that a URL does not name a snapshot in a plan's directory, or under its bucket and prefix.
+var ErrForeignURL = errors.New("the URL does not name a snapshot in this schedule's storage")
+
+// Snapshots lists the snapshots in a plan's storage, newest first. Of a local plan, it lists this node's directory.
+func (s *Scheduler) Snapshots(ctx context.Context, p Plan) (all []Snapshot, err error) {
+	if p.S3 == nil {
+		all, err = p.listFiles()
+		for i := range all {
+			all[i].ClusterID = clusterIDOfFile(all[i].URL)
+		}
+	} else {
+		var w writer
+		if w, err = loadWriter(ctx, storage.Begin(s.config.Store)); err == nil {
+			all, err = p.listObjects(ctx, w.ID)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
+	return all, err
+}
+
+// OpenSnapshot opens a snapshot in the plan's storage by its URL, as the status and Snapshots show it. For any other URL
+// the error is ErrForeignURL. The caller must check what it reads.
+func (p Plan) OpenSnapshot(ctx context.Context, url string) (io.ReadCloser, error) {
+	if p.S3 == nil {
+		return p.openFile(url)
+	}
+	return p.openObject(ctx, url)
+}

@@ -1,0 +1,66 @@
+package schedule
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// matters reports whether a batch is worth a snapshot. Every key does, unless it is known to be routine.
+func matters(b storage.Batch) bool {
+	return !b.Routine && slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
+}
+
+// isRoutine reports whether key belongs to tokens, leases, logins in progress, counters or the cluster's own bookkeeping.
+func isRoutine(key string) bool {
+	rest, namespaced := strings.CutPrefix(key, "ns/")
+	if !namespaced {
+		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/") ||
+			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey
+	}
+	_, rest, _ = strings.Cut(rest, "/")
+	return hasAnyPrefix(rest, "token/id/", "token/accessor/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",
+		"lease/", "quota/held/", "quota/freed/", "mfa/login/", "oidc/code/", "oidc/access/")
+}
+
+func hasAnyPrefix(s string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
+}
+
+// backlog holds the time of the oldest change that is in no good snapshot of one plan. Safe for concurrent use.
+type backlog struct {
+	waiting  atomic.Pointer[time.Time] // the first change since the latest attempt began
+	inFlight atomic.Pointer[time.Time] // the first change that the attempts since the last good snapshot cover
+}
+
+// add records a change. After the first one it costs one atomic load.
+func (b *backlog) add() {
+	if b.waiting.Load() == nil {
+		b.waiting.CompareAndSwap(nil, new(time.Now()))
+	}
+}
+
+// begin must be called before a snapshot reads the state. A change that is applied later stays in the backlog, even if
+// the snapshot happens to have it.
+func (b *backlog) begin() {
+	if first := b.waiting.Load(); first != nil {
+		b.inFlight.CompareAndSwap(nil, first)
+		b.waiting.Store(nil)
+	}
+}
+
+// succeed says that the snapshot of the latest begin has counted.
+func (b *backlog) succeed() { b.inFlight.Store(nil) }
+
+// oldest is zero if good snapshots have every change.
+func (b *backlog) oldest() time.Time {
+	waiting := b.waiting.Load() // read first: begin moves it to inFlight
+	if t := cmp.Or(b.inFlight.Load(), waiting); t != nil {
+		return *t
+	}
+	return time.Time{}
+}

@@ -1,0 +1,162 @@
+// Package schedule owns scheduled snapshots: when they are taken, where they are stored, and which ones are deleted.
+// It never opens a stored value of a snapshot, and never restores one.
+//
+// The stored forms are specified in docs/format/snapshot.md.
+package schedule
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// The storage types, as the API names them.
+const (
+	Local = "local"
+	AWSS3 = "aws-s3"
+)
+
+// keys are the prefixes under which a plan and its status are stored.
+type keys struct{ config, status string }
+
+// Earlier releases take every plan under the basic keys for a local directory that is pruned to Retain files, and drop
+// unknown fields when they update it. So a plan with any newer setting is stored under keys that they do not read.
+var (
+	basicKeys    = keys{keyPrefix + "config/", keyPrefix + "status/"}
+	extendedKeys = keys{keyPrefix + "config-v2/", keyPrefix + "status-v2/"}
+)
+
+const keyPrefix = "core/snapshot-auto/"
+
+// Plan is a schedule of snapshots. Durations are stored as nanoseconds.
+type Plan struct {
+	Interval      time.Duration `json:"interval"` // between the starts of two snapshots
+	Retain        int           `json:"retain"`
+	PathPrefix    string        `json:"path_prefix"`
+	FilePrefix    string        `json:"file_prefix"`
+	LocalMaxSpace int64         `json:"local_max_space"` // of all snapshots of this plan, bytes; 0: no limit
+
+	OnChange time.Duration `json:"on_change,omitempty"` // 0: only at the interval
+	Thinning Thinning      `json:"thinning,omitzero"`
+	S3       *S3           `json:"s3,omitempty"` // nil: a local directory
+}
+
+// S3 says how to reach a plan's bucket.
+type S3 struct {
+	Bucket               string `json:"bucket" param:"aws_s3_bucket,trim" help:"Name of the bucket."`
+	Region               string `json:"region,omitempty" param:"aws_s3_region,trim" help:"Region of the bucket; auto for Cloudflare R2."`
+	Endpoint             string `json:"endpoint,omitempty" param:"aws_s3_endpoint,trim" help:"URL of the S3 service, if it is not Amazon's."`
+	AccessKeyID          string `json:"access_key_id,omitempty" param:"aws_access_key_id,trim,writeonly" help:"Access key ID. Without one, the server uses its AWS_* variables or the pod's identity."`
+	SecretAccessKey      string `json:"secret_access_key,omitempty" param:"aws_secret_access_key,trim,writeonly" help:"Secret access key."`
+	SessionToken         string `json:"session_token,omitempty" param:"aws_session_token,trim,writeonly" help:"Session token of temporary credentials."`
+	DisableTLS           bool   `json:"disable_tls,omitempty" param:"aws_s3_disable_tls" help:"Use plain HTTP for an endpoint without a scheme."`
+	ForcePathStyle       bool   `json:"force_path_style,omitempty" param:"aws_s3_force_path_style" help:"Put the bucket's name in the path instead of the host name."`
+	CACertificate        string `json:"ca_certificate,omitempty" param:"aws_s3_ca_certificate" help:"CA certificates that verify the endpoint, in PEM."`
+	ServerSideEncryption bool   `json:"server_side_encryption,omitempty" param:"aws_s3_server_side_encryption" help:"Ask the service to encrypt objects with AES-256."`
+	EnableKMS            bool   `json:"enable_kms,omitempty" param:"aws_s3_enable_kms" help:"Ask the service to encrypt objects with KMS."`
+	KMSKey               string `json:"kms_key,omitempty" param:"aws_s3_kms_key,trim" help:"KMS key to use with aws_s3_enable_kms."`
+}
+
+// StorageType is Local or AWSS3.
+func (p Plan) StorageType() string {
+	if p.S3 != nil {
+		return AWSS3
+	}
+	return Local
+}
+
+func (p Plan) keys() keys {
+	if p.S3 == nil && p.OnChange == 0 && p.Thinning == (Thinning{}) {
+		return basicKeys
+	}
+	return extendedKeys
+}
+
+// location identifies where the plan's snapshots are stored, and under which names.
+func (p Plan) location() [4]string {
+	if p.S3 == nil {
+		return [4]string{2: p.PathPrefix, 3: p.FilePrefix}
+	}
+	host := strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(p.S3.Endpoint), "https://"), "http://")
+	return [4]string{strings.TrimRight(host, "/"), p.S3.Bucket, strings.Trim(p.PathPrefix, "/"), p.FilePrefix}
+}
+
+// Names lists the names of all plans, in order.
+func Names(ctx context.Context, tx *storage.Tx) ([]string, error) {
+	basic, err := tx.View(basicKeys.config).List(ctx, "", "", 0)
+	if err != nil {
+		return nil, err
+	}
+	extended, err := tx.View(extendedKeys.config).List(ctx, "", "", 0)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Compact(slices.Sorted(slices.Values(append(basic, extended...)))), nil
+}
+
+// LoadPlan reads a plan; false if there is none of that name.
+func LoadPlan(ctx context.Context, tx *storage.Tx, name string) (p Plan, ok bool, err error) {
+	// An earlier release may have added a basic plan of the same name. The extended one takes precedence.
+	if ok, err = storage.GetJSON(ctx, tx, extendedKeys.config+name, &p); ok || err != nil {
+		return p, ok, err
+	}
+	ok, err = storage.GetJSON(ctx, tx, basicKeys.config+name, &p)
+	return p, ok, err
+}
+
+// planVersion changes whenever the plan is written. It is 0 if there is none of that name.
+func planVersion(ctx context.Context, tx *storage.Tx, name string) (uint64, error) {
+	if version, err := tx.Version(ctx, extendedKeys.config+name); version != 0 || err != nil {
+		return version, err
+	}
+	return tx.Version(ctx, basicKeys.config+name)
+}
+
+// Save creates or replaces the plan. A snapshot follows at once if the plan is new or has moved, or if its last attempt did not succeed.
+func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
+	old, exists, err := LoadPlan(ctx, tx, name)
+	if err != nil {
+		return err
+	}
+	st := Status{Since: time.Now().UTC()}
+	if exists && old.location() == p.location() {
+		if st, err = old.loadStatus(ctx, tx, name); err != nil {
+			return err
+		}
+		st.Due, st.URL = st.Due || st.URL != "" || st.ConsecutiveErrors > 0, ""
+	}
+	Delete(tx, name)
+	if err := storage.PutJSON(tx, p.keys().status+name, st); err != nil {
+		return err
+	}
+	return storage.PutJSON(tx, p.keys().config+name, p)
+}
+
+// Twin names another plan whose snapshots p would take for its own and delete; "" if there is none.
+func (p Plan) Twin(ctx context.Context, tx *storage.Tx, name string) (string, error) {
+	names, err := Names(ctx, tx)
+	if err != nil {
+		return "", err
+	}
+	for _, other := range names {
+		q, ok, err := LoadPlan(ctx, tx, other)
+		if err != nil {
+			return "", err
+		}
+		if ok && other != name && q.location() == p.location() {
+			return other, nil
+		}
+	}
+	return "", nil
+}
+
+// Delete removes a plan. Its snapshots stay.
+func Delete(tx *storage.Tx, name string) {
+	for _, k := range []keys{basicKeys, extendedKeys} {
+		tx.Delete(k.config + name)
+		tx.Delete(k.status + name)
+	}
+}

@@ -1,0 +1,100 @@
+package schedule
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Report is the state of a plan at one moment.
+type Report struct {
+	Name string
+	Plan Plan
+	Status
+	Next   time.Time     // start of the next attempt; zero if the plan is paused
+	Behind time.Duration // age of the oldest change that no good snapshot has, rounded up to seconds; 0 if there is none
+	Age    time.Duration // of the last good snapshot, or of the plan if it has none
+}
+
+// Report returns the state of a plan; false if there is none of that name.
+func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool, err error) {
+	tx := storage.Begin(s.config.Store)
+	if r.Plan, ok, err = LoadPlan(ctx, tx, name); !ok || err != nil {
+		return r, false, err
+	}
+	if r.Status, err = r.Plan.loadStatus(ctx, tx, name); err != nil {
+		return r, false, err
+	}
+	version, err := planVersion(ctx, tx, name)
+	if err != nil {
+		return r, false, err
+	}
+	now, changed := time.Now(), r.Changed
+	if w := (*s.workers.Load())[name]; w != nil && w.version == version {
+		changed = w.backlog.oldest()
+	} else if changed.IsZero() {
+		changed = now // as its worker will assume
+	}
+	r.Name, r.Next = name, r.Plan.next(r.Status, changed, now).UTC()
+	if !changed.IsZero() {
+		r.Behind = max(now.Sub(changed), 0).Truncate(time.Second) + time.Second
+	}
+	since := r.LastStart
+	if since.IsZero() {
+		since = r.Since
+	}
+	if !since.IsZero() {
+		r.Age = max(now.Sub(since), 0)
+	}
+	return r, true, nil
+}
+
+// Reports returns the state of all plans, by name.
+func (s *Scheduler) Reports(ctx context.Context) ([]Report, error) {
+	names, err := Names(ctx, storage.Begin(s.config.Store))
+	if err != nil {
+		return nil, err
+	}
+	var reports []Report
+	for _, name := range names {
+		r, ok, err := s.Report(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			reports = append(reports, r)
+		}
+	}
+	return reports, nil
+}
+
+// Problem says why the plan has no current backup; "" if it has one.
+func (r Report) Problem() string {
+	switch {
+	case r.Bucket.Paused:
+		return fmt.Sprintf("The schedule %q is %s", r.Name, r.LastError)
+	case r.ConsecutiveErrors > 0:
+		return fmt.Sprintf("The last snapshot of the schedule %q failed: %s", r.Name, r.LastError)
+	case r.LastStart.IsZero():
+		return fmt.Sprintf("The schedule %q has not stored a snapshot yet.", r.Name)
+	case r.Age-r.Plan.Interval > max(r.Plan.Interval, time.Minute):
+		return fmt.Sprintf("The last snapshot of the schedule %q is %s old.", r.Name, r.Age.Round(time.Second))
+	}
+	return ""
+}
+
+// Resume lets a paused plan upload again. It pauses again if the other cluster writes once more. Resume reports whether the plan exists.
+func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
+	p, ok, err := LoadPlan(ctx, tx, name)
+	if !ok || err != nil {
+		return false, err
+	}
+	st, err := p.loadStatus(ctx, tx, name)
+	if err != nil || !st.Bucket.Paused {
+		return true, err
+	}
+	st.Bucket.Paused, st.Bucket.Earlier, st.Due, st.LastError, st.ConsecutiveErrors = false, nil, true, "", 0
+	return true, storage.PutJSON(tx, p.keys().status+name, st)
+}

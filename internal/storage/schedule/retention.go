@@ -1,0 +1,68 @@
+package schedule
+
+import (
+	"slices"
+	"time"
+)
+
+// Thinning says which snapshots a plan keeps besides its Retain newest.
+type Thinning struct {
+	Recent time.Duration `json:"recent,omitempty" param:"retain_recent" help:"Keep every snapshot of this period. With on_change, the default is 1h."`
+	Hourly int64         `json:"hourly,omitempty" param:"retain_hourly" help:"Keep the last snapshot of this many hours. With on_change, the default is 24."`
+	Daily  int64         `json:"daily,omitempty" param:"retain_daily" help:"Keep the last snapshot of this many days. With on_change, the default is 7."`
+	Weekly int64         `json:"weekly,omitempty" param:"retain_weekly" help:"Keep the last snapshot of this many weeks. With on_change, the default is 8."`
+}
+
+// DefaultThinning is that of a plan with OnChange.
+func DefaultThinning() Thinning { return Thinning{Recent: time.Hour, Hourly: 24, Daily: 7, Weekly: 8} }
+
+const (
+	// MinRecent is the least Thinning.Recent of a plan with OnChange. Without it, a few bad writes would push out every good snapshot within seconds.
+	MinRecent = 10 * time.Minute
+	// minKeptOnChange keeps the last changes of a quiet cluster for longer than Thinning.Recent does.
+	minKeptOnChange = 10
+)
+
+// expired returns the snapshots to delete, oldest first, after the one of the time newest has counted.
+//
+// It reads no clock. The rules count periods that have a snapshot, not periods that have passed, so an outage or a jump
+// of the clock costs each rule one period. Snapshots that claim to be later than newest are neither counted nor deleted.
+func (p Plan) expired(all []Snapshot, newest time.Time) []Snapshot {
+	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own || s.Created.After(newest) })
+	slices.SortFunc(all, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
+	keepLast := max(p.Retain, 1)
+	rules := []periodRule{{length: time.Hour, left: p.Thinning.Hourly}, {length: 24 * time.Hour, left: p.Thinning.Daily}, {length: 7 * 24 * time.Hour, left: p.Thinning.Weekly}}
+	if p.OnChange > 0 {
+		// Without on_change, Retain snapshots reach back that many intervals. Snapshots after changes must not shorten that.
+		keepLast, rules = max(keepLast, minKeptOnChange), append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
+	}
+	var expired []Snapshot
+	for i, s := range all {
+		keep := i < keepLast || newest.Sub(s.Created) < p.Thinning.Recent
+		for r := range rules {
+			keep = rules[r].keeps(s.Created) || keep
+		}
+		if !keep {
+			expired = append(expired, s)
+		}
+	}
+	slices.Reverse(expired)
+	return expired
+}
+
+// periodRule keeps the last snapshot of a number of periods. Days start at midnight UTC, and weeks on Monday.
+type periodRule struct {
+	length time.Duration
+	left   int64
+	period time.Time // of the snapshot that it kept last
+}
+
+// keeps must see the snapshots from the newest to the oldest.
+func (r *periodRule) keeps(created time.Time) bool {
+	period := created.Truncate(r.length)
+	if r.left <= 0 || period.Equal(r.period) {
+		return false
+	}
+	r.left, r.period = r.left-1, period
+	return true
+}

@@ -1,0 +1,94 @@
+package schedule
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// shelf simulates a plan's storage: it holds the times of the snapshots that retention has kept.
+type shelf struct {
+	plan Plan
+	all  []Snapshot
+}
+
+func (s *shelf) add(at time.Time) {
+	s.all = append(s.all, Snapshot{Created: at, Own: true})
+	expired := s.plan.expired(s.all, at)
+	s.all = slices.DeleteFunc(s.all, func(one Snapshot) bool { return slices.Contains(expired, one) })
+}
+
+// fill adds n snapshots, the first one step after from, and returns the time of the last.
+func (s *shelf) fill(from time.Time, step time.Duration, n int) time.Time {
+	for range n {
+		from = from.Add(step)
+		s.add(from)
+	}
+	return from
+}
+
+func (s *shelf) before(t time.Time) (n int) {
+	for _, one := range s.all {
+		if one.Created.Before(t) {
+			n++
+		}
+	}
+	return n
+}
+
+var monday = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
+
+const day = 24 * time.Hour
+
+func TestRetainAloneIsVaults(t *testing.T) {
+	s := shelf{plan: Plan{Interval: time.Hour, Retain: 3}}
+	last := s.fill(monday, time.Hour, 100)
+	if len(s.all) != 3 || s.before(last.Add(-2*time.Hour)) != 0 {
+		t.Errorf("%v", s.all)
+	}
+}
+
+func TestThinning(t *testing.T) {
+	s := shelf{}
+	onChange(&s.plan)
+	last := s.fill(monday.Add(-time.Minute), 5*time.Minute, 100*24*12) // ends on a Tuesday at 23:59
+	// 12 of the last hour, 23 more hours, 6 more days, and 6 more weeks.
+	if len(s.all) != 47 || last.Sub(s.all[0].Created) != 44*day {
+		t.Errorf("%d snapshots from %v to %v", len(s.all), s.all[0].Created, last)
+	}
+
+	// A burst of bad writes with retain=1 leaves the last good snapshot, and the history.
+	s.fill(last, time.Second, 300)
+	if n := s.before(last.Add(time.Second)); n < 44 || !slices.Contains(s.all, Snapshot{Created: last, Own: true}) {
+		t.Errorf("%d older snapshots are left", n)
+	}
+}
+
+func TestRetainReachesBackWithOnChange(t *testing.T) {
+	s := shelf{plan: Plan{Interval: day, Retain: 90, OnChange: time.Second, Thinning: Thinning{Recent: MinRecent}}}
+	last := s.fill(monday, time.Hour, 200*24)
+	if age := last.Sub(s.all[0].Created); age < 88*day || age > 90*day {
+		t.Errorf("the oldest is %v old", age)
+	}
+}
+
+func TestClockJumpKeepsHistory(t *testing.T) {
+	for _, jump := range []time.Duration{3650 * day, -3650 * day} {
+		s := shelf{}
+		onChange(&s.plan)
+		last := s.fill(monday, time.Hour, 100*24)
+		had := len(s.all)
+		s.fill(last.Add(jump), 10*time.Second, 100)
+		s.add(last.Add(time.Hour)) // the clock is right again
+		if n := s.before(last.Add(time.Second)) - s.before(monday); n < had-6 {
+			t.Errorf("after a jump of %v, %d of %d snapshots are left", jump, n, had)
+		}
+	}
+}
+
+func TestOnlyOwnSnapshotsExpire(t *testing.T) {
+	all := []Snapshot{{Created: monday}, {Created: monday.Add(day), Own: true}, {Created: monday.Add(2 * day), Own: true}, {Created: monday.Add(3 * day), Own: true}}
+	if got := (Plan{Retain: 1}).expired(all, all[2].Created); !slices.Equal(got, all[1:2]) {
+		t.Errorf("%v", got)
+	}
+}

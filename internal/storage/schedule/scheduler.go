@@ -1,0 +1,130 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// Host is what a Scheduler needs of its node besides snapshots.
+type Host struct {
+	// Watch reports writes from below the barrier, where rekeys and rotations are visible too. nil: changes are not detected.
+	Watch func(*storage.Watcher) (stop func())
+	// DataDir is the node's data directory.
+	DataDir   func() string
+	ClusterID func(context.Context) (string, error)
+}
+
+// Config is what a Scheduler is built from.
+type Config struct {
+	Host
+	Store  storage.Store // the open barrier
+	Source snapshot.Source
+	Logger hclog.Logger
+	// Observe gets the duration of each attempt and its outcome. It may be nil.
+	Observe func(name, storageType string, took time.Duration, failed bool)
+}
+
+// Scheduler takes the snapshots of all plans. It runs on the active node. Safe for concurrent use.
+type Scheduler struct {
+	config  Config
+	workers atomic.Pointer[map[string]*worker] // by name; Run replaces the map and never changes it
+}
+
+// New returns a Scheduler that does nothing until Run.
+func New(c Config) *Scheduler {
+	s := &Scheduler{config: c}
+	s.workers.Store(&map[string]*worker{})
+	return s
+}
+
+// Run takes snapshots until ctx is done. Each plan has its own goroutine, so a bucket that hangs delays no other plan.
+func (s *Scheduler) Run(ctx context.Context) {
+	if s.config.Watch != nil {
+		defer s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange})()
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			for _, w := range *s.workers.Load() {
+				<-w.done
+			}
+			return
+		case <-beat.Next(time.Second):
+		}
+		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {
+			s.config.Logger.Error("cannot read the snapshot schedules; trying again", "error", err)
+		}
+	}
+}
+
+func (s *Scheduler) recordChange(uint64) {
+	for _, w := range *s.workers.Load() {
+		w.backlog.add()
+	}
+}
+
+// reconcile stops the workers of plans that were deleted or changed, and starts the missing ones.
+func (s *Scheduler) reconcile(ctx context.Context) error {
+	names, err := Names(ctx, storage.Begin(s.config.Store))
+	if err != nil {
+		return err
+	}
+	for name, w := range *s.workers.Load() {
+		if !slices.Contains(names, name) && w.stop() {
+			s.setWorker(name, nil)
+		}
+	}
+	for _, name := range names {
+		err = errors.Join(err, s.ensureWorker(ctx, name))
+	}
+	return err
+}
+
+func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
+	tx := storage.Begin(s.config.Store)
+	version, err := planVersion(ctx, tx, name)
+	if old := (*s.workers.Load())[name]; err != nil || old != nil && (old.version == version || !old.stop()) {
+		return err
+	}
+	plan, ok, err := LoadPlan(ctx, tx, name)
+	if err != nil || !ok {
+		return err
+	}
+	st, err := plan.loadStatus(ctx, tx, name)
+	if err != nil {
+		return err
+	}
+	if err := ensureAnchor(ctx, s.config.Store); err != nil {
+		return err
+	}
+	w := &worker{Config: s.config, name: name, plan: plan, version: version, done: make(chan struct{})}
+	// The previous active node may have committed a change and died before it recorded that. So assume that it did.
+	changed := time.Now()
+	if !st.Changed.IsZero() {
+		changed = earliest(changed, st.Changed)
+	}
+	w.backlog.waiting.Store(&changed)
+	ctx, w.cancel = context.WithCancel(ctx)
+	s.setWorker(name, w)
+	go w.run(ctx)
+	return nil
+}
+
+// setWorker adds w, or removes the worker of that name if w is nil.
+func (s *Scheduler) setWorker(name string, w *worker) {
+	workers := maps.Clone(*s.workers.Load())
+	if workers[name] = w; w == nil {
+		delete(workers, name)
+	}
+	s.workers.Store(&workers)
+}

@@ -1,0 +1,108 @@
+package schedule
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Status is the stored state of a plan.
+type Status struct {
+	Start             time.Time `json:"start"` // of the latest attempt
+	URL               string    `json:"url"`   // of the attempt in flight, or ""
+	LastStart         time.Time `json:"last_start"`
+	LastEnd           time.Time `json:"last_end"`
+	LastURL           string    `json:"last_url"` // of the last good snapshot
+	LastError         string    `json:"last_error"`
+	ConsecutiveErrors int       `json:"consecutive_errors"`
+
+	Since     time.Time `json:"since,omitzero"`      // when the plan was created, moved or restored
+	Due       bool      `json:"due,omitempty"`       // the next attempt starts at once
+	RetryAt   time.Time `json:"retry_at,omitzero"`   // after a failed attempt
+	Changed   time.Time `json:"changed,omitzero"`    // the oldest change that no good snapshot has
+	PaidUntil time.Time `json:"paid_until,omitzero"` // see charge
+	LastSize  int64     `json:"last_size,omitempty"` // of the last good snapshot, bytes
+	Bucket    history   `json:"bucket,omitzero"`
+}
+
+// loadStatus reads the plan's status. A status that a restore brought back describes another time, and perhaps another
+// cluster: its upload is not running, and its last snapshot may be gone.
+func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st Status, err error) {
+	key := p.keys().status + name
+	if _, err := storage.GetJSON(ctx, tx, key, &st); err != nil {
+		return st, err
+	}
+	restored, err := isRestored(ctx, tx, key)
+	switch {
+	case err != nil || !restored:
+		return st, err
+	case p.keys() == basicKeys:
+		// It waits for its interval: a snapshot now could push out the file that was just restored.
+		return Status{Start: st.Start}, nil
+	}
+	return Status{}, nil
+}
+
+// The limits on what snapshots cost. They delay snapshots after changes, never those at the interval.
+const (
+	// minCost allows 130,000 snapshots a month, with three requests each of the million that are free at Cloudflare R2.
+	minCost = 20 * time.Second
+	// timeFactor keeps a node busy with snapshots for at most a tenth of its time.
+	timeFactor = 10
+	// bytesPerSecond is the average rate at which snapshots are written: 8.6 GB a day.
+	bytesPerSecond = 100_000
+	// burst is the cost that a plan can run up before it has to wait.
+	burst = 10 * time.Minute
+
+	firstRetry   = 5 * time.Second
+	longestRetry = 5 * time.Minute
+)
+
+// cost is the time that a snapshot takes from its plan's budget.
+func cost(took time.Duration, size int64) time.Duration {
+	return max(minCost, timeFactor*took, time.Duration(size/bytesPerSecond)*time.Second)
+}
+
+// charge takes c from the budget, which is a token bucket. A short interval cannot run up more than one snapshot's debt.
+func (st *Status) charge(now time.Time, c time.Duration) {
+	st.PaidUntil = earliest(latest(st.PaidUntil, now), now.Add(burst)).Add(c)
+}
+
+// fail records a failed attempt of cost c, and schedules the next one.
+func (st *Status) fail(now time.Time, c time.Duration, cause string) {
+	wait := min(firstRetry<<min(st.ConsecutiveErrors, 16), max(longestRetry, c))
+	st.URL, st.Due, st.LastError, st.RetryAt = "", false, cause, now.Add(wait)
+	st.ConsecutiveErrors++
+}
+
+// next is when the plan's next attempt starts; zero if it is paused. changed is the time of the oldest change that no
+// good snapshot has, or zero.
+func (p Plan) next(st Status, changed, now time.Time) time.Time {
+	next := st.Start.Add(p.Interval)
+	switch {
+	case st.Bucket.Paused:
+		return time.Time{}
+	case st.Due || st.Start.IsZero() || st.Start.After(now): // the last one: the clock was set back
+		return now
+	case st.ConsecutiveErrors > 0 && !st.RetryAt.IsZero():
+		return earliest(next, st.RetryAt)
+	case p.OnChange > 0 && !changed.IsZero():
+		return earliest(next, latest(changed.Add(p.OnChange), st.PaidUntil.Add(-burst)))
+	}
+	return next
+}
+
+func earliest(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func latest(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,168 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// worker takes the snapshots of one version of one plan. While that version is stored, only it and Resume write the plan's status.
+type worker struct {
+	Config
+	name    string
+	plan    Plan
+	version uint64
+	backlog backlog
+	cancel  context.CancelFunc
+	done    chan struct{}
+}
+
+// attempt stores one snapshot in a directory or a bucket. Its methods are called in this order, each only if the one before succeeded.
+type attempt interface {
+	// prepare returns the snapshot's URL. The worker commits what it changes in h before it calls store.
+	prepare(ctx context.Context, h *history, now time.Time) (url string, err error)
+	// store takes the snapshot, stores it, reads it back and checks it. size is valid after an error too.
+	store(ctx context.Context) (size int64, err error)
+	// prune deletes the snapshots that the plan no longer keeps.
+	prune(ctx context.Context) error
+}
+
+var errPlanChanged = errors.New("the schedule was changed or deleted")
+
+// stop cancels the worker, and reports whether it has exited. It does not wait long: the worker may hang on a disk.
+func (w *worker) stop() bool {
+	w.cancel()
+	select {
+	case <-w.done:
+		return true
+	case <-time.After(100 * time.Millisecond):
+		return false
+	}
+}
+
+func (w *worker) run(ctx context.Context) {
+	defer close(w.done)
+	for {
+		if err := w.tick(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, errPlanChanged) {
+			w.Logger.Error("cannot update the status of a snapshot schedule; trying again", "name", w.name, "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-beat.Next(time.Second):
+		}
+	}
+}
+
+// tick takes a snapshot if one is due. The errors of a snapshot go to the status; tick returns those of the status itself.
+func (w *worker) tick(ctx context.Context) error {
+	st, err := w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
+	if err != nil {
+		return err
+	}
+	now, changed := time.Now(), w.backlog.oldest()
+	if st.URL != "" {
+		return w.update(ctx, func(st *Status) {
+			st.fail(now.UTC(), 0, "the snapshot was interrupted: the active node stopped, was sealed or stepped down")
+		})
+	}
+	if next := w.plan.next(st, changed, now); !next.IsZero() && !now.Before(next) {
+		return w.snapshot(ctx, st.Bucket, now)
+	}
+	if st.Since.IsZero() || st.Changed.IsZero() && !changed.IsZero() {
+		return w.update(ctx, func(*Status) {})
+	}
+	return nil
+}
+
+// snapshot runs one attempt and records its outcome.
+func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error {
+	var a attempt = &localAttempt{plan: w.plan, source: w.Source}
+	if w.plan.S3 != nil {
+		a = &bucketAttempt{Config: w.Config, plan: w.plan}
+	}
+	url, failure := a.prepare(ctx, &h, start.UTC())
+	if err := w.update(ctx, func(st *Status) {
+		st.Start, st.URL, st.Due, st.Bucket = start.UTC(), url, false, h
+		if failure != nil {
+			st.fail(time.Now().UTC(), 0, failure.Error())
+		}
+	}); err != nil {
+		return err
+	}
+	if failure != nil {
+		w.logFailure(start, failure)
+		return nil
+	}
+	w.backlog.begin()
+	size, failure := a.store(ctx)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	end, c := time.Now().UTC(), cost(time.Since(start), size)
+	if failure != nil {
+		w.logFailure(start, failure)
+		return w.update(ctx, func(st *Status) { st.fail(end, c, failure.Error()) })
+	}
+	w.backlog.succeed()
+	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
+	if err := w.update(ctx, func(st *Status) {
+		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
+		st.LastError, st.ConsecutiveErrors, st.RetryAt = "", 0, time.Time{}
+		if w.plan.OnChange > 0 {
+			st.charge(end, c)
+		}
+	}); err != nil {
+		return err
+	}
+	w.observe(start, false)
+	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
+	return w.prune(ctx, a)
+}
+
+func (w *worker) prune(ctx context.Context, a attempt) error {
+	err := a.prune(ctx)
+	if err == nil || ctx.Err() != nil {
+		return nil
+	}
+	w.Logger.Warn("old snapshots cannot be deleted", "name", w.name, "error", err)
+	return w.update(ctx, func(st *Status) {
+		st.LastError = "the snapshot is good, but older ones could not be deleted: " + err.Error()
+	})
+}
+
+func (w *worker) logFailure(start time.Time, err error) {
+	w.observe(start, true)
+	w.Logger.Error("a scheduled snapshot failed", "name", w.name, "error", err)
+}
+
+func (w *worker) observe(start time.Time, failed bool) {
+	if w.Observe != nil {
+		w.Observe(w.name, w.plan.StorageType(), time.Since(start), failed)
+	}
+}
+
+// update changes the status, unless the plan has changed. It also stores the age of the backlog for the next active node.
+func (w *worker) update(ctx context.Context, change func(*Status)) error {
+	return transact(ctx, w.Store, func(tx *storage.Tx) error {
+		version, err := planVersion(ctx, tx, w.name)
+		if err != nil {
+			return err
+		}
+		if version != w.version {
+			return errPlanChanged
+		}
+		st, err := w.plan.loadStatus(ctx, tx, w.name)
+		if err != nil {
+			return err
+		}
+		if st.Changed = w.backlog.oldest().UTC(); st.Since.IsZero() {
+			st.Since = time.Now().UTC()
+		}
+		change(&st)
+		return storage.PutJSON(tx, w.plan.keys().status+w.name, st)
+	})
+}

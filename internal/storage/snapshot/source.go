@@ -1,0 +1,15 @@
+package snapshot
+
+import (
+	"context"
+	"io"
+)
+
+// Source takes snapshots of the cluster and recognizes its own.
+type Source interface {
+	// Snapshot writes an archive.
+	Snapshot(ctx context.Context, w io.Writer) error
+	// CheckSnapshot reads an archive to its end and checks all of it, and that
+	// this cluster created it.
+	CheckSnapshot(ctx context.Context, r io.Reader) error
+}
