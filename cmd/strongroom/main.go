@@ -40,7 +40,7 @@ func main() {
 		programs[name] = surviveClosedLog(programs[name])
 	}
 	process := cli.ProcessIO()
-	process.UnwrapOldSeal = server.UnwrapOldSeal
+	process.UnwrapOldSeal, process.UnwrapUnsealKey = server.UnwrapOldSeal, server.UnwrapUnsealKey
 	os.Exit(cli.Run(ctx, os.Args, process, build, programs))
 }
 

@@ -45,6 +45,8 @@ type IO struct {
 	OutIsTerminal, ErrIsTerminal bool
 	// UnwrapOldSeal decrypts a root key with the seal in a server's configuration file. It is passed in because only the server reads such files.
 	UnwrapOldSeal func(ctx context.Context, configPath string, root foreign.Wrapped) ([]byte, error)
+	// UnwrapUnsealKey does the same for the unseal key in a snapshot of this server.
+	UnwrapUnsealKey func(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error)
 }
 
 // ProcessIO is the IO of the running process.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/storage/foreign"
@@ -48,9 +49,14 @@ func (c *call) sharesInput(ctx context.Context, what string, threshold int) ([]s
 		}
 		return pipedKeys(text)
 	}
+	return promptShares(ctx, c, what+" %d of %d of the old cluster", threshold)
+}
+
+// promptShares asks for threshold key shares on the terminal. label is a format with the share's number and the threshold.
+func promptShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
 	var keys []string
 	for n := range threshold {
-		key, err := c.secretInput(ctx, fmt.Sprintf("%s %d of %d of the old cluster", what, n+1, threshold))
+		key, err := c.secretInput(ctx, fmt.Sprintf(label, n+1, threshold))
 		if err != nil {
 			return nil, err
 		}
@@ -59,9 +65,12 @@ func (c *call) sharesInput(ctx context.Context, what string, threshold int) ([]s
 	return keys, nil
 }
 
-// pipedKeys returns the keys in text: one per line, or the JSON of an init or rekey.
-// Recovery keys count too, because a migration away from an auto seal turns them into unseal keys.
-func pipedKeys(text string) ([]string, error) {
+// pipedKeys returns the keys in what was read from stdin.
+func pipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
+
+// parseKeys returns the keys in text: one per line, or the output of an init or rekey in any format. where says where text is, for errors.
+// It takes recovery keys too, because a migration away from an auto seal turns them into unseal keys.
+func parseKeys(text, where string) ([]string, error) {
 	var response map[string]json.RawMessage
 	if json.Unmarshal([]byte(text), &response) == nil {
 		for _, name := range []string{"unseal_keys_b64", "keys_base64", "recovery_keys_b64", "recovery_keys_base64"} {
@@ -71,8 +80,16 @@ func pipedKeys(text string) ([]string, error) {
 			}
 		}
 	}
+	// Labels, comments and tokens are skipped. A key that lost a few characters still matches, so that it is reported.
+	var keys []string
+	for _, match := range regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`).FindAllStringSubmatch(text, -1) {
+		keys = append(keys, match[1])
+	}
+	if len(keys) > 0 {
+		return keys, nil
+	}
 	if strings.Contains(text, "{") {
-		return nil, usagef("The JSON on stdin is malformed or has no keys. Pipe in the unchanged output of 'operator init -format=json', or one key per line")
+		return nil, usagef("The JSON %s is malformed or has no keys. Give the unchanged output of 'operator init', or one key per line", where)
 	}
 	return strings.Fields(text), nil
 }

@@ -24,7 +24,7 @@ func snapshotGroup() *command {
 	return &command{
 		name: "snapshot", synopsis: "Save, restore and look at snapshots",
 		help: "A snapshot holds all data of a cluster, encrypted as it is stored.",
-		sub:  []*command{snapshotInspectCommand(), snapshotRestoreCommand(), snapshotSaveCommand()},
+		sub:  []*command{snapshotInspectCommand(), snapshotListCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotVerifyCommand()},
 	}
 }
 
@@ -39,6 +39,9 @@ A pipe, such as /dev/stdout, gets the snapshot after the same check.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+			if isBucketURL(c.args[0]) {
+				return usagef("This command saves to a file. The server uploads to a bucket on a schedule: see \"vault path-help sys/storage/raft/snapshot-auto/config/NAME\"")
+			}
 			if c.options.curl || c.options.policy { // the client library cannot describe its streaming requests
 				_, err := client.Logical().ReadWithContext(ctx, snapshotPath)
 				return err
@@ -77,12 +80,11 @@ func saveToPipe(name string, fill func(*os.File) error) error {
 		return usagef("Error saving the snapshot: %w", err)
 	}
 	defer pipe.Close()
-	spool, err := os.CreateTemp("", "snapshot-")
+	spool, err := unnamedTempFile()
 	if err != nil {
-		return usagef("Error saving the snapshot: set TMPDIR to a writable directory: %w", err)
+		return err
 	}
 	defer spool.Close()
-	os.Remove(spool.Name())
 	if err := fill(spool); err != nil {
 		return err
 	}
@@ -128,54 +130,6 @@ func ofAnother(file io.ReadSeeker) bool {
 	return err == nil && snapshot.CheckOther(file) == nil
 }
 
-func snapshotRestoreCommand() *command {
-	return &command{
-		name: "restore", synopsis: "Replace all data of the cluster by a snapshot",
-		usage: "[options] FILE", min: 1, max: 1, output: formatted,
-		help: `
-Replaces all data of the cluster, tokens included, by those of a snapshot. The server checks the whole file
-before it changes anything, and takes only snapshots that its own keys made.
-
-    $ {cmd} backup.snap
-
--force takes a snapshot of another cluster too. Every node is sealed afterwards, and is unsealed with the
-keys of the cluster that the snapshot was made of.`,
-		setup: func(f *flag.FlagSet) action {
-			force := f.Bool("force", false, "Restore a snapshot though this cluster's keys did not make it.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if c.options.curl || c.options.policy {
-					return describeRestore(ctx, c, client, *force)
-				}
-				file, err := os.Open(c.args[0])
-				if err != nil {
-					return usagef("Error opening the snapshot: %w", err)
-				}
-				defer file.Close()
-				if err := client.Sys().RaftSnapshotRestoreWithContext(ctx, file, *force); err != nil {
-					return apiError("Error installing the snapshot", err)
-				}
-				status, err := client.Sys().SealStatusWithContext(ctx)
-				if err == nil && status.Sealed { // the restore itself is done, whatever the status
-					c.complain(ansiYellow, "WARNING! The snapshot was made under other keys, so the server is sealed now: unseal every node with the\n"+
-						"keys of the cluster that the snapshot was made of, and use that cluster's tokens.")
-				}
-				return nil
-			}).action()
-		},
-	}
-}
-
-// describeRestore stands in for the client library's streaming request, which it cannot describe.
-func describeRestore(ctx context.Context, c *call, client *api.Client, force bool) error {
-	path := snapshotPath
-	if force {
-		path += "-force"
-	}
-	c.upload = c.args[0]
-	_, err := client.Logical().WriteWithContext(ctx, path, nil)
-	return err
-}
-
 // inspection is the JSON of `operator raft snapshot inspect`.
 type inspection struct {
 	Meta       snapshot.Meta
@@ -194,26 +148,32 @@ type keyStats struct {
 func snapshotInspectCommand() *command {
 	return &command{
 		name: "inspect", synopsis: "Print what a snapshot file holds",
-		usage: "[options] FILE", min: 1, max: 1, output: local,
+		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: `
-Checks a snapshot file and prints what it holds, by the beginnings of the keys. It needs no server and no
-token, and opens no value. Whether the file is of a certain cluster only that cluster can tell: its restore
-checks it.
+Checks a snapshot's checksums, and prints the number and size of its records by key prefix. It needs no server
+and no unseal key, and decrypts nothing. 'snapshot verify' decrypts every record.
 
-    $ {cmd} -depth=3 backup.snap`,
+    $ {cmd} -depth=3 backup.snap
+    $ {cmd} s3://backups/vault`,
 		setup: func(f *flag.FlagSet) action {
 			details := f.Bool("details", true, "Print the number and the size of the keys.")
 			depth := f.Int("depth", 2, "How many segments of a key make a group.")
 			filter := f.String("filter", "", "Count only the keys that begin with this.")
-			format := f.String("format", "", "How to print: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
-			return func(_ context.Context, c *call) error {
-				if c.options.format = cmp.Or(*format, c.env("VAULT_FORMAT"), "table"); !slices.Contains([]string{"table", "json", "yaml"}, c.options.format) {
-					return usagef("Invalid output format: %s (valid: table, json, yaml)", c.options.format)
+			selection := declareSelection(f)
+			useFormat := declareLocalFormat(f)
+			return func(ctx context.Context, c *call) error {
+				if err := useFormat(c); err != nil {
+					return err
 				}
 				if *depth < 1 {
 					return usagef("-depth must be at least 1")
 				}
-				found, err := inspectSnapshot(c.args[0], *depth, *filter)
+				source, err := openSnapshot(ctx, c, selection)
+				if err != nil {
+					return err
+				}
+				defer source.Close()
+				found, err := inspectSnapshot(source.file, *depth, *filter)
 				if err != nil {
 					return usagef("Error reading the snapshot: %w", err)
 				}
@@ -227,12 +187,7 @@ checks it.
 }
 
 // inspectSnapshot checks a file and adds up its keys.
-func inspectSnapshot(name string, depth int, filter string) (*inspection, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
+func inspectSnapshot(file io.Reader, depth int, filter string) (*inspection, error) {
 	out := &inspection{}
 	groups := map[string]*keyStats{}
 	checked, err := snapshot.Check(file, func(key string, size int) error {

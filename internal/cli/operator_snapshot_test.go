@@ -187,7 +187,7 @@ func TestSnapshotRestore(t *testing.T) {
 	if seen := server.lines(); len(seen) != 2 || !strings.HasPrefix(seen[0], "POST sys/storage/raft/snapshot \x1f\x8b") {
 		t.Errorf("sent %q", seen)
 	}
-	server.answers["GET sys/seal-status"] = ok(`{"sealed":true}`)
+	server.answers["GET sys/seal-status"] = ok(`{"sealed":true,"type":"shamir","t":3,"n":5}`)
 	got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", "-force", file)
 	if got.code != 0 || !strings.Contains(got.stderr, "unseal every node") {
 		t.Errorf("%+v", got)

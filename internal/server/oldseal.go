@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/settings"
 )
 
@@ -17,13 +18,23 @@ const oldSealToken = "VAULT_FROM_SEAL_TOKEN"
 // UnwrapOldSeal decrypts root with the transit or static seal in the configuration of a Vault or OpenBao server, for 'operator import -seal-config'.
 // It tries disabled stanzas too: until a seal migration has finished, the data is under the old seal.
 func UnwrapOldSeal(ctx context.Context, configPath string, root foreign.Wrapped) ([]byte, error) {
-	stanzas, err := readOldSeals(configPath, root.SealType)
+	return unwrapWithConfig(configPath, root.SealType, func(auto seal.Auto) ([]byte, error) { return foreign.WithSeal(auto)(ctx, root) })
+}
+
+// UnwrapUnsealKey decrypts the unseal key of a snapshot with the seal in a server's configuration, for 'snapshot verify -config'.
+func UnwrapUnsealKey(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error) {
+	return unwrapWithConfig(configPath, sealType, func(auto seal.Auto) ([]byte, error) { return auto.Unwrap(ctx, sealed) })
+}
+
+// unwrapWithConfig calls unwrap with each configured seal of the given type, until one succeeds.
+func unwrapWithConfig(configPath, sealType string, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
+	stanzas, err := readOldSeals(configPath, sealType)
 	if err != nil {
 		return nil, err
 	}
 	var errs []error
 	for _, s := range stanzas {
-		key, err := unwrapWithStanza(ctx, s, root)
+		key, err := unwrapWithStanza(s, unwrap)
 		if err == nil {
 			return key, nil
 		}
@@ -65,7 +76,7 @@ func readOldSeals(path, sealType string) ([]SealStanza, error) {
 	return c.Seals, nil
 }
 
-func unwrapWithStanza(ctx context.Context, s SealStanza, root foreign.Wrapped) ([]byte, error) {
+func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
 	if s.Type == "transit" {
 		if s.Params["token"] == "" {
 			return nil, fmt.Errorf("the stanza has no token: set %s to a token that may decrypt with the seal's key", oldSealToken)
@@ -83,5 +94,5 @@ func unwrapWithStanza(ctx context.Context, s SealStanza, root foreign.Wrapped) (
 	if auto == nil {
 		return nil, fmt.Errorf("a seal of type %q cannot be opened from its configuration", s.Type)
 	}
-	return foreign.WithSeal(auto)(ctx, root)
+	return unwrap(auto)
 }

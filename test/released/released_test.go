@@ -145,6 +145,7 @@ func (r *release) replay(t *testing.T, recorded string) {
 	}
 	t.Run("clients", r.clients)
 	t.Run("certificates", r.certificates)
+	t.Run("snapshot verify", r.verifySnapshot)
 }
 
 // compare runs a command and holds what it prints against want, which may have lines of other checks behind it.

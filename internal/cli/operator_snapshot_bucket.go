@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// snapshotBucket is the bucket that a command's argument names, with the selection of its flags.
+type snapshotBucket struct {
+	*offsite.Catalog
+	query    offsite.Query
+	endpoint string // "" is Amazon S3
+}
+
+// openBucket checks the URL and the flags. It sends no request.
+func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) {
+	config, err := bucket.ParseURL(c.args[0])
+	if err != nil {
+		return nil, usagef("Invalid bucket URL: %w", err)
+	}
+	if strings.HasSuffix(config.Prefix, ".snap") {
+		if err := selection.refuse(c); err != nil {
+			return nil, err
+		}
+	}
+	b := &snapshotBucket{}
+	if b.query, err = selection.query(c, time.Now()); err != nil {
+		return nil, err
+	}
+	config.Getenv = c.env
+	if config, err = bucket.FromEnv(config); err == nil {
+		b.endpoint = config.Endpoint
+		b.Catalog, err = offsite.Open(config)
+	}
+	if err != nil {
+		return nil, usagef("Error in the AWS_* variables: %w", err)
+	}
+	return b, nil
+}
+
+// query parses the flags, and says how it understood -at. An empty flag is refused: it is usually an unset shell variable.
+func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error) {
+	q := offsite.Query{ClusterID: strings.TrimSpace(s.clusterID)}
+	if c.given("cluster-id") && q.ClusterID == "" {
+		return q, usagef("-cluster-id is empty: give an ID that \"snapshot list\" shows, or leave the flag out")
+	}
+	if !c.given("at") {
+		return q, nil
+	}
+	at, assumed, err := parseAt(s.at, now)
+	if err != nil {
+		return q, usagef("Invalid -at %q: %w", s.at, err)
+	}
+	understood := formatTime(at)
+	if assumed {
+		understood += fmt.Sprintf(" (%s, assuming this machine's time zone)", at.Format("2006-01-02 15:04:05 MST"))
+	}
+	// A wrong zone would otherwise select the newest snapshot, which has the very damage that the user wants to undo.
+	if at.After(now.Add(time.Minute)) {
+		return q, usagef("-at is in the future: %s. It is %s now. Add your time zone, such as +01:00, or leave out -at for the newest snapshot", understood, formatTime(now))
+	}
+	if at.Unix() <= 0 { // the zero time would mean no limit
+		return q, usagef("Invalid -at %q: no snapshot is that old", s.at)
+	}
+	fmt.Fprintf(c.Stderr, "Looking for the last snapshot up to %s.\n", understood)
+	q.At = at
+	return q, nil
+}
+
+// failure describes an error of the bucket. It does not wrap err, because the hints about VAULT_ADDR do not apply.
+func (b *snapshotBucket) failure(attempt string, err error) error {
+	text := printable(err.Error())
+	_, local := errors.AsType[*fs.PathError](err)
+	is := func(target error) bool { return errors.Is(err, target) }
+	switch {
+	case is(context.Canceled):
+		return usagef("%s: interrupted. Nothing was changed", attempt)
+	case local:
+		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
+	case is(offsite.ErrEmpty), is(offsite.ErrNoMatch), is(offsite.ErrAmbiguous), is(offsite.ErrDamaged):
+	case b.endpoint == "":
+		text += "\n\nAWS_ENDPOINT_URL is not set, so the bucket is taken to be at Amazon S3. Set it for R2 or any other provider."
+	}
+	return answerf("%s: %s", attempt, text)
+}
+
+// downloadSnapshot selects a snapshot and downloads it. Only a complete and checked download is returned.
+func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (_ *snapshotSource, err error) {
+	b, err := openBucket(c, selection)
+	if err != nil {
+		return nil, err
+	}
+	defer b.Close()
+	chosen, err := b.Select(ctx, b.query)
+	if err != nil {
+		return nil, b.failure("Error choosing a snapshot", err)
+	}
+	fmt.Fprintf(c.Stderr, "Using %s\n", printable(chosen.URL))
+	if !chosen.Created.IsZero() {
+		fmt.Fprintf(c.Stderr, "Cluster %s took it at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
+	}
+	if chosen.Receipt == nil {
+		fmt.Fprintln(c.Stderr, "It has no receipt from a server, so it is checked against its own checksums only.")
+	}
+	file, err := unnamedTempFile()
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			file.Close()
+		}
+	}()
+	progress := newProgress(c.IO, "Downloading", max(0, chosen.Size), false)
+	if err := b.Download(ctx, chosen, io.MultiWriter(file, progress), nil); err != nil {
+		progress.stop()
+		return nil, b.failure("Error downloading the snapshot", err)
+	}
+	progress.finish("")
+	size, err := file.Seek(0, io.SeekCurrent)
+	if err == nil && chosen.Receipt == nil { // with a receipt, Download has compared the SHA-256
+		if _, err = snapshot.Check(io.NewSectionReader(file, 0, size), nil); err != nil && ofAnother(file) {
+			err = nil
+		}
+	}
+	if err == nil {
+		_, err = file.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		return nil, answerf("Error checking the download: %w", err)
+	}
+	return &snapshotSource{name: chosen.URL, file: file, size: size, seekable: true, downloaded: true}, nil
+}

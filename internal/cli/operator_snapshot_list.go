@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+)
+
+const snapshotListHelp = `
+Lists the snapshots in a bucket, newest first, and marks the one that 'snapshot restore' takes with the same
+flags. It needs no server.
+
+    $ export AWS_ENDPOINT_URL=https://ACCOUNT_ID.r2.cloudflarestorage.com
+    $ export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=...
+    $ {cmd} s3://backups/vault
+    $ {cmd} -at="yesterday 14:30" s3://backups/vault
+
+Leave out AWS_ENDPOINT_URL for Amazon S3. AWS_REGION, AWS_SESSION_TOKEN, AWS_CA_BUNDLE, AWS_PROFILE and a pod's
+identity work too. The exit code is 2 if there is no snapshot.`
+
+func snapshotListCommand() *command {
+	return &command{
+		name: "list", synopsis: "List the snapshots in a bucket",
+		usage: "[options] s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
+		help: snapshotListHelp,
+		setup: func(f *flag.FlagSet) action {
+			selection := declareSelection(f)
+			useFormat := declareLocalFormat(f)
+			return func(ctx context.Context, c *call) error {
+				if err := useFormat(c); err != nil {
+					return err
+				}
+				b, err := openBucket(c, selection)
+				if err != nil {
+					return err
+				}
+				defer b.Close()
+				list, err := b.list(ctx)
+				if err != nil {
+					return b.failure("Error listing the snapshots", err)
+				}
+				return printSnapshots(c, list)
+			}
+		},
+	}
+}
+
+// snapshotList is the JSON of `operator raft snapshot list`.
+type snapshotList struct {
+	Snapshots  []listedSnapshot `json:"snapshots"`
+	Unverified []listedSnapshot `json:"unverified"` // uploads without a receipt
+	Missing    []listedSnapshot `json:"missing"`    // receipts without their snapshot
+	Selected   string           `json:"selected"`   // the URL that a restore takes; "" if it refuses
+	Problem    string           `json:"problem"`    // why it refuses
+}
+
+type listedSnapshot struct {
+	URL        string    `json:"url"`
+	Name       string    `json:"name"`
+	Created    time.Time `json:"created"`
+	AgeSeconds int64     `json:"age_seconds"`
+	Size       int64     `json:"size"`
+	ClusterID  string    `json:"cluster_id"`
+}
+
+func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
+	list := &snapshotList{}
+	chosen, err := b.Select(ctx, b.query)
+	switch refusals := []error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged}; {
+	case err == nil:
+		list.Selected = chosen.URL
+	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
+		list.Problem = err.Error()
+	default:
+		return nil, err
+	}
+	found, err := b.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list.Snapshots, list.Unverified, list.Missing = b.describe(found.Snapshots), b.describe(found.Unverified), b.describe(found.Lost)
+	return list, nil
+}
+
+// describe returns those of the snapshots that -cluster-id admits.
+func (b *snapshotBucket) describe(snapshots []offsite.Snapshot) []listedSnapshot {
+	listed := []listedSnapshot{}
+	for _, s := range snapshots {
+		if b.query.ClusterID == "" || strings.EqualFold(s.ClusterID, b.query.ClusterID) {
+			listed = append(listed, listedSnapshot{s.URL, path.Base(s.Key), s.Created, int64(time.Since(s.Created).Seconds()), s.Size, s.ClusterID})
+		}
+	}
+	return listed
+}
+
+func printSnapshots(c *call, list *snapshotList) error {
+	if err := c.print(list, list.table); err != nil {
+		return err
+	}
+	if len(list.Snapshots) == 0 && list.Selected == "" {
+		return answerf("No snapshot to restore: %s", printable(list.Problem))
+	}
+	if !c.isTable() {
+		return nil
+	}
+	if n := len(list.Unverified); n > 0 {
+		c.complain(ansiYellow, fmt.Sprintf("\nNot listed: %s that the server has not read back and checked, because of a failure or because one is in flight.\n"+
+			"A restore takes such an upload only by name. The newest is %s", countOf(n, "upload"), printable(list.Unverified[0].URL)))
+	}
+	if n := len(list.Missing); n > 0 {
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Missing from the bucket: %s that had been uploaded and checked. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
+	}
+	if list.Problem != "" {
+		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+printable(list.Problem))
+	}
+	return nil
+}
+
+func (l *snapshotList) table() string {
+	var parts []string
+	rows := []string{row(" ", "Created", "Age", "Size", "Cluster ID", "Name")}
+	for _, s := range l.Snapshots {
+		mark := " "
+		if s.URL == l.Selected {
+			mark = "*"
+		}
+		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), s.ClusterID, printable(s.Name)))
+	}
+	if len(rows) > 1 {
+		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marks have no heading to underline
+	}
+	if l.Selected != "" {
+		parts = append(parts, "* A restore takes "+printable(l.Selected))
+	}
+	return strings.Join(parts, "\n\n")
+}

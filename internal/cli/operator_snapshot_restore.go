@@ -1,0 +1,190 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/hashicorp/vault/api"
+)
+
+const snapshotRestoreHelp = `
+Replaces all data of the cluster, tokens included, with a snapshot. The server checks the whole snapshot before
+it changes anything.
+
+    $ {cmd} backup.snap
+    $ {cmd} s3://backups/vault
+    $ {cmd} -at="2h ago" s3://backups/vault
+
+From a bucket, it takes the newest snapshot below the prefix, or the one that s3://BUCKET/NAME.snap names. It
+downloads that to TMPDIR, checks it, and sends it to the server. 'snapshot list -h' describes the AWS_* variables.
+
+A server that was never initialized needs no token and no -force. Afterwards, unseal it with the unseal or
+recovery keys of the cluster that took the snapshot.
+
+A running cluster accepts only its own snapshots. With -force it accepts another cluster's too, and every node
+is then sealed until it gets that cluster's keys.`
+
+func snapshotRestoreCommand() *command {
+	return &command{
+		name: "restore", synopsis: "Replace all data of the cluster by a snapshot",
+		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: formatted,
+		help: snapshotRestoreHelp,
+		setup: func(f *flag.FlagSet) action {
+			force := f.Bool("force", false, "Restore a snapshot though this cluster's keys did not make it.")
+			selection := declareSelection(f)
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				path := snapshotPath
+				if *force {
+					path += "-force"
+				}
+				if c.options.curl || c.options.policy {
+					return describeRestore(ctx, c, client, path, selection)
+				}
+				return restoreSnapshot(ctx, c, client, path, selection)
+			}).action()
+		},
+	}
+}
+
+// describeRestore stands in for the streaming request, which the client library cannot describe.
+func describeRestore(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
+	if !isBucketURL(c.args[0]) {
+		if err := selection.refuse(c); err != nil {
+			return err
+		}
+	} else if c.options.curl {
+		return usagef("-output-curl-string needs a file: the server does not read the bucket. Download the snapshot first")
+	}
+	c.upload = c.args[0]
+	_, err := client.Logical().WriteWithContext(ctx, path, nil)
+	return err
+}
+
+func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
+	if isBucketURL(c.args[0]) { // fail before a long download
+		if _, err := client.Sys().SealStatusWithContext(ctx); err != nil {
+			return apiError("Error reaching the server, so nothing was restored", err)
+		}
+	}
+	source, err := openSnapshot(ctx, c, selection)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	warnings, err := uploadSnapshot(ctx, c, client, path, source)
+	if err != nil {
+		return err
+	}
+	if source.downloaded { // a restore from a file prints nothing on stdout, as in Vault
+		c.success("Restored %s\n", printable(source.name))
+	}
+	status, err := fetchStatus(ctx, client) // the restore is done, whatever this returns
+	if err != nil || status.Restore != nil {
+		for _, warning := range warnings {
+			fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
+		}
+	}
+	switch {
+	case err != nil:
+	case status.Sealed:
+		c.complain(ansiYellow, stepsAfterRestore(status))
+	case source.downloaded || len(warnings) > 0:
+		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Its tokens are those of the snapshot's time: log in again if yours is newer.")
+	}
+	return nil
+}
+
+// stepsAfterRestore says how to open a server that a restore has left sealed.
+func stepsAfterRestore(status *sealStatus) string {
+	const sealed = "The snapshot is restored, and the server is sealed now."
+	kind, where := "unseal", "every node"
+	if status.Restore != nil {
+		where = "this node, and then any others,"
+	}
+	switch {
+	case status.RecoverySeal && status.Restore == nil:
+		return fmt.Sprintf("%s It unseals itself if it has the %s seal of the\n"+
+			"cluster that took the snapshot. Check with \"vault status\". If it stays sealed, its log says why.", sealed, status.Type)
+	case status.RecoverySeal:
+		kind, where = "recovery", "this node"
+	}
+	keys := fmt.Sprintf("%d of the %d %s keys", status.T, status.N, kind)
+	if status.N == 1 {
+		keys = "the " + kind + " key"
+	}
+	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. Then use that cluster's tokens.\n\n    vault operator unseal", sealed, where, keys)
+}
+
+// uploadSnapshot streams the snapshot to the server, without a timeout and without retries. It returns the server's warnings.
+func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) ([]string, error) {
+	body := &uploadBody{from: source.file, progress: newProgress(c.IO, "Uploading", source.size, !source.downloaded)}
+	if !source.seekable {
+		body.from = &pipe{from: source.file}
+	}
+	defer client.SetClientTimeout(client.ClientTimeout())
+	defer client.SetMaxRetries(client.MaxRetries())
+	client.SetClientTimeout(0)
+	client.SetMaxRetries(0)
+	req := client.NewRequest(http.MethodPost, "/v1/"+path)
+	req.Body = body
+	//lint:ignore SA1019 the client's own restore drops the warnings, and cannot follow a redirect
+	resp, err := client.RawRequestWithContext(ctx, req)
+	body.progress.stop()
+	if err != nil {
+		return nil, uploadError(err, body.complete.Load())
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. Use that address", resp.Header.Get("Location"))
+	}
+	var response struct{ Warnings []string }
+	_ = resp.DecodeJSON(&response) // a 204 has no body
+	return response.Warnings, nil
+}
+
+// uploadError says whether the failed request may have restored the snapshot.
+func uploadError(err error, complete bool) error {
+	resp, responded := errors.AsType[*api.ResponseError](err)
+	if errors.Is(err, context.Canceled) {
+		err = errors.New("interrupted")
+	}
+	switch {
+	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
+		err = fmt.Errorf("%w\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward.", err)
+	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
+	case complete:
+		err = fmt.Errorf("%w\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again.", err)
+	default:
+		err = fmt.Errorf("%w\n\nThe server did not get the whole snapshot, so nothing was changed.", err)
+	}
+	return apiError("Error installing the snapshot", err)
+}
+
+// uploadBody reports the progress of a request's body. The client library buffers a body in memory unless it can seek.
+type uploadBody struct {
+	from     io.ReadSeeker
+	progress *transferProgress
+	complete atomic.Bool
+}
+
+func (u *uploadBody) Read(p []byte) (int, error) {
+	n, err := u.from.Read(p)
+	_, _ = u.progress.Write(p[:n])
+	if err == io.EOF {
+		u.complete.Store(true)
+		u.progress.finish(", waiting for the server")
+	}
+	return n, err
+}
+
+// Seek goes back to the start, whatever is asked.
+func (u *uploadBody) Seek(int64, int) (int64, error) {
+	u.complete.Store(false)
+	u.progress.restart()
+	return u.from.Seek(0, io.SeekStart)
+}

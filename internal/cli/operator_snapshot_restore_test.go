@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+)
+
+// restoreTo runs a restore of file against handler.
+func restoreTo(t *testing.T, handler http.HandlerFunc, args ...string) result {
+	server := httptest.NewServer(handler)
+	defer server.Close()
+	term := newTerminal(t, nil)
+	term.env["VAULT_ADDR"] = server.URL
+	return term.run(append([]string{"operator", "raft", "snapshot", "restore"}, args...)...)
+}
+
+func TestSnapshotUpload(t *testing.T) {
+	good := testSnapshot(t)
+	file, fifo := filepath.Join(t.TempDir(), "backup.snap"), filepath.Join(t.TempDir(), "pipe")
+	if err := os.WriteFile(file, good, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var received atomic.Int32
+	receive := func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); bytes.Equal(body, good) {
+			received.Add(1)
+		}
+		w.WriteHeader(http.StatusNoContent)
+	}
+	standby := func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && r.URL.Path != "/active" {
+			_, _ = io.Copy(io.Discard, r.Body)
+			http.Redirect(w, r, "/active", http.StatusTemporaryRedirect)
+			return
+		}
+		receive(w, r)
+	}
+	expect := func(name string, got result, code int, uploads int32, text string) {
+		t.Helper()
+		if n := received.Swap(0); got.code != code || n != uploads || !strings.Contains(got.stderr, text) {
+			t.Errorf("%s: %d uploads, %+v", name, n, got)
+		}
+	}
+	expect("redirect", restoreTo(t, standby, file), 0, 1, "")
+	expect("redirects are off", restoreTo(t, standby, "-disable-redirects", file), 2, 0, "nothing was restored")
+	expect("no response", restoreTo(t, func(w http.ResponseWriter, r *http.Request) {
+		receive(httptest.NewRecorder(), r)
+		panic(http.ErrAbortHandler)
+	}, file), 2, 1, "the server may still restore it")
+
+	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = os.WriteFile(fifo, good, 0o600) }()
+	expect("pipe", restoreTo(t, receive, fifo), 0, 1, "")
+
+	t.Setenv("VAULT_CLIENT_TIMEOUT", "1ns")
+	expect("the client's timeout does not apply", restoreTo(t, receive, file), 0, 1, "")
+}
+
+func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
+	server := serve(t, nil)
+	for line, want := range map[string]string{
+		"restore -at=2h backup.snap":                     "backup.snap names one snapshot. Leave out -at",
+		"restore -at= backup.snap":                       "Leave out -at",
+		"restore -output-curl-string -at=2h backup.snap": "Leave out -at",
+		"inspect -cluster-id=x backup.snap":              "Leave out -cluster-id",
+		"verify -at=2h backup.snap":                      "Leave out -at",
+		"restore -output-curl-string s3://b/p":           "needs a file",
+		"restore r2://b/p":                               "name a file, or s3://BUCKET/PREFIX",
+		"restore .":                                      "is a directory",
+		"save s3://b/p.snap":                             "This command saves to a file",
+	} {
+		got := newTerminal(t, server).run(strings.Fields("operator raft snapshot " + line)...)
+		if got.code != 1 || !strings.Contains(got.stderr, want) {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+	if sent := server.lines(); len(sent) > 0 {
+		t.Errorf("sent %q", sent)
+	}
+}
+
+func TestKeysAsPeopleSaveThem(t *testing.T) {
+	a, b := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{0xfb}, 33)), strings.Repeat("0a", 33)
+	for _, format := range []string{
+		"Unseal Key 1: %s\r\nUnseal Key 2: %s\r\n\r\nInitial Root Token: hvs.CAESIJ0123456789abcdefghijklmnopqrstuvwxyz0123456789\r\n\r\nStore them safely.",
+		"\x1b[0mRecovery Key 1: %s\x1b[0m\n\x1b[0mRecovery Key 2: %s\x1b[0m\n",
+		"Key 1: %s\nKey 2: %s\n\nOperation nonce: 6c2ba10a-7d3f-4a44-9d3c-1b2e3f405162",
+		"root_token: hvs.QPP3cH4UFQtB9qX0xUTRoOqF\nunseal_keys_b64:\n- %s\n- '%s'\n",
+		"# production\nKEY1=%s\nKEY2=\"%s\"\n",
+		"%s,%s",
+		"WARNING! Trying https://127.0.0.1:8200.\n{\"unseal_keys_b64\":[\"%s\",\"%s\"]}",
+	} {
+		if got, err := pipedKeys(fmt.Sprintf(format, a, b)); err != nil || !slices.Equal(got, []string{a, b}) {
+			t.Errorf("%q gives %q, %v", format, got, err)
+		}
+	}
+}
+
+// Users of other providers forget the endpoint, and then read about a key that Amazon does not know.
+func TestBucketErrorMentionsTheDefaultEndpoint(t *testing.T) {
+	for endpoint, want := range map[string]bool{"": true, "http://127.0.0.1:9000": false} {
+		err := (&snapshotBucket{endpoint: endpoint}).failure("Error", syscall.ECONNREFUSED)
+		if strings.Contains(err.Error(), "AWS_ENDPOINT_URL is not set") != want || hint(err) != "" {
+			t.Errorf("%q: %v%s", endpoint, err, hint(err))
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"io"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// snapshotSource is the snapshot that a command reads: a file, a pipe, or a checked download.
+type snapshotSource struct {
+	name       string // the file's name, or the object's URL
+	file       *os.File
+	size       int64 // 0 for a pipe
+	seekable   bool
+	downloaded bool
+}
+
+// Close closes the file. That frees the space of a download.
+func (s *snapshotSource) Close() error { return s.file.Close() }
+
+// snapshotSelection holds the flags that choose among the snapshots in a bucket.
+type snapshotSelection struct{ at, clusterID string }
+
+func declareSelection(f *flag.FlagSet) *snapshotSelection {
+	s := &snapshotSelection{}
+	f.StringVar(&s.at, "at", "", "In a bucket, choose the last snapshot up to this `time`: RFC 3339, \"2026-03-01 14:30\", \"yesterday 14:30\" or \"2h ago\". Without a zone, it is local time.")
+	f.StringVar(&s.clusterID, "cluster-id", "", "In a bucket, consider only the snapshots of the cluster with this `ID`.")
+	return s
+}
+
+// refuse fails if a selection flag was given for an argument that names one snapshot.
+func (*snapshotSelection) refuse(c *call) error {
+	for _, name := range []string{"at", "cluster-id"} {
+		if c.given(name) {
+			return usagef("-%s chooses among the snapshots below s3://BUCKET/PREFIX, but %s names one snapshot. Leave out -%[1]s, or name the prefix", name, c.args[0])
+		}
+	}
+	return nil
+}
+
+// isBucketURL also accepts near misses, so that they get an error about the URL and are not taken for files.
+func isBucketURL(name string) bool { return strings.HasPrefix(strings.ToLower(name), "s3:/") }
+
+// openSnapshot opens the snapshot that the command's argument names.
+func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*snapshotSource, error) {
+	name := c.args[0]
+	if isBucketURL(name) {
+		return downloadSnapshot(ctx, c, selection)
+	}
+	if err := selection.refuse(c); err != nil {
+		return nil, err
+	}
+	file, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
+		return nil, usagef("Error opening the snapshot: name a file, or s3://BUCKET/PREFIX. The provider's address goes into AWS_ENDPOINT_URL")
+	}
+	if err != nil {
+		return nil, usagef("Error opening the snapshot: %w", err)
+	}
+	source := &snapshotSource{name: name, file: file}
+	if info, err := file.Stat(); err == nil && info.IsDir() {
+		file.Close()
+		return nil, usagef("Error opening the snapshot: %s is a directory. Name a file in it", name)
+	} else if err == nil && info.Mode().IsRegular() {
+		source.size, source.seekable = info.Size(), true
+	}
+	return source, nil
+}
+
+// makeSeekable copies a pipe into a temporary file.
+func (s *snapshotSource) makeSeekable(ctx context.Context) error {
+	if s.seekable {
+		return nil
+	}
+	spool, err := unnamedTempFile()
+	if err != nil {
+		return err
+	}
+	from := s.file
+	defer from.Close()
+	defer context.AfterFunc(ctx, func() { from.Close() })()
+	s.file, s.seekable = spool, true
+	if s.size, err = io.Copy(spool, from); err != nil {
+		return usagef("Error copying the snapshot to a temporary file: %w", err)
+	}
+	return nil
+}
+
+// unnamedTempFile creates a file for an encrypted snapshot. It has no name, so it disappears however the process exits.
+func unnamedTempFile() (*os.File, error) {
+	file, err := os.CreateTemp("", "snapshot-")
+	if err != nil {
+		return nil, usagef("The snapshot needs a temporary file: set TMPDIR to a writable directory: %w", err)
+	}
+	os.Remove(file.Name())
+	return file, nil
+}
+
+// printable quotes text from a bucket or an unverified file if it has characters that a terminal would act on.
+func printable(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strconv.Quote(text)
+	}
+	return text
+}

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// parseAt reads the value of -at. A time without a zone is in the zone of now, and assumed says so.
+func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error) {
+	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
+	if age, ok := parseAgo(text); ok {
+		return now.Add(-age), false, nil
+	}
+	// The groups are the day, the time of day and the zone. Go prints a zone's name after its offset.
+	parts := regexp.MustCompile(`^(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)?[T ]?(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?)? ?(?:(Z|UTC|GMT)|([+-]\d\d(?::?\d\d)?)(?: [A-Z]+)?)?$`).FindStringSubmatch(text)
+	if parts == nil || parts[2] == "" && (parts[1] == "" || parts[4] != "") {
+		return at, false, errors.New(`write a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30 +01:00", "yesterday 14:30" or "2h ago"`)
+	}
+	day, clock, utc, offset := parts[1], parts[2], parts[3], parts[4]
+	zone := now.Location()
+	if utc != "" {
+		zone = time.UTC
+	} else if offset != "" {
+		parsed, err := time.Parse("-0700", (strings.ReplaceAll(offset, ":", "") + "00")[:5])
+		if err != nil {
+			return at, false, fmt.Errorf("%s is not a time zone offset", offset)
+		}
+		_, seconds := parsed.Zone()
+		zone = time.FixedZone("", seconds)
+	}
+	switch day {
+	case "", "TODAY":
+		day = now.In(zone).Format(time.DateOnly)
+	case "YESTERDAY":
+		day = now.In(zone).AddDate(0, 0, -1).Format(time.DateOnly)
+	}
+	clock += []string{"00:00:00", ":00", ""}[strings.Count(clock, ":")]
+	if at, err = time.ParseInLocation(time.DateTime, day+" "+clock, zone); err != nil {
+		return at, false, errors.New("there is no such date or time of day")
+	}
+	return at, utc == "" && offset == "", nil
+}
+
+// parseAgo reads "2H", "-1H30M", "90 MINUTES AGO" and the like.
+func parseAgo(text string) (age time.Duration, ok bool) {
+	units := map[string]time.Duration{
+		"S": time.Second, "SEC": time.Second, "SECOND": time.Second, "M": time.Minute, "MIN": time.Minute, "MINUTE": time.Minute,
+		"H": time.Hour, "HR": time.Hour, "HOUR": time.Hour, "D": 24 * time.Hour, "DAY": 24 * time.Hour, "W": 7 * 24 * time.Hour, "WEEK": 7 * 24 * time.Hour,
+	}
+	const longest = 100 * 365 * 24 * time.Hour
+	term := regexp.MustCompile(`^(\d+(?:\.\d+)?) ?([A-Z]+) ?`)
+	for rest := strings.TrimSuffix(strings.TrimPrefix(text, "-"), " AGO"); rest != ""; ok = true {
+		match := term.FindStringSubmatch(rest)
+		if match == nil {
+			return 0, false
+		}
+		name := match[2]
+		if len(name) > 2 { // "MS" is not minutes
+			name = strings.TrimSuffix(name, "S")
+		}
+		n, _ := strconv.ParseFloat(match[1], 64)
+		length := n * float64(units[name])
+		if units[name] == 0 || length > float64(longest-age) {
+			return 0, false
+		}
+		age, rest = age+time.Duration(length), rest[len(match[0]):]
+	}
+	return age, ok
+}
+
+// formatTime includes milliseconds, as object names do, so that a printed time in -at selects that very snapshot.
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
+// formatAge gives a duration in its two largest units: "45s", "3h12m", "9d4h".
+func formatAge(age time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case age >= day:
+		return fmt.Sprintf("%dd%dh", age/day, age%day/time.Hour)
+	case age >= time.Hour:
+		return humanDuration(age.Truncate(time.Minute))
+	}
+	return humanDuration(max(0, age).Truncate(time.Second))
+}

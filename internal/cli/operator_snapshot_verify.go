@@ -1,0 +1,312 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/verify"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/usertext"
+)
+
+const snapshotVerifyHelp = `
+Checks that a snapshot is intact and that your keys open it. It decrypts every record in memory, and reports
+what the snapshot contains. It needs no server and prints no secret.
+
+The command asks for the unseal keys. Or give them with -key-file or on stdin: one per line, or the output of
+'operator init'. It checks every key that it is given.
+
+    $ {cmd} backup.snap
+    $ {cmd} -key-file=init.json s3://backups/vault
+
+With a static or transit seal, name the server's configuration instead. A transit token that is not in that
+file goes into VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too.
+
+    $ {cmd} -config=vault.hcl backup.snap
+
+The exit code is 2 if the snapshot is damaged or the keys do not open it.`
+
+// snapshotKeys are the flags that say how to open a snapshot.
+type snapshotKeys struct {
+	file, config string
+	fromFile     []string // the keys in file
+}
+
+func snapshotVerifyCommand() *command {
+	return &command{
+		name: "verify", synopsis: "Check that a snapshot opens with your keys, without a server",
+		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
+		help: snapshotVerifyHelp,
+		setup: func(f *flag.FlagSet) action {
+			var keys snapshotKeys
+			f.StringVar(&keys.file, "key-file", "", "`File` with the unseal keys: one per line, or the output of 'operator init'.")
+			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory, whose static or transit seal opens the snapshot.")
+			selection := declareSelection(f)
+			useFormat := declareLocalFormat(f)
+			return func(ctx context.Context, c *call) error {
+				if err := useFormat(c); err != nil {
+					return err
+				}
+				if err := keys.readFile(c); err != nil {
+					return err
+				}
+				source, err := openSnapshot(ctx, c, selection)
+				if err != nil {
+					return err
+				}
+				defer source.Close()
+				return verifySnapshot(ctx, c, source, keys)
+			}
+		},
+	}
+}
+
+// readFile reads -key-file, so that a mistake there is reported before a long download.
+func (k *snapshotKeys) readFile(c *call) error {
+	if !c.given("key-file") {
+		return nil
+	}
+	from := c.Stdin
+	if k.file != "-" {
+		file, err := os.Open(k.file)
+		if err != nil {
+			return usagef("Error reading the keys: %w", err)
+		}
+		defer file.Close()
+		from = file
+	}
+	content, err := io.ReadAll(io.LimitReader(from, maxTyped))
+	if err != nil {
+		return usagef("Error reading the keys: %w", err)
+	}
+	defer clear(content)
+	text, err := usertext.Decode(content)
+	if err != nil {
+		return usagef("Error reading the keys in %s: %w", k.file, err)
+	}
+	if k.fromFile, err = parseKeys(text, "in "+k.file); err == nil && len(k.fromFile) == 0 {
+		return usagef("Error reading the keys: %s is empty", k.file)
+	}
+	return err
+}
+
+// verification is the JSON of `operator raft snapshot verify`.
+type verification struct {
+	Snapshot string `json:"snapshot"`
+	*verify.Report
+	RejectedKeys []int `json:"rejected_keys"` // positions, from 1, of the given keys that do not match
+}
+
+func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys snapshotKeys) error {
+	if err := source.makeSeekable(ctx); err != nil {
+		return err
+	}
+	snap, err := verify.Open(ctx, source.file)
+	if err != nil {
+		return verifyError(err)
+	}
+	unseal := unsealWithShares
+	if snap.Seal.Auto() {
+		unseal = unsealWithConfig
+	}
+	rejected, err := unseal(ctx, c, snap, keys)
+	if err != nil {
+		return err
+	}
+	report, err := snap.Verify(ctx)
+	if err != nil {
+		return verifyError(err)
+	}
+	result := verification{source.name, report, append([]int{}, rejected...)}
+	if err := c.print(result, result.table); err != nil {
+		return err
+	}
+	if len(rejected) > 0 {
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Not valid for this snapshot: %s of those given. The others were enough.", keyPositions(rejected)))
+	}
+	if report.DamagedRecords > 0 {
+		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. They were already damaged in the cluster that took it.\n"+
+			"A restore brings back the other records. Verify an older snapshot to find these.", report.DamagedRecords, report.Records)
+	}
+	if c.isTable() {
+		c.printf("\nSuccess! The snapshot opens, and all %d records are intact.", report.Records)
+	}
+	return nil
+}
+
+func verifyError(err error) error {
+	switch {
+	case errors.Is(err, context.Canceled):
+		return usagef("Interrupted: the snapshot was not verified")
+	case errors.Is(err, verify.ErrForeign):
+		return answerf("This is a snapshot of Vault or OpenBao. To check it, run \"vault operator import -dry-run\" against a new cluster")
+	case errors.Is(err, snapshot.ErrDamaged), errors.Is(err, verify.ErrAltered):
+		return answerf("Error verifying the snapshot: %w. Use another copy, or an older snapshot", err)
+	}
+	return usagef("Error reading the snapshot: %w", err)
+}
+
+func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
+	if keys.config != "" {
+		return nil, usagef("This snapshot has no auto seal: leave out -config, and give %s", keysNeeded(snap, "unseal"))
+	}
+	shares := keys.fromFile
+	switch {
+	case shares != nil:
+	case c.ReadPassword == nil:
+		text, err := c.pipedSecret("Unseal Key")
+		if err != nil {
+			return nil, usagef("No keys on stdin. The snapshot needs %s: pipe them in, name a -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
+		}
+		if shares, err = pipedKeys(text); err != nil {
+			return nil, err
+		}
+	case c.options.nonInteractive:
+		return nil, usagef("The snapshot needs %s, and -non-interactive forbids asking: pipe them in, or name a -key-file", keysNeeded(snap, "unseal"))
+	default:
+		fmt.Fprintf(c.Stderr, "The snapshot needs %s.\n", keysNeeded(snap, "unseal"))
+		if shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold); err != nil {
+			return nil, err
+		}
+	}
+	rejected, err = snap.UnsealWithShares(ctx, shares)
+	return rejected, keysError(snap, "unseal", err)
+}
+
+func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
+	if keys.config == "" {
+		return nil, usagef("This snapshot is under a %s seal. Recovery keys cannot open it: only the seal can.\n"+
+			"Name the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
+	}
+	key, err := c.UnwrapUnsealKey(ctx, keys.config, snap.Seal.Type, snap.Seal.Sealed)
+	defer clear(key)
+	if err == nil {
+		err = snap.Unseal(ctx, key)
+	}
+	if err != nil {
+		// Not wrapped: the hints about VAULT_ADDR do not apply to a transit server.
+		return nil, answerf("Error opening the snapshot's %s seal: %v\n\nIt needs the seal and key that %s used at %s.", snap.Seal.Type, err, printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+	}
+	if keys.fromFile == nil {
+		return nil, nil
+	}
+	rejected, err = snap.CheckRecoveryKeys(keys.fromFile)
+	return rejected, keysError(snap, "recovery", err)
+}
+
+// keysNeeded is, for example, "3 of the 5 unseal keys that vault-cluster-1 had at TIME".
+func keysNeeded(snap *verify.Snapshot, kind string) string {
+	keys := fmt.Sprintf("%d of the %d %s keys", snap.Seal.Threshold, snap.Seal.Shares, kind)
+	if snap.Seal.Shares == 1 {
+		keys = "the " + kind + " key"
+	}
+	return fmt.Sprintf("%s that %s had at %s", keys, printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+}
+
+// keysError explains why the shares did not match. kind is "unseal" or "recovery".
+func keysError(snap *verify.Snapshot, kind string, err error) error {
+	few, tooFew := errors.AsType[*verify.TooFewKeysError](err)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, verify.ErrWrongKeys):
+		return answerf("These %s keys do not match the snapshot. It needs %s.\n"+
+			"Check for a mistyped key. A snapshot from before a rekey needs the keys from before that rekey.", kind, keysNeeded(snap, kind))
+	case !tooFew:
+		return answerf("Error verifying the snapshot: %w", err)
+	}
+	text := fmt.Sprintf("Too few keys: got %d, and the snapshot needs %s.", few.Usable, keysNeeded(snap, kind))
+	switch {
+	case few.Encrypted:
+		text += "\nSome keys are encrypted for a PGP key. Decrypt each first: base64 -d | gpg -d"
+	case len(few.Malformed) > 0:
+		text += fmt.Sprintf("\nIncomplete, or not of this seal: %s. A key has 44 characters in base64.", keyPositions(few.Malformed))
+	case few.Repeated:
+		text += "\nA key that is given twice counts once."
+	}
+	return answerf("%s", text)
+}
+
+// keyPositions is "key 2" or "keys 2, 4". It names at most ten.
+func keyPositions(positions []int) string {
+	if len(positions) == 1 {
+		return fmt.Sprintf("key %d", positions[0])
+	}
+	text := "keys " + strings.ReplaceAll(strings.Trim(fmt.Sprint(positions[:min(10, len(positions))]), "[]"), " ", ", ")
+	if len(positions) > 10 {
+		text += " and more"
+	}
+	return text
+}
+
+func (v verification) table() string {
+	sealing := fmt.Sprintf("shamir, %d of %d unseal keys", v.Seal.Threshold, v.Seal.Shares)
+	if v.Seal.Type != "shamir" {
+		sealing = v.Seal.Type
+	}
+	namespaces := []string{row("Namespace", "Policies", "Entities", "Tokens", "Leases")}
+	engines := []string{row("Secrets Engine", "Type", "Contents")}
+	methods := []string{row("Auth Method", "Type", "Contents")}
+	for _, n := range v.Namespaces {
+		namespaces = append(namespaces, row(cmp.Or(n.Path, "root"), n.Policies, n.Entities, n.Tokens, n.Leases))
+		engines = append(engines, snapshotMountRows(n.Path, n.SecretsEngines)...)
+		methods = append(methods, snapshotMountRows(n.Path, n.AuthMethods)...)
+	}
+	damaged := []string{row("Damaged Record", "Mount")}
+	for _, d := range v.Damaged {
+		damaged = append(damaged, row(printable(d.Key), d.Mount))
+	}
+	if more := v.DamagedRecords - len(v.Damaged); more > 0 {
+		damaged = append(damaged, row(fmt.Sprintf("and %d more", more), ""))
+	}
+	parts := []string{keyValue(
+		row("Snapshot", printable(v.Snapshot)), row("Created", formatTime(v.Created)+" ("+formatAge(time.Since(v.Created))+" ago)"),
+		row("Cluster Name", v.ClusterName), row("Cluster ID", v.ClusterID), row("Server Version", v.ServerVersion),
+		row("Seal", sealing), row("Key Term", v.KeyTerm), row("Records", v.Records),
+	)}
+	for _, rows := range [][]string{namespaces, engines, methods, damaged} {
+		if len(rows) > 1 {
+			parts = append(parts, table(rows))
+		}
+	}
+	return strings.Join(parts, "\n\n")
+}
+
+func snapshotMountRows(namespace string, mounts []verify.Mount) []string {
+	var rows []string
+	for _, m := range mounts {
+		var contents []string
+		for _, noun := range sortedKeys(m.Contents) {
+			contents = append(contents, countOf(m.Contents[noun], strings.ReplaceAll(strings.TrimSuffix(noun, "s"), "_", " ")))
+		}
+		rows = append(rows, row(namespace+m.Path, m.Type, strings.Join(contents, ", ")))
+	}
+	return rows
+}
+
+// countOf is "1 secret" or "2 secrets".
+func countOf(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// declareLocalFormat declares -format for a command that needs no server. The result applies the flag.
+func declareLocalFormat(f *flag.FlagSet) func(*call) error {
+	format := f.String("format", "", "How to print: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
+	return func(c *call) error {
+		if c.options.format = cmp.Or(*format, c.env("VAULT_FORMAT"), "table"); !slices.Contains([]string{"table", "json", "yaml"}, c.options.format) {
+			return usagef("Invalid output format: %s (valid: table, json, yaml)", c.options.format)
+		}
+		return nil
+	}
+}

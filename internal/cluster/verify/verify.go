@@ -1,0 +1,131 @@
+// Package verify opens a snapshot without a server: it decrypts every record and counts what the snapshot contains.
+// It keeps one record in memory at a time, writes nothing, and never returns a stored value.
+package verify
+
+import (
+	"bytes"
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// Errors of this package.
+var (
+	ErrForeign   = errors.New("this is a snapshot of Vault or OpenBao")
+	ErrWrongKeys = errors.New("the keys do not open the snapshot")
+	ErrAltered   = errors.New("the snapshot was altered after it was taken: its sealed checksums do not match")
+)
+
+// Snapshot is an archive whose plain checksums match.
+type Snapshot struct {
+	Meta snapshot.Meta
+	Seal seal.Config
+
+	file        io.ReadSeeker
+	keyring     []byte
+	recoveryBox []byte           // the encrypted verifier of the recovery key; nil without an auto seal
+	barrier     *barrier.Barrier // nil until Unseal succeeds
+}
+
+// Open checks the archive and reads its seal, so that a damaged file is reported before anyone types a key.
+func Open(ctx context.Context, file io.ReadSeeker) (*Snapshot, error) {
+	s := &Snapshot{file: file}
+	var sealConfig []byte
+	wanted := map[string]*[]byte{member.SealPath: &sealConfig, barrier.KeyringPath: &s.keyring, member.RecoveryKeyPath: &s.recoveryBox}
+	checked, err := s.scan(ctx, func(key string, value []byte) {
+		if to := wanted[key]; to != nil {
+			*to = bytes.Clone(value)
+		}
+	})
+	if errors.Is(err, snapshot.ErrDamaged) {
+		if _, seekErr := file.Seek(0, io.SeekStart); seekErr == nil && snapshot.CheckOther(file) == nil {
+			return nil, ErrForeign
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if json.Unmarshal(sealConfig, &s.Seal) != nil || s.Seal.Type == "" || !s.Seal.Auto() && s.Seal.Validate() != nil || s.keyring == nil {
+		return nil, fmt.Errorf("%w: it has no valid seal and keyring", snapshot.ErrDamaged)
+	}
+	s.Meta = checked.Meta
+	return s, nil
+}
+
+// scan reads the whole archive from its start.
+func (s *Snapshot) scan(ctx context.Context, visit func(key string, value []byte)) (*snapshot.Checked, error) {
+	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	return snapshot.Scan(s.file, func(key string, value []byte) error {
+		visit(key, value)
+		return ctx.Err()
+	})
+}
+
+// Unseal opens the keyring with the unseal key: what the shares combine to, or what an auto seal has unwrapped.
+func (s *Snapshot) Unseal(ctx context.Context, key []byte) error {
+	root, err := seal.Key(key).Unwrap(ctx, s.Seal.Wrapped)
+	if err != nil {
+		return ErrWrongKeys
+	}
+	defer clear(root)
+	store := storage.NewMem()
+	if err := store.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: barrier.KeyringPath, Value: s.keyring}}}); err != nil {
+		return err
+	}
+	b := barrier.New(store)
+	if err := b.Unseal(ctx, root); err != nil {
+		return fmt.Errorf("the keys are right, but the snapshot's keyring is damaged: %w", err)
+	}
+	s.barrier = b
+	return nil
+}
+
+// Verify decrypts every record and checks the sealed checksums. The snapshot must be unsealed.
+// Records that do not decrypt are in the report, and are not an error.
+func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
+	counts := newInventory()
+	checked, err := s.scan(ctx, func(key string, value []byte) {
+		counts.records++
+		if outsideBarrier(key, value) {
+			return
+		}
+		plain, err := s.barrier.Decrypt(key, value)
+		if err == nil {
+			err = counts.add(key, plain)
+			clear(plain)
+		}
+		if err != nil {
+			counts.addDamaged(key)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	if sums, err := s.barrier.Decrypt(snapshot.SealPath, checked.Sealed); err != nil || subtle.ConstantTimeCompare(sums, checked.Sums) != 1 {
+		return nil, ErrAltered
+	}
+	report := counts.report()
+	meta := checked.Meta
+	report.Created, report.ClusterID, report.ClusterName, report.ServerVersion = meta.Created, meta.ClusterID, meta.ClusterName, meta.ServerVersion
+	report.Seal = SealReport{Type: s.Seal.Type, Shares: s.Seal.Shares, Threshold: s.Seal.Threshold}
+	report.KeyTerm, _ = s.barrier.KeyTerm()
+	return report, nil
+}
+
+// outsideBarrier reports whether a record is one that sealed nodes read: the keyring, or JSON or PEM below core/.
+// An encrypted value starts with a control byte, so it is neither. The sealed checksums cover these records too.
+func outsideBarrier(key string, value []byte) bool {
+	return key == barrier.KeyringPath || strings.HasPrefix(key, "core/") && (json.Valid(value) || bytes.HasPrefix(value, []byte("-----BEGIN ")))
+}

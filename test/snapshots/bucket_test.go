@@ -1,0 +1,160 @@
+package snapshots_test
+
+import (
+	"encoding/json"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/test/s3test"
+)
+
+// upload stores content with a receipt below the prefix "vault", as the cluster with that ID does at a time of 2020-03-01 (UTC).
+func upload(t *testing.T, bucket *s3test.Server, clusterID, clock, content string) offsite.Snapshot {
+	t.Helper()
+	catalog, err := offsite.Open(bucket.Config("vault"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer catalog.Close()
+	created, err := time.Parse(time.DateTime, "2020-03-01 "+clock)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, err := catalog.Upload(t.Context(), offsite.Upload{File: strings.NewReader(content), Size: int64(len(content)), FilePrefix: "vault",
+		Created: created, Index: uint64(created.Unix()), Writer: offsite.Writer{ClusterID: clusterID, ID: "of-" + clusterID}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stored
+}
+
+// saveWith writes a value and returns a snapshot that has it.
+func saveWith(s shell, value string) string {
+	s.ok("kv put kv/a v=" + value)
+	s.ok(snapshot + "save saved.snap")
+	return s.read("saved.snap")
+}
+
+func hasValue(s shell, value string) {
+	s.t.Helper()
+	s.awaitActive()
+	s.ok("kv get -field=v kv/a", `\A`+value+`\z`)
+}
+
+type listing struct {
+	Snapshots []struct {
+		URL  string
+		Size int
+	}
+	Unverified        []struct{ URL string }
+	Selected, Problem string
+}
+
+func list(s shell, arguments string) (l listing) {
+	s.t.Helper()
+	if err := json.Unmarshal([]byte(s.run(snapshot+"list -format=json "+arguments).stdout), &l); err != nil {
+		s.t.Fatal(err)
+	}
+	return l
+}
+
+func TestChoosingASnapshot(t *testing.T) {
+	t.Parallel()
+	bucket := s3test.New(t, s3test.Options{TLS: true})
+	s, url := newReadyServer(t).with(bucket.Environ()...), bucket.URL("vault")
+	s.exits(2, snapshot+"list "+url, `has no snapshots; check the bucket and the prefix`)
+	s.ok("secrets enable kv")
+	first := upload(t, bucket, "old", "10:00:00.250", saveWith(s, "first"))
+	second := upload(t, bucket, "old", "12:00:00", saveWith(s, "second"))
+	unchecked := upload(t, bucket, "old", "13:00:00", saveWith(s, "unchecked"))
+	bucket.DeleteObject(unchecked.Key + ".json")
+
+	s.ok(snapshot+"list "+url, `^\* +2020-03-01T12:00:00.000Z +\d+d\d+h +[\d.]+ KB +old +vault-2020\S+\.snap\n +2020-03-01T10:00:00.250Z `, `^Not listed: 1 upload `)
+	if l := list(s, "-at=2020-03-01T10:00:00.250Z "+url); l.Selected != first.URL || len(l.Snapshots) != 2 || l.Snapshots[0].Size != int(second.Size) || l.Unverified[0].URL != unchecked.URL {
+		t.Errorf("%+v", l)
+	}
+	s.ok(snapshot+"restore "+url, `\AUsing `+regexp.QuoteMeta(second.URL), `^Downloading: .*\(100%\)$`, `^Uploading: .*\(100%\)`, `^Success! Restored s3://`, `log in again`)
+	hasValue(s, "second")
+	s.ok(snapshot+"restore -at=2020-03-01T11:00 "+url, `up to 2020-03-01T11:00:00.000Z \(2020-03-01 11:00:00 UTC, assuming this machine's time zone\)`)
+	hasValue(s, "first")
+	s.ok(snapshot+"restore "+unchecked.URL, `^It has no receipt`)
+	hasValue(s, "unchecked")
+	s.ok(snapshot+"inspect -at=1h "+url, `^Using `+regexp.QuoteMeta(second.URL), `^Cluster Name +vault-cluster-`)
+
+	upload(t, bucket, "new", "14:00:00", "the snapshot of an empty new cluster")
+	s.ok(snapshot+"list "+url, `A restore would be refused: .*several clusters`)
+	s.exits(2, snapshot+"restore "+url, `several clusters`, `-cluster-id`)
+	if l := list(s, "-cluster-id=old "+url); l.Selected != second.URL || len(l.Snapshots) != 2 {
+		t.Errorf("%+v", l)
+	}
+	s.ok(snapshot+"verify -cluster-id=old -key-file=keys.txt "+url, `^Snapshot +`+regexp.QuoteMeta(second.URL), `^kv/ +kv-v1 +1 secret$`)
+
+	s.exits(2, snapshot+"restore -at=2019-01-01 "+url, `matches the time or cluster ID`)
+	s.exits(1, snapshot+"restore -at=2999-01-01 "+url, `-at is in the future`)
+	s.exits(1, snapshot+"restore -at=0001-01-01T00:00:00Z -cluster-id=old "+url, `no snapshot is that old`)
+	s.exits(1, snapshot+"restore -at= "+url, `Invalid -at`)
+	s.exits(1, snapshot+"restore -cluster-id= "+url, `-cluster-id is empty`)
+	s.exits(1, snapshot+"restore -at=1h "+first.URL, `names one snapshot`)
+	s.exits(2, snapshot+"list "+bucket.URL(""), `use the prefix that has them: "s3://backups/vault/"`)
+	s.with("AWS_SECRET_ACCESS_KEY=wrong").exits(2, snapshot+"list "+url, `secret access key`)
+	hasValue(s, "unchecked")
+}
+
+func TestBadDownloadIsNeverSent(t *testing.T) {
+	t.Parallel()
+	bucket, scratch := s3test.New(t), t.TempDir()
+	s, restore := newReadyServer(t).with(bucket.Environ()...).with("TMPDIR="+scratch), snapshot+"restore "+bucket.URL("vault")
+	s.ok("secrets enable kv")
+	first := upload(t, bucket, "old", "10:00:00", saveWith(s, "first"))
+	content := saveWith(s, "second")
+	upload(t, bucket, "old", "12:00:00", content)
+	bucket.SetObject("by-hand/cut.snap", []byte(content[:len(content)-1]))
+	s.ok("kv put kv/a v=live")
+	fails := func(s shell, code int, line string, patterns ...string) {
+		t.Helper()
+		if got := s.exits(code, line, patterns...); strings.Contains(got.stderr, "Uploading") {
+			t.Errorf("%s: it was sent", line)
+		}
+	}
+
+	fault := bucket.Inject(s3test.Fault{Action: s3test.Corrupt, Op: s3test.Get, Suffix: ".snap"})
+	fails(s, 2, restore, `SHA-256 differs`, regexp.QuoteMeta(first.URL))
+	fault.Release()
+	fault = bucket.Inject(s3test.Fault{Action: s3test.Cut, Op: s3test.Get, Suffix: ".snap"})
+	fails(s, 2, restore, `^Error downloading the snapshot`)
+	fault.Release()
+	fails(s, 2, snapshot+"restore "+bucket.URL("by-hand/cut.snap"), `cut short`)
+	fails(s.with("TMPDIR="+scratch+"/missing"), 1, restore, `set TMPDIR to a writable directory`)
+
+	fault = bucket.Inject(s3test.Fault{Action: s3test.Stall, Op: s3test.Get, Suffix: ".snap"})
+	cmd := s.command(restore)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	<-fault.Reached()
+	_ = cmd.Process.Signal(os.Interrupt)
+	if err := cmd.Wait(); err == nil || !strings.Contains(stderr.String(), "interrupted. Nothing was changed") {
+		t.Errorf("after Ctrl-C: %v\n%s", err, &stderr)
+	}
+	if left, err := os.ReadDir(scratch); err != nil || len(left) > 0 {
+		t.Errorf("left behind: %v, %v", left, err)
+	}
+	hasValue(s, "live")
+}
+
+func TestRestoreUnderAutoSeal(t *testing.T) {
+	t.Parallel()
+	old, s := initAutoSealed(t, staticSeal("a")), newServer(t, staticSeal("a"))
+	s.piping(old.read("auto.snap")).ok(snapshot+"restore /dev/stdin", `^with 3 of the 5 recovery keys`)
+	for _, key := range regexp.MustCompile(`Recovery Key [123]: (\S+)`).FindAllStringSubmatch(old.read("init.txt"), -1) {
+		s.ok("operator unseal " + key[1])
+	}
+	s.awaitActive()
+	s.with(old.env...).ok("token lookup")
+}
