@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/settings"
 )
 
@@ -47,10 +48,8 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 }
 
 func parseRestoreURL(text string) (string, error) {
-	if rest, ok := strings.CutPrefix(text, "s3://"); !ok || rest == "" || rest[0] == '/' {
-		return "", errors.New("must be s3://BUCKET/PREFIX")
-	}
-	return text, nil
+	_, err := bucket.ParseURL(text)
+	return text, err
 }
 
 func parseRestoreTime(text string) (time.Time, error) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -25,12 +26,12 @@ func TestRestoreBlock(t *testing.T) {
 		"c.json": `{"listener":{"tcp":{"tls_disable":true}},"storage":{"inmem":{}},"restore":{"aws-s3":{"url":"s3://backups/vault","endpoint":"https://s3.example.com",
 "region":"auto","force_path_style":true,"ca_cert_file":"ca.pem","at":"2026-03-01T12:00:00Z","cluster_id":"id","nodes":1}}}`,
 	} {
-		if c, err := loadText(t, name, text); err != nil || *c.Restore != want {
+		if c, err := loadText(t, name, text); err != nil || !reflect.DeepEqual(*c.Restore, want) {
 			t.Errorf("%s: %+v, %v", name, c, err)
 		}
 	}
 	c, err := loadText(t, "c.hcl", declareListener+`restore "aws-s3" { url = "s3://backups" endpoint = "" region = "" ca_cert_file = "" at = "" cluster_id = "" }`)
-	if err != nil || *c.Restore != (restore.Source{URL: "s3://backups"}) {
+	if err != nil || !reflect.DeepEqual(*c.Restore, restore.Source{URL: "s3://backups"}) {
 		t.Errorf("empty settings: %+v, %v", c, err)
 	}
 }

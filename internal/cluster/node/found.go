@@ -45,6 +45,7 @@ type founder struct {
 	node     home
 	joiner   *join.Joiner
 	unsealer *unseal.Unsealer
+	restorer *restore.Restorer
 	files    member.Files
 	volume   *inplace.Volume // may be nil
 	lock     member.Lock
@@ -66,6 +67,9 @@ func (f *founder) expected() bool { return f.auto != nil && !f.Declared.Empty() 
 // Init makes the cluster for whoever asks first. With an auto seal it returns once some
 // node serves.
 func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
+	if err := f.restorer.AllowInit(ctx); err != nil {
+		return nil, err
+	}
 	if !r.alone && f.expected() { // or whoever is faster than the founder would own the cluster
 		return nil, engine.Invalidf("this cluster initializes itself, from the initialize stanzas of its configuration: wait for it (\"vault status\"), or take them away")
 	}
@@ -293,7 +297,7 @@ func (f *founder) alone(ctx context.Context) {
 		if f.node.Member() != nil || invited {
 			return
 		}
-		if f.targets < 2 || time.Since(since) > foundAfter {
+		if !f.restorer.Expected() && (f.targets < 2 || time.Since(since) > foundAfter) {
 			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
 			if err == nil {
 				for _, share := range res.Shares {

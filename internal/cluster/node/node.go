@@ -120,6 +120,7 @@ func New(config Config) *Node {
 	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
 	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, auto: config.Unseal.Seal, targets: len(config.Join.Targets), logger: n.logger}
 	n.Restorer = newRestorer(n, pending)
+	n.founder.restorer = n.Restorer
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files)
@@ -160,6 +161,9 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(n.Joiner.Seek)
 	}
 	n.Go(n.Unsealer.Run)
+	if !waits {
+		n.Go(n.Restorer.Run)
+	}
 	if n.founder.expected() && !waits {
 		n.Go(n.founder.alone)
 	}
@@ -234,9 +238,6 @@ func (n *Node) Active() (*member.Member, error) {
 func (n *Node) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
 	if notice := n.InPlace.Notice(); notice != nil {
 		return nil, engine.Invalidf("Vault is already initialized. %s", notice.Text)
-	}
-	if err := n.Restorer.AllowInit(ctx); err != nil {
-		return nil, err
 	}
 	return n.founder.Init(ctx, r)
 }

@@ -1,10 +1,141 @@
 package restore
 
-import "context"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
 
-type block struct{}
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+)
 
-func (r *Restorer) blockStatus() *Status { return nil }
+// Pauses of a node with a restore block. Providers charge for listings and downloads.
+const (
+	firstRetry       = time.Second
+	maxListRetry     = 30 * time.Second
+	maxDownloadRetry = 5 * time.Minute
+	idlePoll         = 5 * time.Minute // when there is nothing for this node to restore
+	peerPoll         = time.Second
+)
 
-// AllowInit refuses to found a cluster while the restore block may restore one.
-func (r *Restorer) AllowInit(context.Context) error { return nil }
+// Run follows the restore block until the node belongs to a cluster, is invited to one, or stops.
+func (r *Restorer) Run(ctx context.Context) {
+	if r.config.Source == nil {
+		return
+	}
+	for retry := firstRetry; !r.hasCluster(); {
+		pause := idlePoll
+		if _, err := r.selectSnapshot(ctx); err == nil && r.config.Founder {
+			if err = r.restoreFromBucket(ctx); err == nil {
+				return
+			}
+			pause, retry = retry, min(2*retry, maxDownloadRetry)
+		} else if err != nil && !errors.Is(err, offsite.ErrEmpty) {
+			pause, retry = min(retry, maxListRetry), min(2*retry, maxListRetry)
+		}
+		if !wait.Pause(ctx, pause, r.progress.wake) {
+			return
+		}
+	}
+}
+
+func (r *Restorer) hasCluster() bool {
+	_, invited := r.config.Joiner.Invitation()
+	return invited || r.config.Node.Member() != nil
+}
+
+// selectSnapshot asks the bucket for the snapshot to restore, and records the outcome.
+// The error matches offsite.ErrEmpty only if a new cluster may be founded instead.
+func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err error) {
+	source := r.config.Source
+	catalog, err := source.open()
+	if err == nil {
+		defer catalog.Close()
+		s, err = catalog.Select(ctx, offsite.Query{At: source.At, ClusterID: source.ClusterID})
+	}
+	if errors.Is(err, offsite.ErrEmpty) && (!source.At.IsZero() || source.ClusterID != "") { // whoever sets these expects a snapshot
+		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
+	}
+	if r.ctx.Err() == nil && !r.hasCluster() {
+		r.progress.selected(err)
+	}
+	return s, err
+}
+
+// restoreFromBucket waits until every peer is known to be empty, and then restores.
+func (r *Restorer) restoreFromBucket(ctx context.Context) error {
+	waited := false
+	for ; r.checkPeers(ctx) != nil; waited = true {
+		if !wait.Pause(ctx, peerPoll, nil) || r.hasCluster() {
+			return ctx.Err()
+		}
+	}
+	if waited { // otherwise a retry keeps showing why the last attempt failed
+		r.progress.report(reasonRestoring, nil)
+	}
+	s, err := r.selectSnapshot(ctx) // again: a peer may have uploaded a newer one before it lost its data
+	if err != nil {
+		return err
+	}
+	r.config.Logger.Info("downloading a snapshot", "url", s.URL, "bytes", s.Size)
+	a, err := r.download(ctx, s)
+	if err == nil {
+		defer a.file.Close()
+		err = r.install(ctx, a, fromBucket, func() error { return r.checkPeers(ctx) })
+	}
+	if err != nil && ctx.Err() == nil && !r.hasCluster() && !errors.Is(err, errPeers) {
+		r.progress.report(describeFailure(err), fmt.Errorf("%s: %w", s.URL, err))
+	}
+	return err
+}
+
+func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, error) {
+	catalog, err := r.config.Source.open()
+	if err != nil {
+		return nil, err
+	}
+	defer catalog.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	body, sender := io.Pipe()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		sender.CloseWithError(catalog.Download(ctx, s, sender, nil))
+	}()
+	source := &failureReader{from: body}
+	a, err := receive(ctx, r.config.Files.Path(), source)
+	cancel()
+	body.Close()
+	<-done
+	switch want := r.config.Source.ClusterID; {
+	case err != nil && source.err != nil:
+		return nil, source.err
+	case err != nil && isDamaged(err) && s.Previous != "":
+		return nil, fmt.Errorf("%w. To use the snapshot before it, set url to %s", err, s.Previous)
+	case err != nil:
+		return nil, err
+	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who writes to the bucket chooses the names
+		a.file.Close()
+		return nil, fmt.Errorf("%w: its content is of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
+	}
+	return a, nil
+}
+
+// failureReader remembers why its source failed.
+type failureReader struct {
+	from io.Reader
+	err  error
+}
+
+// Read implements io.Reader.
+func (f *failureReader) Read(p []byte) (int, error) {
+	n, err := f.from.Read(p)
+	if err != io.EOF {
+		f.err = err
+	}
+	return n, err
+}

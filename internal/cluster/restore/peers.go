@@ -1,7 +1,9 @@
 package restore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -39,4 +41,31 @@ func (s survey) checkNoData() error {
 	}
 	return engine.Invalidf("the node at %s is initialized, and a restore here would start a second cluster; nothing was changed. "+
 		"Unseal that cluster, and this node joins it. To give its data up, delete the data of every node and restart them", strings.Join(s.withData, " and "))
+}
+
+var errPeers = errors.New("a peer may have data")
+
+// checkPeers allows a restore from the bucket only if every node has confirmed that it is empty, and reports why not.
+// A majority is not enough: the one node that is down may have the only copy of the newest writes.
+func (r *Restorer) checkPeers(ctx context.Context) error {
+	addresses, known := r.config.Joiner.Addresses()
+	want := cmp.Or(r.config.Source.Nodes, addresses)
+	var reason string
+	var details error
+	switch s := r.survey(ctx); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case len(s.withData) > 0:
+		reason = "another node has data. Unseal that node, and then this one, which joins it"
+		details = fmt.Errorf("%w: %s is initialized. If its cluster has lost its quorum for good, recover that, or delete the data of every node and restart them", errPeers, strings.Join(s.withData, " and "))
+	case want == 0 && !known:
+		reason, details = "with auto_join, the restore block must set nodes", errPeers
+	case s.empty < want:
+		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.empty, want)
+		details = fmt.Errorf("%w. Start every node, and name each in retry_join. If the cluster has fewer nodes now, lower nodes in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.unknown, "; "))
+	default:
+		return nil
+	}
+	r.progress.report(reason, details)
+	return details
 }

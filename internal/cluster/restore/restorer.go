@@ -52,12 +52,12 @@ type Restorer struct {
 	ctx       context.Context // canceled when the node stops
 	id        string          // see join.EmptyHeader
 	uploading sync.Mutex
-	block     block
+	progress  *progress
 }
 
 // New returns the Restorer of a node that runs until ctx is canceled.
 func New(ctx context.Context, c Config) *Restorer {
-	return &Restorer{config: c, ctx: ctx, id: rand.Text()}
+	return &Restorer{config: c, ctx: ctx, id: rand.Text(), progress: newProgress(c.Founder, c.Logger)}
 }
 
 // Resume runs at startup, before the node opens its data.

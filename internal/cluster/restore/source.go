@@ -4,7 +4,14 @@
 // ADR 12 explains the design. docs/format/snapshot.md describes the record.
 package restore
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/usertext"
+)
 
 // Source is the restore block of the configuration. Settings that are empty come from the AWS_* variables.
 type Source struct {
@@ -18,4 +25,26 @@ type Source struct {
 	ClusterID string    // only snapshots of this cluster
 
 	Nodes int // how many nodes must report that they are empty, this one included; 0: all of retry_join
+
+	Getenv func(string) string // reads the AWS_* variables; nil: os.Getenv
+}
+
+// open reads the CA file anew at every attempt, as it may be mounted late.
+func (s *Source) open() (*offsite.Catalog, error) {
+	c, err := bucket.ParseURL(s.URL)
+	if err != nil {
+		return nil, err
+	}
+	c.Endpoint, c.Region, c.ForcePathStyle, c.Getenv = s.Endpoint, s.Region, s.ForcePathStyle, s.Getenv
+	if s.CACertFile != "" {
+		pem, err := usertext.ReadPEM(s.CACertFile)
+		if err != nil {
+			return nil, fmt.Errorf("ca_cert_file: %w", err)
+		}
+		c.CACert = string(pem)
+	}
+	if c, err = bucket.FromEnv(c); err != nil {
+		return nil, err
+	}
+	return offsite.Open(c)
 }

@@ -4,8 +4,9 @@ import "fmt"
 
 // The states of a Status.
 const (
-	Waiting  = "waiting"  // the restore block may restore a snapshot, and has not yet
-	Restored = "restored" // the data waits for its first unseal
+	Waiting    = "waiting"     // the restore block may restore a snapshot, and has not yet
+	NoSnapshot = "no-snapshot" // its bucket has none, so the cluster can be initialized
+	Restored   = "restored"    // the data waits for its first unseal
 )
 
 // Status is what anyone may know of a restore.
@@ -15,7 +16,7 @@ type Status struct {
 	Text     string    // what is happening, and what to do
 }
 
-// Status is nil unless a restore is expected, or waits for its first unseal.
+// Status is nil unless the node is empty and has a restore block, or a restore waits for its first unseal.
 func (r *Restorer) Status() *Status {
 	if r.config.Node.Member() == nil {
 		return r.blockStatus()
@@ -34,4 +35,19 @@ func (r *Restorer) Status() *Status {
 	}
 	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If you expect that snapshot, %s. Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
 		rec.Snapshot, next, startOver)}
+}
+
+func (r *Restorer) blockStatus() *Status {
+	if r.config.Source == nil || r.hasCluster() || r.config.Volume.Notice() != nil {
+		return nil
+	}
+	empty, reason, _ := r.progress.get()
+	if empty {
+		return &Status{State: NoSnapshot, Text: "The restore block found no snapshot in its bucket, so this cluster can be initialized. If you expected a snapshot, check the block's url first."}
+	}
+	return &Status{State: Waiting, Text: waitingText(reason)}
+}
+
+func waitingText(reason string) string {
+	return "This server waits for the restore that its configuration asks for: " + reason + ". The server's log has the details."
 }

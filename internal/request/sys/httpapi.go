@@ -60,12 +60,12 @@ type SealStatus struct {
 	VaultData string   `json:"vault_data,omitempty" help:"Set while the node does not serve because its storage directory has Vault's data: found or conflict."`
 	Warnings  []string `json:"warnings,omitempty" help:"What the node has found, and what to do."`
 
-	Restore *RestoreStatus `json:"restore,omitempty" help:"Set while an empty node expects a restore, and until the restored data is unsealed."`
+	Restore *RestoreStatus `json:"restore,omitempty" help:"Set on an empty node with a restore block, and until restored data is unsealed."`
 }
 
 // RestoreStatus is how far the restore of an empty node is.
 type RestoreStatus struct {
-	State    string            `json:"state" help:"waiting or restored."`
+	State    string            `json:"state" help:"waiting, no-snapshot or restored."`
 	Snapshot *RestoredSnapshot `json:"snapshot,omitempty"`
 }
 

@@ -144,11 +144,7 @@ func TestAlteredSnapshotStaysSealed(t *testing.T) {
 		p.stop()
 		p.start()
 	}
-	p.stop() // the documented way out
-	if err := os.RemoveAll(p.config.Dir); err != nil {
-		t.Fatal(err)
-	}
-	p.start()
+	p.wipe() // the documented way out
 	p.restore(200, "", "snapshot", "", b.data)
 	p.unseal(b.keys)
 	p.wantRestored(b)

@@ -2676,7 +2676,7 @@ export interface components {
         };
         SysRestoreStatus: {
             snapshot?: components["schemas"]["SysRestoredSnapshot"];
-            /** @description waiting or restored. */
+            /** @description waiting, no-snapshot or restored. */
             state: string;
         };
         SysRestored: {
@@ -2794,7 +2794,7 @@ export interface components {
             recovery_seal: boolean;
             recovery_seal_type?: string;
             removed_from_cluster: boolean;
-            /** @description Set while an empty node expects a restore, and until the restored data is unsealed. */
+            /** @description Set on an empty node with a restore block, and until restored data is unsealed. */
             restore?: components["schemas"]["SysRestoreStatus"];
             sealed: boolean;
             storage_type: string;

@@ -1,0 +1,148 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+const (
+	// A selection is reused for selectionAge, so that strangers who call sys/init cannot run up the bucket's bill.
+	selectionAge     = 5 * time.Second
+	selectionTimeout = 30 * time.Second
+	logRepeat        = time.Minute
+)
+
+// Reasons that are not failures.
+const (
+	reasonChecking   = "it is checking the bucket"
+	reasonRestoring  = "it is restoring a snapshot from the bucket"
+	reasonNotFounder = "the bucket has a snapshot, which the founding node restores (the first in retry_join, or with auto_join the pod whose name ends in -0). Check the status of that node"
+)
+
+// progress is what a node with a restore block last found. It is safe for concurrent use.
+type progress struct {
+	founder   bool
+	logger    hclog.Logger
+	wake      chan struct{} // the bucket is no longer empty
+	selecting member.Lock   // held during a selection for sys/init
+
+	mu         sync.Mutex
+	selectedAt time.Time
+	found      bool   // the last selection found a snapshot
+	empty      bool   // it found that there is none
+	reason     string // why the node waits; anyone may read it, so it names no bucket, key or address
+	loggedAt   time.Time
+}
+
+func newProgress(founder bool, logger hclog.Logger) *progress {
+	return &progress{founder: founder, logger: logger, wake: make(chan struct{}, 1), selecting: member.NewLock(), reason: reasonChecking}
+}
+
+// selected records the outcome of a selection.
+func (p *progress) selected(err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	hadFound, wasEmpty := p.found, p.empty
+	p.selectedAt, p.found, p.empty = time.Now(), err == nil, errors.Is(err, offsite.ErrEmpty)
+	switch {
+	case p.empty && !wasEmpty:
+		p.reason = ""
+		p.logger.Warn("nothing to restore, so this cluster can be initialized", "reason", err)
+	case p.empty, p.found && hadFound: // keep the reason of a later step
+	case p.found && p.founder:
+		p.reason = reasonRestoring
+	case p.found:
+		p.reason = reasonNotFounder
+		p.logger.Info("waiting for the restore: " + p.reason)
+	default:
+		p.reportLocked(describeFailure(err), err)
+	}
+	if wasEmpty && !p.empty {
+		select {
+		case p.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// report sets the public reason. It logs the details, if any, when the reason changes, and every minute.
+func (p *progress) report(reason string, details error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.reportLocked(reason, details)
+}
+
+func (p *progress) reportLocked(reason string, details error) {
+	if details != nil && (reason != p.reason || time.Since(p.loggedAt) > logRepeat) {
+		p.loggedAt = time.Now()
+		p.logger.Warn("cannot restore yet: "+reason, "error", details)
+	}
+	p.reason = reason
+}
+
+func (p *progress) get() (empty bool, reason string, age time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.empty, p.reason, time.Since(p.selectedAt)
+}
+
+// describeFailure is what anyone may know of err.
+func describeFailure(err error) string {
+	switch {
+	case errors.Is(err, offsite.ErrAmbiguous):
+		return "the bucket has snapshots of several clusters or copies, and the block must choose one"
+	case errors.Is(err, offsite.ErrNoMatch):
+		return "no snapshot in the bucket matches the block"
+	case isDamaged(err):
+		return "the snapshot is damaged"
+	case errors.Is(err, bucket.ErrUnavailable):
+		return "the bucket is unreachable"
+	}
+	if _, ours := errors.AsType[*engine.Error](err); ours {
+		return "this server cannot use the snapshot"
+	}
+	return "the bucket cannot be read"
+}
+
+func isDamaged(err error) bool {
+	return errors.Is(err, offsite.ErrDamaged) || errors.Is(err, snapshot.ErrDamaged)
+}
+
+// Expected reports whether the restore block may still restore a snapshot, as of its last check.
+func (r *Restorer) Expected() bool {
+	empty, _, _ := r.progress.get()
+	return r.config.Source != nil && !empty
+}
+
+// AllowInit refuses to found a cluster unless the bucket of the restore block is known to have no snapshot.
+func (r *Restorer) AllowInit(ctx context.Context) error {
+	if r.config.Source == nil || r.hasCluster() { // the caller refuses the latter itself
+		return nil
+	}
+	release, err := r.progress.selecting.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if _, _, age := r.progress.get(); age > selectionAge {
+		ctx, cancel := context.WithTimeout(r.ctx, selectionTimeout)
+		defer cancel()
+		if _, err := r.selectSnapshot(ctx); err != nil && r.ctx.Err() != nil {
+			return r.ctx.Err()
+		}
+	}
+	if empty, reason, _ := r.progress.get(); !empty && !r.hasCluster() {
+		return engine.Invalidf("%s To initialize an empty cluster or upload a snapshot instead, remove the restore block and restart the servers", waitingText(reason))
+	}
+	return nil
+}
