@@ -116,7 +116,7 @@ func (s scheduleRoutes) snapshots(ctx context.Context, c *call.Call, req *engine
 	if err != nil {
 		return nil, err
 	}
-	all, err := s.scheduler.Snapshots(ctx, p)
+	all, err := s.scheduler.Snapshots(ctx, req.Data.String("name"), p)
 	if err != nil {
 		// Not 503, which makes clients and load balancers look for another node.
 		return nil, engine.Invalidf("cannot list the snapshots: %v", err)

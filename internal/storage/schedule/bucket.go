@@ -3,33 +3,129 @@ package schedule
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"os"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
-// history is what a plan knows about the writers in its bucket.
-type history struct {
-	Earlier map[string]time.Time `json:"earlier,omitempty"`
-	Paused  bool                 `json:"paused,omitempty"`
+// listTimeout bounds the listing behind a request.
+const listTimeout = 20 * time.Second
+
+// openCatalog sends no request. The caller closes the catalog.
+func (p Plan) openCatalog() (*offsite.Catalog, error) {
+	s := p.S3
+	c, err := bucket.FromEnv(bucket.Config{Bucket: s.Bucket, Prefix: p.PathPrefix, Endpoint: s.Endpoint, Region: s.Region,
+		AccessKeyID: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken, CACert: s.CACertificate,
+		DisableTLS: s.DisableTLS, ForcePathStyle: s.ForcePathStyle, EnableKMS: s.EnableKMS, ServerSideEncryption: s.ServerSideEncryption, KMSKey: s.KMSKey})
+	if err != nil {
+		return nil, err
+	}
+	return offsite.Open(c)
 }
 
-var errNoClient = errors.New("this build has no S3 client")
-
-type bucketAttempt struct {
-	Config
-	plan Plan
+// CredentialsSource is "configuration", or "environment" for the server's variables, files and identity. The plan must have a bucket.
+func (p Plan) CredentialsSource() string {
+	if p.S3.AccessKeyID != "" {
+		return "configuration"
+	}
+	return "environment"
 }
 
-func (*bucketAttempt) prepare(context.Context, *history, time.Time) (string, error) {
-	return "", errNoClient
+// Probe checks that the plan's bucket can store snapshots. It warns if another cluster's are there.
+func (s *Scheduler) Probe(ctx context.Context, p Plan) (warnings []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	catalog, err := p.openCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer catalog.Close()
+	if warnings, err = catalog.Probe(ctx); err != nil {
+		return nil, err
+	}
+	listing, err := catalog.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	id, err := s.config.ClusterID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(listing.Snapshots, func(one offsite.Snapshot) bool { return one.ClusterID != id }); i >= 0 {
+		other := listing.Snapshots[i]
+		warnings = append(warnings, fmt.Sprintf("%s has snapshots of another cluster (ID %s, newest from %s). This schedule never deletes them, "+
+			"but a restore from this prefix will need a cluster ID. If you meant to restore that cluster, delete this schedule. Otherwise, use another path_prefix.",
+			catalog.URL(), other.ClusterID, other.Created.Format(time.RFC3339)))
+	}
+	return warnings, nil
 }
-func (*bucketAttempt) store(context.Context) (int64, error)            { return 0, errNoClient }
-func (*bucketAttempt) prune(context.Context) error                     { return errNoClient }
-func (Plan) listObjects(context.Context, string) ([]Snapshot, error)   { return nil, errNoClient }
-func (Plan) openObject(context.Context, string) (io.ReadCloser, error) { return nil, errNoClient }
 
-// CredentialsSource says where the bucket's credentials come from.
-func (Plan) CredentialsSource() string { return "" }
+// listObjects lists the valid snapshots under the prefix of the plan called name, of all clusters and writers.
+func (s *Scheduler) listObjects(ctx context.Context, name string, p Plan) ([]Snapshot, error) {
+	w, err := loadWriter(ctx, storage.Begin(s.config.Store))
+	if err != nil {
+		return nil, err
+	}
+	id, err := s.config.ClusterID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	catalog, err := p.openCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer catalog.Close()
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	listing, err := catalog.List(ctx)
+	return p.describe(listing.Snapshots, w.forPlan(id, name)), err
+}
 
-// Probe tries the plan's bucket.
-func (*Scheduler) Probe(context.Context, Plan) ([]string, error) { return nil, errNoClient }
+func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot {
+	all := make([]Snapshot, len(objects))
+	for i, o := range objects {
+		all[i] = Snapshot{URL: o.URL, Created: o.Created, Size: o.Size, ClusterID: o.ClusterID, Writer: o.WriterID, Own: w.Owns(o) && o.FilePrefix == p.FilePrefix}
+	}
+	return all
+}
+
+// openObject streams a snapshot. If it has a receipt, a mismatch is an error at the end of the stream.
+func (p Plan) openObject(ctx context.Context, url string) (io.ReadCloser, error) {
+	catalog, err := p.openCatalog()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := bucket.ParseURL(url); err != nil || !strings.HasPrefix(url, catalog.URL()) || !strings.HasSuffix(url, suffix) {
+		return nil, ErrForeignURL
+	}
+	found, err := catalog.Find(ctx, url)
+	if err != nil {
+		catalog.Close()
+		return nil, err
+	}
+	r, w := io.Pipe()
+	go func() { // exits at its next write after r is closed
+		defer catalog.Close()
+		w.CloseWithError(catalog.Download(ctx, found, w, nil))
+	}()
+	return r, nil
+}
+
+// spoolFile creates a file without a name in dir, so that a crash leaves nothing behind.
+func spoolFile(dir string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, ".snapshot-*") // mode 0600
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}

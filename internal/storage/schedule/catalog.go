@@ -6,8 +6,6 @@ import (
 	"io"
 	"slices"
 	"time"
-
-	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Snapshot is a stored snapshot that counts.
@@ -23,18 +21,14 @@ type Snapshot struct {
 // ErrForeignURL means that a URL does not name a snapshot in a plan's directory, or under its bucket and prefix.
 var ErrForeignURL = errors.New("the URL does not name a snapshot in this schedule's storage")
 
-// Snapshots lists the snapshots in a plan's storage, newest first. Of a local plan, it lists this node's directory.
-func (s *Scheduler) Snapshots(ctx context.Context, p Plan) (all []Snapshot, err error) {
-	if p.S3 == nil {
-		all, err = p.listFiles()
-		for i := range all {
-			all[i].ClusterID = clusterIDOfFile(all[i].URL)
-		}
-	} else {
-		var w writer
-		if w, err = loadWriter(ctx, storage.Begin(s.config.Store)); err == nil {
-			all, err = p.listObjects(ctx, w.ID)
-		}
+// Snapshots lists the snapshots in the storage of the plan called name, newest first. Of a local plan, it lists this node's directory.
+func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) (all []Snapshot, err error) {
+	if p.S3 != nil {
+		return s.listObjects(ctx, name, p)
+	}
+	all, err = p.listFiles()
+	for i := range all {
+		all[i].ClusterID = clusterIDOfFile(all[i].URL)
 	}
 	slices.SortStableFunc(all, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
 	return all, err

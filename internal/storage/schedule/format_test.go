@@ -12,5 +12,10 @@ func TestStored(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	storagetest.Vectors(t, "../../../docs/format/snapshot.md",
 		&Plan{Interval: time.Hour, Retain: 7, PathPrefix: "/snapshots", FilePrefix: "daily", LocalMaxSpace: 1 << 30},
-		&Status{Start: at, LastStart: at.Add(-time.Hour), LastEnd: at.Add(time.Second - time.Hour), LastURL: "file:///snapshots/daily-1772362800000000000.snap", LastError: "no space left", ConsecutiveErrors: 1})
+		&Status{Start: at, LastStart: at.Add(-time.Hour), LastEnd: at.Add(time.Second - time.Hour), LastURL: "file:///snapshots/daily-1772362800000000000.snap", LastError: "no space left", ConsecutiveErrors: 1},
+		&Plan{Interval: time.Hour, Retain: 1, PathPrefix: "vault/", FilePrefix: "vault-snapshot", OnChange: 10 * time.Second, Thinning: DefaultThinning(),
+			S3: &S3{Bucket: "backups", Region: "auto", Endpoint: "https://s3.example.com", AccessKeyID: "ID", SecretAccessKey: "KEY"}},
+		&Status{Start: at, LastError: "paused", ConsecutiveErrors: 1, Since: at, Due: true, RetryAt: at, Changed: at, PaidUntil: at, LastSize: 4096,
+			Bucket: history{Writer: "607c1b401b0cb7b8", Index: 42, Seen: &at, Paused: true}},
+		&writer{ID: "607c1b401b0cb7b8", Parent: "3492dffdd2ceb523", Restored: at})
 }

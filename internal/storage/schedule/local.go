@@ -25,17 +25,15 @@ type localAttempt struct {
 	plan    Plan
 	source  snapshot.Source
 	created time.Time
-	file    string
-}
-
-func (a *localAttempt) prepare(_ context.Context, _ *history, now time.Time) (string, error) {
-	a.created, a.file = now, filepath.Join(a.plan.PathPrefix, a.plan.FilePrefix+"-"+now.Format(stamp)+suffix)
-	return fileScheme + a.file, nil
 }
 
 // store writes a temporary file, and gives it its name only after it was synced, read again and checked.
-func (a *localAttempt) store(ctx context.Context) (size int64, err error) {
+func (a *localAttempt) store(ctx context.Context, _ *history, announce func(url string) error) (size int64, err error) {
 	p, dir := a.plan, a.plan.PathPrefix
+	file := filepath.Join(dir, p.FilePrefix+"-"+a.created.Format(stamp)+suffix)
+	if err := announce(fileScheme + file); err != nil {
+		return 0, err
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
@@ -70,7 +68,7 @@ func (a *localAttempt) store(ctx context.Context) (size int64, err error) {
 	if err := a.check(ctx, tmp.Name()); err != nil {
 		return size, fmt.Errorf("what was written cannot be restored and was deleted: %w", err)
 	}
-	if err := os.Rename(tmp.Name(), a.file); err != nil {
+	if err := os.Rename(tmp.Name(), file); err != nil {
 		return size, err
 	}
 	return size, syncDir(dir)

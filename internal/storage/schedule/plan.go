@@ -136,6 +136,7 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 }
 
 // Twin names another plan whose snapshots p would take for its own and delete; "" if there is none.
+// In a bucket there never is one, because object names identify their plan.
 func (p Plan) Twin(ctx context.Context, tx *storage.Tx, name string) (string, error) {
 	names, err := Names(ctx, tx)
 	if err != nil {
@@ -146,7 +147,7 @@ func (p Plan) Twin(ctx context.Context, tx *storage.Tx, name string) (string, er
 		if err != nil {
 			return "", err
 		}
-		if ok && other != name && q.location() == p.location() {
+		if ok && other != name && p.S3 == nil && q.location() == p.location() {
 			return other, nil
 		}
 	}

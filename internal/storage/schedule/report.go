@@ -95,6 +95,6 @@ func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
 	if err != nil || !st.Bucket.Paused {
 		return true, err
 	}
-	st.Bucket.Paused, st.Bucket.Earlier, st.Due, st.LastError, st.ConsecutiveErrors = false, nil, true, "", 0
+	st.Bucket.Paused, st.Bucket.Seen, st.Due, st.LastError, st.ConsecutiveErrors = false, nil, true, "", 0
 	return true, storage.PutJSON(tx, p.keys().status+name, st)
 }

@@ -20,13 +20,12 @@ type worker struct {
 	done    chan struct{}
 }
 
-// attempt stores one snapshot in a directory or a bucket. Its methods are called in this order, each only if the one before succeeded.
+// attempt stores one snapshot in a directory or a bucket.
 type attempt interface {
-	// prepare returns the snapshot's URL. The worker commits what it changes in h before it calls store.
-	prepare(ctx context.Context, h *history, now time.Time) (url string, err error)
-	// store takes the snapshot, stores it, reads it back and checks it. size is valid after an error too.
-	store(ctx context.Context) (size int64, err error)
-	// prune deletes the snapshots that the plan no longer keeps.
+	// store takes the snapshot, stores it, reads it back and checks it. Before it stores anything it calls announce, which
+	// commits the URL and h. size is valid after an error too.
+	store(ctx context.Context, h *history, announce func(url string) error) (size int64, err error)
+	// prune deletes the snapshots that the plan no longer keeps. It is called only after store has succeeded.
 	prune(ctx context.Context) error
 }
 
@@ -80,32 +79,27 @@ func (w *worker) tick(ctx context.Context) error {
 
 // snapshot runs one attempt and records its outcome.
 func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error {
-	var a attempt = &localAttempt{plan: w.plan, source: w.Source}
+	var a attempt = &localAttempt{plan: w.plan, source: w.Source, created: start.UTC()}
 	if w.plan.S3 != nil {
-		a = &bucketAttempt{Config: w.Config, plan: w.plan}
-	}
-	url, failure := a.prepare(ctx, &h, start.UTC())
-	if err := w.update(ctx, func(st *Status) {
-		st.Start, st.URL, st.Due, st.Bucket = start.UTC(), url, false, h
-		if failure != nil {
-			st.fail(time.Now().UTC(), 0, failure.Error())
-		}
-	}); err != nil {
-		return err
-	}
-	if failure != nil {
-		w.logFailure(start, failure)
-		return nil
+		a = &bucketAttempt{Config: w.Config, name: w.name, plan: w.plan}
 	}
 	w.backlog.begin()
-	size, failure := a.store(ctx)
-	if ctx.Err() != nil {
-		return ctx.Err()
+	var url string
+	size, failure := a.store(ctx, &h, func(announced string) error {
+		url = announced
+		return w.update(ctx, func(st *Status) { st.Start, st.URL, st.Due, st.Bucket = start.UTC(), url, false, h })
+	})
+	if ctx.Err() != nil || errors.Is(failure, errPlanChanged) {
+		return nil
 	}
 	end, c := time.Now().UTC(), cost(time.Since(start), size)
 	if failure != nil {
-		w.logFailure(start, failure)
-		return w.update(ctx, func(st *Status) { st.fail(end, c, failure.Error()) })
+		w.observe(start, true)
+		w.Logger.Error("a scheduled snapshot failed", "name", w.name, "error", failure)
+		return w.update(ctx, func(st *Status) {
+			st.Start, st.Bucket = start.UTC(), h
+			st.fail(end, c, failure.Error())
+		})
 	}
 	w.backlog.succeed()
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
@@ -132,11 +126,6 @@ func (w *worker) prune(ctx context.Context, a attempt) error {
 	return w.update(ctx, func(st *Status) {
 		st.LastError = "the snapshot is good, but older ones could not be deleted: " + err.Error()
 	})
-}
-
-func (w *worker) logFailure(start time.Time, err error) {
-	w.observe(start, true)
-	w.Logger.Error("a scheduled snapshot failed", "name", w.name, "error", err)
 }
 
 func (w *worker) observe(start time.Time, failed bool) {

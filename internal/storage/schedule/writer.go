@@ -2,12 +2,11 @@ package schedule
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 const (
@@ -21,7 +20,16 @@ const (
 type writer struct {
 	ID       string    `json:"id"`
 	Parent   string    `json:"parent,omitempty"`  // the writer whose state was restored
-	Restored time.Time `json:"restored,omitzero"` // when the restored cluster became active
+	Restored time.Time `json:"restored,omitzero"` // when the restored cluster first used a bucket
+}
+
+// forPlan is the identity under which the plan called name uploads.
+func (w writer) forPlan(clusterID, name string) offsite.Writer {
+	out := offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name}
+	if w.Parent != "" {
+		out.Origin = &offsite.Origin{Writer: w.Parent, Restored: w.Restored}
+	}
+	return out
 }
 
 func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
@@ -68,9 +76,7 @@ func ensureWriter(ctx context.Context, store storage.Store, stale string) (w wri
 		if w.Parent != "" {
 			w.Restored = time.Now().UTC()
 		}
-		id := make([]byte, 8)
-		rand.Read(id)
-		w.ID = hex.EncodeToString(id)
+		w.ID = offsite.NewWriterID()
 		return storage.PutJSON(tx, writerKey, w)
 	})
 	return w, err
