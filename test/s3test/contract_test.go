@@ -63,7 +63,9 @@ func testProbe(t *testing.T, access s3test.Access, seaweed bool) {
 		b := must(bucket.Open(config))
 		defer b.Close()
 		warnings, err := b.Probe(t.Context())
-		t.Logf("%s: %v", name, err)
+		if _, selectErr := must(offsite.Open(config)).Select(t.Context(), offsite.Query{}); errors.Is(selectErr, offsite.ErrEmpty) != (test.want == nil) {
+			t.Errorf("%s: Select returned %v", name, selectErr)
+		}
 		if !errors.Is(err, test.want) || len(warnings) > 0 || err != nil && strings.Contains(err.Error(), config.AccessKeyID) {
 			t.Errorf("%s: got %v and %q, want %v", name, err, warnings, test.want)
 		}

@@ -58,6 +58,7 @@ func SeaweedFSAt(t testing.TB, ip string) Access {
 	for i, service := range []string{"s3", "master", "volume", "filer"} {
 		args = append(args, fmt.Sprintf("-%s.port=%s", service, ports[2*i]), fmt.Sprintf("-%s.port.grpc=%s", service, ports[2*i+1]))
 	}
+	p.env = append(p.env, "WEED_MASTER_VOLUME_GROWTH_COPY_1=1") // creating the usual seven volumes blocks writes for 15 seconds
 	p.start(args...)
 	t.Cleanup(func() {
 		for _, port := range ports { // it has no flag for these

@@ -161,6 +161,16 @@ func (s *Server) SetObject(key string, content []byte) {
 	s.objects[key] = s.newObject(append([]byte{}, content...))
 }
 
+// SetModified sets the modification time of an existing object.
+func (s *Server) SetModified(key string, modified time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if o, ok := s.objects[key]; ok {
+		o.modified = modified
+		s.objects[key] = o
+	}
+}
+
 // DeleteObject removes an object.
 func (s *Server) DeleteObject(key string) {
 	s.mu.Lock()

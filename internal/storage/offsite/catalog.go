@@ -87,11 +87,11 @@ func (c *Catalog) List(ctx context.Context) (Listing, error) {
 			return Listing{}, err
 		}
 		if entries++; entries > maxEntries {
-			return Listing{}, c.errTooLarge()
+			return Listing{}, errTooLarge(c.URL())
 		}
 		key, isReceipt := strings.CutSuffix(object.Key, receiptSuffix)
 		s, ours := parseKey(key)
-		s.URL = c.bucket.URL(key)
+		s.URL, s.stored = c.bucket.URL(key), object.Modified
 		switch {
 		case ours && isReceipt:
 			receipts[key] = s
@@ -116,11 +116,11 @@ func (c *Catalog) List(ctx context.Context) (Listing, error) {
 	return l, nil
 }
 
-func (c *Catalog) errTooLarge() error {
-	return fmt.Errorf("%s has more than %d objects; use a prefix that contains only snapshots", c.URL(), maxEntries)
+func errTooLarge(url string) error {
+	return fmt.Errorf("%s has more than %d objects; use a prefix that contains only snapshots", url, maxEntries)
 }
 
-// newestFirst sorts by time. Then it reorders each writer's snapshots among their own positions, by Raft index.
+// newestFirst sorts by time. Then it reorders each writer's snapshots among their own positions, in case its clock was set back.
 func newestFirst(snapshots []Snapshot) []Snapshot {
 	slices.SortFunc(snapshots, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
 	writers := groupByWriter(snapshots)
@@ -148,7 +148,7 @@ func (c *Catalog) Below(ctx context.Context) ([]string, error) {
 	entries := 0
 	for object, err := range c.bucket.Walk(ctx, c.bucket.Prefix()) {
 		if entries++; entries > maxEntries {
-			err = c.errTooLarge()
+			err = errTooLarge(c.URL())
 		}
 		if len(found) == 5 || err != nil && len(found) > 0 {
 			break

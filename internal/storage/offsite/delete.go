@@ -25,7 +25,9 @@ func (c *Catalog) Clean(ctx context.Context, w Writer, l Listing) error {
 	if len(own) == 0 {
 		return nil
 	}
-	stale := func(s Snapshot) bool { return w.Owns(s) && compareWithinWriter(s, own[0]) < 0 }
+	stale := func(s Snapshot) bool {
+		return w.Owns(s) && s.Created.Before(own[0].Created) && compareWithinWriter(s, own[0]) < 0
+	}
 	for _, s := range filter(slices.Concat(l.Unverified, l.Lost), stale) {
 		if err := c.Delete(ctx, s); err != nil {
 			return err

@@ -67,6 +67,7 @@ type Snapshot struct {
 	Previous string   // set by Select: the URL of the snapshot before, to offer if this one is damaged
 
 	schedule string
+	stored   time.Time // by the bucket's clock; zero if unknown
 }
 
 func formatName(w Writer, filePrefix string, created time.Time, index uint64) string {
@@ -88,6 +89,12 @@ func parseKey(key string) (Snapshot, bool) {
 }
 
 // compareWithinWriter orders two snapshots of one writer, the older first.
+// Time goes back with a clock, and the index with a volume that was rolled back. If they disagree, the bucket's clock decides.
+// That clock alone is not enough, because copying a bucket resets it.
 func compareWithinWriter(a, b Snapshot) int {
-	return cmp.Or(cmp.Compare(a.Index, b.Index), a.Created.Compare(b.Created), cmp.Compare(a.Key, b.Key))
+	byIndex, byTime := cmp.Compare(a.Index, b.Index), a.Created.Compare(b.Created)
+	if byIndex*byTime < 0 && !a.stored.IsZero() && !b.stored.IsZero() {
+		return cmp.Or(a.stored.Compare(b.stored), byIndex)
+	}
+	return cmp.Or(byIndex, byTime, cmp.Compare(a.Key, b.Key))
 }

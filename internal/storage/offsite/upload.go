@@ -32,17 +32,17 @@ type Upload struct {
 }
 
 // URLFor returns the URL that u will have.
-func (c *Catalog) URLFor(u Upload) string { return c.bucket.URL(c.keyFor(u)) }
+func (c *Catalog) URLFor(u Upload) string { return c.bucket.URL(u.key(c.bucket.Prefix())) }
 
-func (c *Catalog) keyFor(u Upload) string {
-	return c.bucket.Prefix() + formatName(u.Writer, u.FilePrefix, u.Created, u.Index)
+func (u Upload) key(prefix string) string {
+	return prefix + formatName(u.Writer, u.FilePrefix, u.Created, u.Index)
 }
 
 // Upload stores a snapshot, reads it back, compares its SHA-256, runs u.Check, and only then writes the receipt.
 // After a failure it removes the object if it can; [Catalog.Clean] removes the rest later.
 // If only the response to the receipt is lost, Upload fails although the snapshot is valid.
 func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
-	s, ok := parseKey(c.keyFor(u))
+	s, ok := parseKey(u.key(c.bucket.Prefix()))
 	if !ok || !u.Writer.Owns(s) || strings.Contains(u.FilePrefix, "/") {
 		return Snapshot{}, errors.New("cannot name the snapshot: the file prefix has a slash, or the cluster ID or writer ID is invalid")
 	}
@@ -103,7 +103,7 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 	if err = c.bucket.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err == nil {
 		var stored []byte
 		stored, err = c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
-		if errors.Is(err, bucket.ErrNotFound) || err == nil && !bytes.Equal(stored, content) {
+		if errors.Is(err, bucket.ErrNotFound) || err == nil && string(stored) != string(content) {
 			err = damaged(s, "the bucket did not return its receipt as written")
 		}
 	}

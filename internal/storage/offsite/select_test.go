@@ -1,0 +1,201 @@
+package offsite_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/test/s3test"
+)
+
+func (f fixture) wantSelected(q offsite.Query, want offsite.Snapshot) {
+	f.t.Helper()
+	if got, err := f.Select(f.t.Context(), q); err != nil || got.URL != want.URL || got.Size != want.Size {
+		f.t.Errorf("selected %s, %v\nwant %s", got.URL, err, want.URL)
+	}
+}
+
+func (f fixture) wantRefused(q offsite.Query, want error, mentions ...string) {
+	f.t.Helper()
+	got, err := f.Select(f.t.Context(), q)
+	if !errors.Is(err, want) || errors.Is(err, offsite.ErrEmpty) != (want == offsite.ErrEmpty) ||
+		slices.ContainsFunc(mentions, func(text string) bool { return !strings.Contains(err.Error(), text) }) {
+		f.t.Errorf("selected %q, %v\nwant %v with %q", got.URL, err, want, mentions)
+	}
+}
+
+func restored(id string, from offsite.Snapshot, atHour int) offsite.Writer {
+	w := original()
+	w.ID, w.Origin = id, &offsite.Origin{Writer: from.WriterID, Index: from.Index, Restored: hour(atHour)}
+	return w
+}
+
+func TestSelectByTimeAndCluster(t *testing.T) {
+	f := newFixture(t)
+	first, second, third := f.add(original(), 1, 9), f.add(original(), 3, 10), f.add(original(), 5, 100)
+	f.server.DeleteObject(f.add(original(), 6, 101).Key + ".json")
+	f.in("prod2").add(original(), 7, 102)
+	f.in("prod/deeper").add(original(), 7, 102)
+	f.server.SetObject("prod/zzz.snap", nil)
+	if l := f.list(); !slices.Equal(keys(l.Snapshots...), keys(third, second, first)) || len(l.Unverified) != 1 {
+		t.Errorf("listed %+v", l)
+	}
+	f.wantSelected(offsite.Query{}, third)
+	f.wantSelected(offsite.Query{At: hour(3)}, second)
+	f.wantSelected(offsite.Query{At: hour(3).Add(-time.Millisecond)}, first)
+	f.wantRefused(offsite.Query{At: hour(0)}, offsite.ErrNoMatch, "old (3 from 2026-03-01T01:00:00Z to 2026-03-01T05:00:00Z)")
+	f.wantRefused(offsite.Query{ClusterID: "typo"}, offsite.ErrNoMatch)
+
+	f.add(offsite.Writer{ClusterID: "new", ID: "empty"}, 24*30, 1)
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, "new (1 from", "old (3 from", "-cluster-id")
+	f.wantSelected(offsite.Query{ClusterID: "old"}, third)
+	f.wantSelected(offsite.Query{At: hour(8)}, third)
+}
+
+// A cluster may initialize itself after ErrEmpty, so nothing else may look like it.
+func TestEmptyMeansNoTraceOfASnapshot(t *testing.T) {
+	f := newFixture(t)
+	for _, key := range []string{"prod/", "prod/strongroom-probe-X", "prod/longhorn/a.blk", "production/a.snap"} {
+		f.server.SetObject(key, nil)
+	}
+	f.wantRefused(offsite.Query{}, offsite.ErrEmpty)
+	for skip := range 2 { // the listing, and the search below it
+		fault := f.server.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.List, Skip: skip})
+		f.wantRefused(offsite.Query{}, bucket.ErrPermission)
+		fault.Release()
+	}
+	f.in("prod/missing.snap").wantRefused(offsite.Query{}, bucket.ErrNotFound)
+	f.in("prod/a/b").add(original(), 1, 1)
+	f.wantRefused(offsite.Query{}, offsite.ErrNoMatch, "s3://backups/prod/a/b/")
+	f.in("").wantRefused(offsite.Query{}, offsite.ErrNoMatch, "s3://backups/prod/a/b/", "s3://backups/production/")
+	f.in("production").wantRefused(offsite.Query{}, offsite.ErrNoMatch, "without a receipt", "production/a.snap")
+	other := f.in("other")
+	s := other.add(original(), 1, 1)
+	receipt := f.server.Object(s.Key + ".json")
+	f.server.DeleteObject(s.Key + ".json")
+	other.wantRefused(offsite.Query{}, offsite.ErrNoMatch, "without a receipt", s.URL)
+	f.server.DeleteObject(s.Key)
+	f.server.SetObject(s.Key+".json", receipt)
+	other.wantRefused(offsite.Query{}, offsite.ErrDamaged)
+}
+
+func TestDamagedNewestIsNotSkipped(t *testing.T) {
+	f := newFixture(t)
+	older, newest := f.add(original(), 1, 1), f.add(original(), 2, 2)
+	receipt := string(f.server.Object(newest.Key + ".json"))
+	for _, content := range []string{"", "null", receipt[:50], string(f.server.Object(older.Key + ".json")), strings.Replace(receipt, `"version":1`, `"version":2`, 1)} {
+		f.server.SetObject(newest.Key+".json", []byte(content))
+		f.wantRefused(offsite.Query{}, offsite.ErrDamaged, newest.URL, older.URL)
+		f.in(newest.Key).wantSelected(offsite.Query{}, newest)
+	}
+	f.server.SetObject(newest.Key+".json", []byte(receipt))
+	f.server.DeleteObject(newest.Key)
+	f.wantRefused(offsite.Query{}, offsite.ErrDamaged, newest.URL, older.URL)
+}
+
+func TestExactName(t *testing.T) {
+	f := newFixture(t)
+	s := f.add(original(), 1, 1)
+	f.add(offsite.Writer{ClusterID: "new", ID: "empty"}, 2, 1)
+	f.in(s.Key).wantSelected(offsite.Query{ClusterID: "old"}, s)
+	f.in(s.Key).wantRefused(offsite.Query{ClusterID: "new"}, offsite.ErrNoMatch)
+	f.server.SetObject("prod/by hand.snap", []byte("abc"))
+	f.server.SetObject("prod2/a.snap", []byte("abc"))
+	f.in("prod/by hand.snap").wantSelected(offsite.Query{}, offsite.Snapshot{URL: "s3://backups/prod/by hand.snap", Size: 3})
+	f.in("prod/by hand.snap").wantRefused(offsite.Query{At: hour(1)}, offsite.ErrNoMatch)
+	if got, err := f.Find(t.Context(), s.URL); err != nil || got.Receipt == nil || got.ClusterID != "old" {
+		t.Errorf("found %+v, %v", got, err)
+	}
+	before := len(f.server.Requests())
+	for _, url := range []string{"s3://backups/prod2/a.snap", "s3://backups/prod/../prod2/a.snap", "s3://other/prod/by hand.snap", s.URL + ".json", "file:///a.snap"} {
+		if _, err := f.Find(t.Context(), url); err == nil || len(f.server.Requests()) > before {
+			t.Errorf("Find(%q) returned %v", url, err)
+		}
+	}
+	if _, err := f.in(s.Key).Probe(t.Context()); err == nil {
+		t.Error("a snapshot's name is accepted as a prefix")
+	}
+}
+
+func TestOrderWithinAWriter(t *testing.T) {
+	for name, uploads := range map[string][3][2]int{ // hour and index, the oldest first
+		"clock set back":     {{5, 1}, {6, 2}, {4, 3}},
+		"volume rolled back": {{1, 5}, {2, 6}, {3, 4}},
+		"no change":          {{1, 5}, {2, 5}, {3, 5}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			var want []offsite.Snapshot
+			for i, u := range uploads {
+				want = slices.Insert(want, 0, f.add(original(), u[0], uint64(u[1])))
+				f.server.SetModified(want[0].Key, hour(i))
+			}
+			f.wantSelected(offsite.Query{}, want[0])
+			if got := keys(f.list().Own(original())...); !slices.Equal(got, keys(want...)) {
+				t.Errorf("listed %q", got)
+			}
+		})
+	}
+	t.Run("bucket copied in another order", func(t *testing.T) {
+		f := newFixture(t)
+		newest := f.add(original(), 2, 2)
+		f.server.SetModified(newest.Key, hour(0))
+		f.add(original(), 1, 1)
+		f.wantSelected(offsite.Query{}, newest)
+	})
+}
+
+func TestSelectAfterRestores(t *testing.T) {
+	f := newFixture(t)
+	first, second := f.add(original(), 1, 10), f.add(original(), 2, 20)
+	earlier := f.add(restored("to-earlier", first, 3), 4, 11)
+	f.wantSelected(offsite.Query{}, earlier)
+	f.wantSelected(offsite.Query{At: hour(3)}, second)
+	last := f.add(restored("to-earlier", first, 3), 8, 12)
+	f.wantSelected(offsite.Query{}, f.add(restored("clock-behind", last, 6), 7, 13))
+}
+
+func TestSelectRefusesConcurrentWriters(t *testing.T) {
+	f := newFixture(t)
+	first := f.add(original(), 1, 10)
+	drill := f.add(restored("drill", first, 2), 3, 11)
+	second := f.add(original(), 4, 20)
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, second.URL+" (of the original)", drill.URL+" (of the copy restored at 2026-03-01T02:00:00Z)")
+	f.wantRefused(offsite.Query{At: hour(3)}, offsite.ErrAmbiguous)
+	f.wantSelected(offsite.Query{At: hour(2)}, first)
+	if err := f.Delete(t.Context(), first); err != nil { // retention removes the visible overlap
+		t.Fatal(err)
+	}
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
+	f.add(original(), 3+7*24-1, 30)
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
+	f.wantSelected(offsite.Query{}, f.add(original(), 3+7*24, 40))
+}
+
+func TestActiveOriginal(t *testing.T) {
+	f := newFixture(t)
+	want := func(w offsite.Writer, since time.Time, url string) {
+		t.Helper()
+		got, err := f.ActiveOriginal(t.Context(), w, f.list(), since)
+		if err != nil || (got == nil) != (url == "") || got != nil && got.URL != url {
+			t.Errorf("%s sees %+v, %v; want %q", w.ID, got, err, url)
+		}
+	}
+	var always time.Time
+	first := f.add(original(), 1, 10)
+	production, drill := restored("production", first, 2), restored("drill", first, 4)
+	f.add(offsite.Writer{ClusterID: "unrelated", ID: "unrelated"}, 9, 1)
+	want(production, always, "")
+	want(restored("clock-behind", first, 0), always, "")
+	f.add(drill, 5, 11)
+	want(production, always, "")
+	want(original(), always, "")
+	live := f.add(production, 6, 12)
+	want(drill, always, live.URL)
+	want(drill, hour(6), "")
+	want(production, always, f.add(original(), 7, 20).URL)
+}
