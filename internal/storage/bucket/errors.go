@@ -84,7 +84,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		return fail(ErrRegion, "the region %q is wrong; set the bucket's region, which is auto for R2", b.config.Region)
 	case is(codeNotS3):
 		return notS3(b.endpoint.Host, r.StatusCode)
-	case is("RequestTimeTooSkewed"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
+	case is("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
 		return fail(ErrClock, "this machine's clock differs from the bucket's by %v; synchronize the clocks", skew.Abs())
 	case is("SignatureDoesNotMatch"), mentions("invalid signature"):
 		return fail(ErrCredentials, "the secret access key from %s does not match the access key ID; copy both again", b.credentials.source())
@@ -94,14 +94,16 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		return fail(ErrCredentials, "%s does not accept the access key from %s; check the key and the endpoint", b.endpoint.Host, b.credentials.source())
 	case is("NoSuchBucket"):
 		return fail(ErrNoBucket, "the bucket %q does not exist at %s; check its name, or create it", b.config.Bucket, b.endpoint.Host)
-	case is("NoSuchKey", "NoSuchUpload"):
+	case is("NoSuchUpload"):
+		return fail(ErrNotFound, "the server no longer has the multipart upload; try again")
+	case is("NoSuchKey"):
 		return fail(ErrNotFound, "the object does not exist")
 	case is("ObjectLockedByBucketPolicy", "ObjectLocked"):
 		return fail(ErrPermission, "a lock on the bucket protects the object")
-	case r.StatusCode == http.StatusForbidden:
+	case r.StatusCode == http.StatusForbidden && !mentions("quota"):
 		return fail(ErrPermission, "the access key has no permission to %s objects here; check its permissions and the bucket's name", strings.Fields(verb)[0])
-	case mentions("http request to an https", "https port"):
-		return fail(ErrEndpoint, "%s requires TLS; use https:// in the endpoint", b.endpoint.Host)
+	case r.StatusCode == http.StatusInsufficientStorage, mentions("quota"):
+		return fail(ErrRefused, "the bucket is full; free space, or keep fewer snapshots")
 	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
 		return fail(ErrRefused, "the server refused server-side encryption; check the KMS key, or turn the setting off")
 	}
@@ -125,6 +127,9 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not use TLS; check the port, or use http:// in the endpoint", host)}
 	}
+	if strings.HasSuffix(detail, "tls: handshake failure") {
+		return &causeError{ErrEndpoint, fmt.Sprintf("%s refused the TLS handshake; check the host name, and for R2 the account ID in it", host)}
+	}
 	if strings.Contains(detail, "malformed HTTP") {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not speak HTTP; check the endpoint's scheme and port", host)}
 	}
@@ -134,7 +139,11 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	if strings.HasPrefix(detail, "Connection closed by foreign host") {
 		detail = "closed by the server"
 	}
-	return &causeError{ErrUnavailable, fmt.Sprintf("the connection to %s failed; check the network and try again (%s)", host, detail)}
+	remedy := "check the network and try again"
+	if b.endpoint.Scheme == "http" { // some TLS servers just reset a plain connection
+		remedy = "check the network, and whether the server requires TLS"
+	}
+	return &causeError{ErrUnavailable, fmt.Sprintf("the connection to %s failed; %s (%s)", host, remedy, detail)}
 }
 
 // sanitize returns foreign text as one short line without the given secrets.

@@ -91,7 +91,8 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 // and any 404 for a missing object. A cluster that finds no snapshot may initialize itself, so both must be errors.
 func checkResponse(req *http.Request, resp *http.Response) error {
 	failed, listing := resp.StatusCode >= 300, req.URL.Query().Has("list-type")
-	if !failed && req.Method == http.MethodGet && req.URL.RawQuery == "" && resp.Header.Get("Last-Modified") != "" {
+	object := req.Method == http.MethodGet && req.URL.RawQuery == ""
+	if !failed && object && resp.Header.Get("Last-Modified") != "" {
 		return nil
 	}
 	limit := int64(maxDocumentBody)
@@ -103,9 +104,11 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 	switch {
 	case err != nil:
 		return err
+	case resp.StatusCode == http.StatusBadRequest && req.URL.Scheme == "http" && bytes.Contains(body, []byte(" HTTPS ")):
+		return &causeError{ErrEndpoint, req.URL.Host + " requires TLS; use https:// in the endpoint"}
 	case failed && !bytes.Contains(body, []byte("<Code>")):
 		body = []byte("<Error><Code>" + codeNotS3 + "</Code></Error>")
-	case !failed && (listing && !bytes.Contains(body, []byte("<ListBucketResult")) || req.Method == http.MethodGet && req.URL.RawQuery == ""):
+	case !failed && (listing && !bytes.Contains(body, []byte("<ListBucketResult")) || object):
 		return notS3(req.URL.Host, resp.StatusCode)
 	case !failed && req.Method == http.MethodDelete && !strings.Contains(resp.Header.Get("Content-Type"), "html"):
 		resp.StatusCode = http.StatusNoContent // some servers respond with 200
