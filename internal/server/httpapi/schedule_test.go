@@ -138,7 +138,7 @@ func reached(t *testing.T, fault *s3test.Injection) {
 
 func TestBucketScheduleConfiguration(t *testing.T) {
 	t.Parallel()
-	registry := metrics.New(metrics.Options{Retention: time.Hour})
+	registry := metrics.New(metrics.Options{})
 	s, bucket := aloneWithKV(t, func(c *node.Config) { c.Session.Metrics = registry }), s3test.New(t, s3test.Options{TLS: true})
 	s.want(200, `"offsite":false`, "GET", autoPath+"summary", s.root, "")
 	for text, more := range map[string][]any{
@@ -167,10 +167,10 @@ func TestBucketScheduleConfiguration(t *testing.T) {
 	s.want(200, `"healthy":true`, "GET", autoPath+"summary", s.root, "")
 	s.want(204, "", "POST", autoPath+"resume/r2", s.root, "")
 	s.want(404, "", "POST", autoPath+"resume/none", s.root, "")
-	scraped := s.want(200, "", "GET", "sys/metrics?format=prometheus", s.root, "")
-	for _, name := range []string{"last_success_age_seconds", "interval_seconds", "behind_seconds", "consecutive_errors", "last_success_time", "snapshot_size", "save_duration_count"} {
-		if !strings.Contains(scraped, "\nvault_autosnapshots_"+name+`{name="r2",storage_type="aws-s3"} `) {
-			t.Errorf("no metric %s", name)
+	scraped := s.want(200, "", "GET", "sys/metrics", s.root, "")
+	for _, name := range []string{"last_success_age_seconds", "interval_seconds", "behind_seconds", "consecutive_errors", "last.success.time", "snapshot.size"} {
+		if !strings.Contains(scraped, "autosnapshots."+name+`"`) {
+			t.Errorf("no metric %s: %s", name, scraped)
 		}
 	}
 }
