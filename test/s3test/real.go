@@ -34,7 +34,8 @@ func Binary(t testing.TB, name string) string {
 	return filepath.Join(bin, name)
 }
 
-// SeaweedFS starts SeaweedFS on loopback, until the test ends. Its key may only read, write and list the bucket's objects.
+// SeaweedFS starts SeaweedFS on loopback, until the test ends. It takes 15 seconds.
+// Its key may only read, write and list the bucket's objects.
 func SeaweedFS(t testing.TB) Access {
 	t.Helper()
 	return SeaweedFSAt(t, "127.0.0.1")
@@ -58,7 +59,7 @@ func SeaweedFSAt(t testing.TB, ip string) Access {
 	for i, service := range []string{"s3", "master", "volume", "filer"} {
 		args = append(args, fmt.Sprintf("-%s.port=%s", service, ports[2*i]), fmt.Sprintf("-%s.port.grpc=%s", service, ports[2*i+1]))
 	}
-	p.env = append(p.env, "WEED_MASTER_VOLUME_GROWTH_COPY_1=1") // creating the usual seven volumes blocks writes for 15 seconds
+	p.env = append(p.env, "WEED_MASTER_VOLUME_GROWTH_COPY_1=1") // one volume instead of seven
 	p.start(args...)
 	t.Cleanup(func() {
 		for _, port := range ports { // it has no flag for these
@@ -198,7 +199,8 @@ func (p *process) awaitBucket(address, region, adminKeyID string) Access {
 		if err == nil && !exists {
 			err = client.MakeBucket(ctx, bucketName, minio.MakeBucketOptions{Region: region})
 		}
-		if err == nil {
+		// SeaweedFS accepts one write, and then holds the next until its master has run for 15 seconds.
+		for i := 0; i < 2 && err == nil; i++ {
 			_, err = client.PutObject(ctx, bucketName, "ready", strings.NewReader("ready"), 5, minio.PutObjectOptions{DisableContentSha256: true})
 		}
 		if err == nil {
