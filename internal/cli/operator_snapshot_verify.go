@@ -134,7 +134,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 	}
 	if report.DamagedRecords > 0 {
 		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. They were already damaged in the cluster that took it.\n"+
-			"A restore brings back the other records. Verify an older snapshot to find these.", report.DamagedRecords, report.Records)
+			"A restore would bring them back damaged. Verify an older snapshot, which may have them intact.", report.DamagedRecords, report.Records)
 	}
 	if c.isTable() {
 		c.printf("\nSuccess! The snapshot opens, and all %d records are intact.", report.Records)
