@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"sync/atomic"
 
 	"github.com/hashicorp/vault/api"
@@ -156,6 +157,9 @@ func uploadError(err error, complete bool) error {
 	switch {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
 		err = fmt.Errorf("%w\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward.", err)
+	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
+		err = fmt.Errorf("%w\n\nThis server has data already: see \"vault status\". To replace that data, unseal it first and restore with a token.\n"+
+			"Or restore on a server with an empty data directory, which needs neither.", err)
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
 		err = fmt.Errorf("%w\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again.", err)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -146,6 +147,50 @@ func TestBadDownloadIsNeverSent(t *testing.T) {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 	hasValue(s, "live")
+}
+
+// The whole story on a real S3 server: only the bucket and the unseal keys survive.
+func TestLoseTheServer(t *testing.T) {
+	t.Parallel()
+	bucket := s3test.SeaweedFS(t)
+	old, url := newReadyServer(t).with(bucket.Environ()...), bucket.URL("vault")
+	old.ok("secrets enable kv")
+	old.ok("write sys/storage/raft/snapshot-auto/config/offsite storage_type=aws-s3 interval=24h retain=10 on_change=1s path_prefix=vault aws_s3_force_path_style=true" +
+		" aws_s3_bucket=" + bucket.Bucket + " aws_s3_endpoint=" + bucket.Endpoint + " aws_s3_region=" + bucket.Region +
+		" aws_access_key_id=" + bucket.AccessKeyID + " aws_secret_access_key=" + bucket.SecretAccessKey)
+	old.ok("kv put kv/a v=last")
+	for end := time.Now().Add(2 * time.Minute); !strings.Contains(old.run(snapshot+"verify -key-file=keys.txt "+url).stdout, "1 secret"); time.Sleep(500 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the write did not reach the bucket")
+		}
+	}
+	old.cluster.Nodes[0].Kill()
+
+	s, keys := newServer(t, "").with(bucket.Environ()...), old.cluster.Keys
+	s.ok(snapshot+"list "+url, `^\* A restore takes s3://`)
+	s.piping(keys.Shares...).ok(snapshot+"verify "+url, `^kv/ +kv-v1 +1 secret$`, `^Success!`)
+	got := s.ok(snapshot+"restore "+url, `^Success! Restored`, `^with 3 of the 5 unseal keys`)
+	if !strings.HasSuffix(got.stderr, "vault operator unseal\n") {
+		t.Error("the output does not end with the next step")
+	}
+	for _, key := range slices.Backward(keys.Shares[2:]) {
+		s.ok("operator unseal " + key)
+	}
+	hasValue(s.with("VAULT_TOKEN="+keys.Root), "last")
+}
+
+// The server refuses these uploads long before their end. The user must get its reason, and not a reset connection.
+func TestReasonForARefusedUpload(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "")
+	s.write("large.snap", strings.Repeat("not a snapshot. ", 2<<20))
+	for range 3 {
+		s.exits(2, snapshot+"restore large.snap", `the file is damaged or is no snapshot`)
+	}
+	s.ok("operator init")
+	for range 3 {
+		s.exits(2, snapshot+"restore -force large.snap", `Vault is sealed`, `unseal it first`)
+	}
 }
 
 func TestRestoreUnderAutoSeal(t *testing.T) {

@@ -11,12 +11,16 @@ import (
 //
 // Requests that set up this node keep the connection: the next key share must reach the same node.
 // So does the web UI's poll between two shares.
+//
+// So does the upload of a snapshot. With the header, net/http resets the connection of a refused upload at once,
+// and the client loses the response. Without it, net/http waits a moment before it closes the connection.
 func (h *Handler) closeIfSealed(w http.ResponseWriter, r *http.Request) {
 	if h.node.Session() != nil || h.node.Reader() != nil {
 		return
 	}
 	switch path, api := strings.CutPrefix(r.URL.Path, "/v1/"); {
 	case !api, path == "sys/init", path == "sys/unseal", path == "sys/storage/raft/join":
+	case (path == snapshotPath || path == snapshotForcePath) && isWrite(r.Method):
 	case path == "sys/seal-status" && strings.HasPrefix(r.UserAgent(), "Mozilla/"):
 	case h.node.State().Sealed:
 		w.Header().Set("Connection", "close")
