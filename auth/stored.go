@@ -53,6 +53,18 @@ func (s *Stored[T]) Named(ctx context.Context, req *engine.Request) (*T, error) 
 	return v, err
 }
 
+// LoadBoth returns, for a recover, the document in the snapshot and the live one, which may be nil. Neither must be changed.
+func (s *Stored[T]) LoadBoth(ctx context.Context, req *engine.Request, from engine.Source) (old, live *T, err error) {
+	if old, err = s.Load(ctx, from.Request, from.Data.String(s.param)); err != nil {
+		return nil, nil, err
+	}
+	if old == nil {
+		return nil, nil, engine.ErrNothingToRecover
+	}
+	live, err = s.Load(ctx, req, req.Data.String(s.param))
+	return old, live, err
+}
+
 // Fields are the parameters of the path of one document: its name, which is described by help, and those of T.
 func (s *Stored[T]) Fields(help string) []engine.Field {
 	return append([]engine.Field{{Name: s.param, Type: engine.Name, Help: help}}, param.Fields[T]()...)

@@ -63,6 +63,11 @@ func (m *Method) Routes() []engine.Route {
 	}
 }
 
+// Recoveries implements engine.Recoverer.
+func (*Method) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"certs": {}, "certs/{name}": engine.RecoverEntry(roleFolder, "name")}
+}
+
 // config is the method's configuration as it is stored.
 type config struct {
 	DisableBinding bool  `json:"disable_binding" help:"Renew a token for whoever has it, whatever certificate they show."`

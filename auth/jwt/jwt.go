@@ -79,3 +79,8 @@ func (m *Method) Routes() []engine.Route {
 		},
 	}
 }
+
+// Recoveries implements engine.Recoverer.
+func (*Method) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"role": {}, "role/{name}": engine.RecoverEntry(roleFolder, "name")}
+}

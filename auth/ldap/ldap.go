@@ -42,9 +42,13 @@ func Factory(env engine.Env) (engine.Engine, error) {
 	}, nil
 }
 
+func (m *Method) folders() (groups, users folder) {
+	return folder{m, m.groups, groupFolder, "name"}, folder{m, m.users, userFolder, "username"}
+}
+
 // Routes implements engine.Engine.
 func (m *Method) Routes() []engine.Route {
-	groups, users := folder{m, m.groups, groupFolder, "name"}, folder{m, m.users, userFolder, "username"}
+	groups, users := m.folders()
 	policies := engine.Field{Name: "policies", Type: engine.StringList, Help: "Policies of the tokens."}
 	rotate := engine.Route{Path: "config/rotate-root", Help: "Change the password of binddn to one that only this server knows.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: m.rotateRoot}
 	alias := rotate

@@ -79,7 +79,7 @@ func newBackend(env engine.Env, kinds map[string]kind) *backend {
 
 // Routes serves Vault's database API.
 func (b *backend) Routes() []engine.Route {
-	return slices.Concat(b.connectionRoutes(), b.roleRoutes(), b.staticRoutes())
+	return slices.Concat(b.connectionRoutes(), roleRoutes(b), b.staticRoutes())
 }
 
 // Close closes all connections. Implements engine.Closer.

@@ -26,7 +26,7 @@ type role struct {
 	credentialConfig
 }
 
-func (b *backend) roleRoutes() []engine.Route {
+func roleRoutes(b *backend) []engine.Route {
 	named := name("Name of the role.")
 	fields := append([]engine.Field{named,
 		{Name: "db_name", Help: "Connection in which users are made."},
@@ -42,6 +42,11 @@ func (b *backend) roleRoutes() []engine.Route {
 		{Path: "roles/{name}", Help: "What users are made for a role.", Fields: fields, Answers: one(Role{}), Exists: exists(rolePrefix), Read: readRole, Write: writeRole, Delete: deleteRole},
 		{Path: "creds/{name}", Help: "Make a user of the database, for as long as its lease.", Fields: []engine.Field{named}, Answers: engine.Answers{engine.Read: Credentials{}}, Read: b.creds},
 	}
+}
+
+// Recoveries implements engine.Recoverer. A static role can only be read: its stored password may no longer be the database's.
+func (*backend) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"roles": {}, "roles/{name}": engine.RecoverEntry(rolePrefix, "name"), "static-roles": {}, "static-roles/{name}": {}}
 }
 
 func credentialFields() []engine.Field {

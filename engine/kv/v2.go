@@ -239,7 +239,10 @@ func (s *secret) load(ctx context.Context, n uint64) ([]byte, error) {
 }
 
 // add makes data the next version and puts the one it replaces in its own place.
-func (s *secret) add(c config, data []byte) version {
+func (s *secret) add(c config, data []byte) version { return s.addKeeping(c, data, c.keep(&s.record)) }
+
+// addKeeping is add, and removes all but the last keep versions.
+func (s *secret) addKeeping(c config, data []byte, keep uint64) version {
 	// A clock that was set back does not make a version older than the one
 	// before it.
 	now := time.Now().UnixNano()
@@ -250,7 +253,7 @@ func (s *secret) add(c config, data []byte) version {
 	v := version{created: now, deletion: c.deletion(&s.record, now)}
 	first, replaced, old := s.first(), s.current, s.history
 	previous := s.data
-	s.record.add(v, data, c.keep(&s.record))
+	s.record.add(v, data, keep)
 	for n := first; n < s.first() && n < replaced; n++ {
 		if !old.at(int(n - first)).destroyed {
 			s.view.Delete(s.versionKey(n))

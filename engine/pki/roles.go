@@ -35,6 +35,11 @@ func roleRoutes() []engine.Route {
 	}
 }
 
+// Recoveries implements engine.Recoverer.
+func (*backend) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"roles": {}, "roles/{name}": engine.RecoverEntry(rolePrefix, "name")}
+}
+
 // listOf lists the names below prefix, as show has them.
 func listOf(prefix string, show func(string) string) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -209,7 +209,7 @@ Lists the keys below a path. A key with a slash at its end has more below it. Va
 					return err
 				}
 				path := target.path("metadata")
-				secret, err := p.list(ctx, client, path)
+				secret, err := p.list(ctx, c, client, path)
 				if err != nil {
 					return apiError("Error listing "+path, err)
 				}
@@ -231,7 +231,9 @@ Prints a secret. -field prints one value alone, -version an older one.
 		setup: func(f *flag.FlagSet) action {
 			var mount string
 			var version int
+			var snapshot snapshotID
 			mountFlag(f, &mount)
+			snapshot.declare(f)
 			f.IntVar(&version, "version", 0, "Version to print. The default is the current one.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				path := target.path("data")
@@ -239,7 +241,7 @@ Prints a secret. -field prints one value alone, -version an older one.
 				if target.v2 && version > 0 {
 					query = map[string][]string{"version": {strconv.Itoa(version)}}
 				}
-				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
+				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.addTo(query, c, path))
 				if err != nil {
 					return apiError("Error reading "+path, err)
 				}

@@ -26,13 +26,15 @@ func kvMetadataGetCommand() *command {
 		help: "Prints the metadata of a secret and of each of its versions.",
 		setup: func(f *flag.FlagSet) action {
 			var mount string
+			var snapshot snapshotID
 			mountFlag(f, &mount)
+			snapshot.declare(f)
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				if err := target.requireV2("Metadata"); err != nil {
 					return err
 				}
 				path := target.path("metadata")
-				secret, err := client.Logical().ReadWithContext(ctx, path)
+				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.addTo(nil, c, path))
 				if err != nil {
 					return apiError("Error reading "+path, err)
 				}

@@ -21,18 +21,20 @@ query parameters.
 
     $ {cmd} auth/kubernetes/role/my-role`,
 		setup: func(f *flag.FlagSet) action {
-			snapshotIDFlag(f)
-			return runRead
+			var snapshot snapshotID
+			snapshot.declare(f)
+			return func(ctx context.Context, c *call) error { return runRead(ctx, c, snapshot) }
 		},
 	}
 }
 
-func runRead(ctx context.Context, c *call) error {
+func runRead(ctx context.Context, c *call, snapshot snapshotID) error {
 	path := cleanPath(c.args[0])
 	query, err := c.query(1)
 	if err != nil {
 		return err
 	}
+	query = snapshot.addTo(query, c, path)
 	client, err := c.client()
 	if err != nil {
 		return err
@@ -228,14 +230,13 @@ Lists the keys below a path. A key with a slash at its end has more below it.
 		setup: func(f *flag.FlagSet) action {
 			var p page
 			p.declare(f)
-			snapshotIDFlag(f)
 			detailed := f.Bool("detailed", false, "Also print what the server reports about each key (VAULT_DETAILED).")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if !c.given("detailed") {
 					*detailed, _ = parseBool(c.env("VAULT_DETAILED"))
 				}
 				path := cleanPath(c.args[0])
-				secret, err := p.list(ctx, client, path)
+				secret, err := p.list(ctx, c, client, path)
 				if err != nil {
 					return apiError("Error listing "+path, err)
 				}
@@ -262,10 +263,14 @@ Lists the keys below a path and in all its folders, if the engine supports it. I
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				path := cleanPath(c.args[0])
 				if c.options.policy { // the client library knows of no such capability
-					c.println(policyRule{path, []string{"scan"}}.String())
+					rule := policyRule{path, []string{"scan"}}
+					if p.snapshot != "" {
+						rule.capabilities = append(rule.capabilities, "recover")
+					}
+					c.println(rule.String())
 					return nil
 				}
-				secret, err := p.read(ctx, client, path, "scan")
+				secret, err := p.read(ctx, c, client, path, "scan")
 				if err != nil {
 					return apiError("Error scanning "+path, err)
 				}
@@ -277,26 +282,28 @@ Lists the keys below a path and in all its folders, if the engine supports it. I
 
 // page is the part of a list to fetch; the zero page is all of it.
 type page struct {
-	after string
-	limit int
+	after    string
+	limit    int
+	snapshot snapshotID
 }
 
 func (p *page) declare(f *flag.FlagSet) {
 	f.StringVar(&p.after, "after", "", "List only what comes after this key, in their order.")
 	f.IntVar(&p.limit, "limit", 0, "List this many keys at most. 0 is all of them.")
+	p.snapshot.declare(f)
 }
 
 // list fetches the page of the keys below path; nil is none.
-func (p *page) list(ctx context.Context, client *api.Client, path string) (*api.Secret, error) {
+func (p *page) list(ctx context.Context, c *call, client *api.Client, path string) (*api.Secret, error) {
 	if *p == (page{}) {
 		return client.Logical().ListWithContext(ctx, path)
 	}
-	return p.read(ctx, client, path, "list")
+	return p.read(ctx, c, client, path, "list")
 }
 
 // read fetches the page by a GET that is a list, or a scan, in its query.
-func (p *page) read(ctx context.Context, client *api.Client, path, verb string) (*api.Secret, error) {
-	query := map[string][]string{verb: {"true"}}
+func (p *page) read(ctx context.Context, c *call, client *api.Client, path, verb string) (*api.Secret, error) {
+	query := p.snapshot.addTo(map[string][]string{verb: {"true"}}, c, path)
 	if p.after != "" {
 		query["after"] = []string{p.after}
 	}

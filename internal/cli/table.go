@@ -9,7 +9,7 @@ func commands(program string, build Build) *command {
 	root.sub = []*command{
 		agentCommand(), readCommand(), writeCommand(), deleteCommand(), listCommand(), kubectlCommand(), loginCommand(), serverCommand(), statusCommand(),
 		auditGroup(), authGroup(), eventsGroup(), injectorCommand(), kvGroup(), leaseGroup(), monitorCommand(), namespaceGroup(), operatorGroup(), patchCommand(), pathHelpCommand(), policyGroup(),
-		printGroup(), proxyCommand(), runCommand(), scanCommand(), secretsGroup(), sshCommand(), tlsCommand(), tokenGroup(), transitGroup(), unwrapCommand(), versionCommand(build),
+		printGroup(), proxyCommand(), recoverCommand(), runCommand(), scanCommand(), secretsGroup(), sshCommand(), tlsCommand(), tokenGroup(), transitGroup(), unwrapCommand(), versionCommand(build),
 		pluginGroup(), versionHistoryCommand(), debugCommand(), driverCommand(), providerCommand(),
 		pkiGroup(), absent("transform"), absent("hcp"),
 	}

@@ -40,10 +40,6 @@ func checkRefused(flags *flag.FlagSet) (err error) {
 	return err
 }
 
-func snapshotIDFlag(f *flag.FlagSet) {
-	refuseString(f, "snapshot-id", "the server cannot read from a loaded snapshot. Restore the snapshot on another server, and read it there")
-}
-
 // drTokenFlag is accepted and unused: the request is authorized by the usual token.
 func drTokenFlag(f *flag.FlagSet) {
 	f.String("dr-token", "", "Ignored: it is for DR secondaries of Vault Enterprise.")

@@ -48,7 +48,7 @@ func TestVaultParameters(t *testing.T) {
 			if schema := ours.params[name]; schema != nil && !withoutEffect.MatchString(schema.Description) || strings.Contains(ours.path, "{"+name+"}") {
 				continue
 			}
-			if harmless.has(path, name) {
+			if harmless.has(path, name) || strings.HasSuffix(name, "_snapshot_id") { // TestSnapshotsOnEveryRoute checks those
 				continue
 			}
 			params := ours.example(name)
@@ -91,16 +91,16 @@ func TestUnsupportedParametersMayBeUnset(t *testing.T) {
 	s.write("kv/x", map[string]any{"alias_metadata": "a user's own key"})
 }
 
-// A request for the data of a snapshot must not read or change the live data.
+// A request for a snapshot that is not loaded must not read or change the live data.
 func TestSnapshotSelectorsAreRefused(t *testing.T) {
 	s := startFullServer(t)
 	s.write("kv/x", map[string]any{"a": "live"})
 	for _, method := range []string{"GET", "LIST", "POST", "PATCH", "DELETE"} {
 		for _, selector := range [][]string{
-			{"?read_snapshot_id=1"}, {"?recover_snapshot_id=1"}, {"?read%5Fsnapshot_id=&read_snapshot_id=1"},
+			{"?read_snapshot_id=1"}, {"?recover_snapshot_id=1;"}, {"?recover_snapshot_id=1", "X-Vault-Recover-Snapshot-Id", "2"}, {"?recover_snapshot_id=1"}, {"?read%5Fsnapshot_id=&read_snapshot_id=1"},
 			{"", "X-Vault-Recover-Snapshot-Id", "1"}, {"", "X-Vault-Recover-Source-Path", "kv/y"},
 		} {
-			if w := s.send(method, "kv/x"+selector[0], s.root, `{"a":"changed"}`, selector[1:]...); w.Code != 400 || !strings.Contains(w.Body.String(), "not supported") {
+			if w := s.send(method, "kv/x"+selector[0], s.root, `{"a":"changed"}`, selector[1:]...); w.Code != 400 || !strings.Contains(w.Body.String(), "the live data was not touched") {
 				t.Errorf("%s %q: %d %s", method, selector, w.Code, w.Body)
 			}
 		}

@@ -12,6 +12,9 @@ import (
 // pending is the version of a write that has not been committed.
 const pending = ^uint64(0)
 
+// Uncached is the version of entries that are not live data, such as a loaded snapshot's. No Cache or Memo keeps or matches it.
+const Uncached = pending
+
 // Tx collects what one request reads and writes, and leaves as one Batch: the
 // versions of everything it read become the batch's checks (optimistic
 // concurrency control; Kung and Robinson, 1981). It reads its own writes.

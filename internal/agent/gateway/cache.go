@@ -81,7 +81,7 @@ func (c *cache) run(ctx context.Context) {
 
 // ServeHTTP answers from memory, or passes the request on and remembers what is lent.
 func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Header.Get("Upgrade") != "" || r.ContentLength < 0 || r.ContentLength > largest || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
+	if r.Header.Get("Upgrade") != "" || recovers(r) || r.ContentLength < 0 || r.ContentLength > largest || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
 		c.next.ServeHTTP(w, r)
 		return
 	}
@@ -109,6 +109,12 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		e.key = key
 		c.keep(e)
 	}
+}
+
+// recovers reports whether a header names a loaded snapshot. Such a request must not get the response to one about the live data.
+// A snapshot in the query is part of the fingerprint, and what is read from one has no lease, so it is never cached.
+func recovers(r *http.Request) bool {
+	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
 }
 
 // fingerprint tells requests apart that may have different answers.

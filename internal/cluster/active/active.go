@@ -6,6 +6,7 @@ package active
 import (
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"sync"
 
@@ -26,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/events"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
@@ -45,6 +47,7 @@ type Config struct {
 	Lockout lockout.Defaults
 	Scratch func() (Scratch, error) // opens the temporary store of an import
 	Host    schedule.Host           // of scheduled snapshots
+	Loading loaded.Config
 	// Version and BuildDate are this server's own.
 	Version, BuildDate string
 	APIAddr            string // URL at which clients reach this node; "": nobody knows
@@ -70,12 +73,16 @@ type Session struct {
 
 	browsers  *browser.Store
 	importing importing
+	loaded    *loaded.Slot
 }
 
 // Browser is what operators set for web browsers, as this node knows it.
 func (s *Session) Browser(ctx context.Context) (browser.Settings, error) {
 	return s.browsers.Get(ctx, storage.Begin(s.store))
 }
+
+// LoadSnapshot loads the snapshot in r beside the live data, until it is unloaded or the Session is closed.
+func (s *Session) LoadSnapshot(r io.Reader) (loaded.Status, error) { return s.loaded.Load(r) }
 
 // Open builds a Session. It loads nothing whose size grows with the data.
 func Open(ctx context.Context, c Config) (*Session, error) {
@@ -90,6 +97,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	deps := &sys.Config{Audit: journal, Node: c.Node, Version: c.Version, APIAddr: c.APIAddr, Metrics: c.Metrics, Inspect: c.Inspect, Browser: browser.Open(),
 		Quotas: quota.Open(namespace.RootID), Lockouts: lockout.New(lockedNames), Factors: mfa.NewGuard(), Consumers: consumer.New(consumer.DefaultLimits)}
 	deps.Schedules = newScheduler(c)
+	deps.Loaded = loaded.NewSlot(c.Loading, c.Logger)
 	types := deps.Types()
 	maps.Copy(types, c.Types)
 	deps.Mounts = mount.NewManager(types, c.Limits, c.Logger)
@@ -98,12 +106,12 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
 	}
-	s := &Session{store: c.Store, mounts: deps.Mounts, schedules: deps.Schedules, browsers: deps.Browser, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
+	s := &Session{store: c.Store, mounts: deps.Mounts, schedules: deps.Schedules, browsers: deps.Browser, loaded: deps.Loaded, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
 	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
-		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Standby: c.Standby})
+		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Standby: c.Standby})
 	if c.Standby {
 		return s, nil
 	}
@@ -143,6 +151,7 @@ func (s *Session) Close() {
 	s.stop()
 	s.done.Wait()
 	s.mounts.Close()
+	s.loaded.Close()
 }
 
 // Initialize fills an empty, open store with what every server begins with and

@@ -320,6 +320,8 @@ func operationBit(op engine.Operation) Capability {
 		return Patch
 	case engine.Scan:
 		return Scan
+	case engine.Recover:
+		return Recover
 	}
 	return 0
 }

@@ -14,7 +14,7 @@ type Param struct {
 	Value json.RawMessage
 	Type  engine.Type // as which the handler reads it; Any: as it stands
 	Same  []string    // further names of the same parameter
-	// Paging marks "after" and "limit" of a list. They grant nothing, so only a rule that names them applies.
+	// Paging marks "after" and "limit" of a list, and "read_snapshot_id". They grant nothing, so only a rule that names them applies.
 	Paging bool
 	Zero   bool // Value is the field's word for 0; see engine.Field.Zero
 }

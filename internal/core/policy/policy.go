@@ -47,8 +47,7 @@ type Rule struct {
 // Capability is a set of capabilities.
 type Capability uint16
 
-// The capabilities. Recover is accepted and reported, though no operation asks
-// for it yet. Subscribe is asked for by ACL.Subscribes.
+// The capabilities. ACL.Recovers checks Recover, and ACL.Subscribes checks Subscribe.
 const (
 	Create Capability = 1 << iota
 	Read

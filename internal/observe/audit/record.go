@@ -15,6 +15,8 @@ type Exchange struct {
 	Request Request
 	// DataOmitted means that the body and the query had too many values for a request without a token.
 	DataOmitted bool
+	// SnapshotID names the loaded snapshot that the request reads or recovers from, and SourcePath the source of a copy.
+	SnapshotID, SourcePath string
 
 	shared   []rendering // until release
 	deferred bool        // the request's record is written with the answer's
@@ -50,7 +52,7 @@ type Auth struct {
 // Request is what was asked.
 type Request struct {
 	ID, ClientID            string
-	Operation               string // create, read, update, delete, list or patch
+	Operation               string // create, read, update, delete, list, patch or recover
 	Path                    string // below /v1/ and the namespace
 	NamespaceID             string
 	NamespacePath           string
@@ -138,7 +140,7 @@ func (x *Exchange) render(by *recorder) []byte {
 	if x.Auth != nil {
 		o.auth("auth", x.Auth)
 	}
-	o.request(&x.Request, x.DataOmitted)
+	o.request(x)
 	*buf = o.b
 	x.shared = append(x.shared, rendering{by, buf})
 	return o.b
@@ -289,7 +291,8 @@ func (o *object) auth(name string, a *Auth) {
 	o.close()
 }
 
-func (o *object) request(q *Request, dataOmitted bool) {
+func (o *object) request(x *Exchange) {
+	q := &x.Request
 	o.key("request")
 	o.open()
 	o.text("id", q.ID)
@@ -308,7 +311,9 @@ func (o *object) request(q *Request, dataOmitted bool) {
 	o.close()
 	o.text("path", q.Path)
 	o.requestData(q)
-	o.yes("data_omitted", dataOmitted)
+	o.yes("data_omitted", x.DataOmitted)
+	o.text("snapshot_id", x.SnapshotID)
+	o.text("recover_source_path", x.SourcePath)
 	o.text("remote_address", q.RemoteAddress)
 	o.number("remote_port", int64(q.RemotePort))
 	o.text("client_certificate_serial_number", q.CertificateSerialNumber)

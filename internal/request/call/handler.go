@@ -12,5 +12,8 @@ type Handler func(ctx context.Context, c *Call, req *engine.Request) (*engine.Re
 // Handle adapts a Handler, or a function of the same form for Exists, to an engine.Route. It works in the server's own
 // mounts alone: only there does the gateway set engine.Request.Server.
 func Handle[T any](h func(context.Context, *Call, *engine.Request) (T, error)) func(context.Context, *engine.Request) (T, error) {
-	return func(ctx context.Context, req *engine.Request) (T, error) { return h(ctx, req.Server.(*Call), req) }
+	return func(ctx context.Context, req *engine.Request) (T, error) { return h(ctx, Of(req), req) }
 }
+
+// Of returns the call of a request to one of the server's own mounts.
+func Of(req *engine.Request) *Call { return req.Server.(*Call) }

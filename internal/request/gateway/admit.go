@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -14,6 +15,7 @@ type admission struct {
 	places   *places
 	limits   *rateLimits       // nil: requests are not counted
 	listings *storage.Listings // of all mounts
+	snapshot *loaded.Slot
 }
 
 // admit finds who asks for what and whether they may. It only reads.
@@ -51,6 +53,8 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 		return v, err
 	}
 	switch {
+	case v.Mount == nil && req.Snapshot.ID != "":
+		return v, engine.Invalidf("nothing is mounted at %q. If the mount was moved, use its current path. If it was disabled, enable one of the same type at the same path", v.path)
 	case v.Mount == nil:
 		return v, engine.Errorf(engine.NotFound, "no handler for route %q: nothing is mounted there. Check the path and the namespace", v.path)
 	case v.route == nil:
@@ -61,6 +65,9 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	}
 	if v.handler = v.route.Handler(v.engReq.Operation); v.handler == nil {
 		return v, engine.ErrUnsupported
+	}
+	if req.Snapshot.ID != "" {
+		return v, snapshotVisit{v, a.snapshot}.admit()
 	}
 	if v.unwrapsByCubbyhole() {
 		v.handler = unwrapCaller(&v.Call)
@@ -155,13 +162,19 @@ var ErrForbidden error = &engine.Error{Kind: engine.Denied, Text: "1 error occur
 // authorize checks the request against the caller's policies. A route that is open to every token
 // needs no grant, but parameter rules apply to it too.
 func (v *visit) authorize() error {
-	if v.route == nil || !v.route.Public && !v.route.Self {
-		return v.checkPolicies()
+	open := v.route != nil && (v.route.Public || v.route.Self)
+	switch snapshot := v.req.Snapshot.ID != ""; {
+	case snapshot && open:
+		return UnsupportedInSnapshot
+	case snapshot:
+		return snapshotVisit{visit: v}.checkAccess()
+	case !open:
+		return v.checkPolicies(v.engReq.Operation)
 	}
 	if !v.route.Self || v.ACL == nil {
 		return nil
 	}
-	v.CheckPolicies = v.checkPolicies
+	v.CheckPolicies = func() error { return v.checkPolicies(v.engReq.Operation) }
 	for _, path := range []string{v.path, v.canonical()} {
 		if v.ACL.ForbidsParameters(v.engReq.Operation, v.Prefix+path, v.parameters) {
 			v.decided = true
@@ -171,16 +184,17 @@ func (v *visit) authorize() error {
 	return nil
 }
 
-// checkPolicies returns an error unless the caller's policies grant the request.
-func (v *visit) checkPolicies() error {
-	d := v.ACL.Decide(v.engReq.Operation, v.Prefix+v.path, v.parameters)
+// checkPolicies returns an error unless the caller's policies grant op on the request's path.
+func (v *visit) checkPolicies(op engine.Operation) error {
+	d := v.ACL.Decide(op, v.Prefix+v.path, v.parameters)
 	if path := v.Prefix + v.canonical(); d.Allowed && path != v.Prefix+v.path {
 		asked := d
-		d = v.ACL.Decide(v.engReq.Operation, path, v.parameters)
+		d = v.ACL.Decide(op, path, v.parameters)
 		d.Sudo = d.Sudo && asked.Sudo
 		d.MinWrappingTTL = max(d.MinWrappingTTL, asked.MinWrappingTTL)
 	}
 	v.decided, v.allowed = true, d.Allowed && (v.route == nil || !v.route.Sudo || d.Sudo)
+	v.sudo = d.Sudo
 	if !v.allowed {
 		return ErrForbidden
 	}

@@ -70,7 +70,10 @@ func (v *visit) exchange() *audit.Exchange {
 	if v.engReq != nil {
 		op = v.engReq.Operation // create and update told apart
 	}
-	x := &audit.Exchange{Request: audit.Request{
+	if q.recovers() {
+		op = engine.Recover
+	}
+	x := &audit.Exchange{SnapshotID: q.Snapshot.ID, SourcePath: q.Snapshot.SourcePath, Request: audit.Request{
 		ID: q.ID, Operation: string(op), Path: v.path, NamespaceID: v.Namespace, NamespacePath: v.Here.Path, ClientToken: q.Token,
 		Headers: q.Header, Body: q.Body, Query: v.query(), WrapTTL: q.WrapTTL,
 	}}

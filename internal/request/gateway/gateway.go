@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/events"
+	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -38,6 +39,7 @@ type Config struct {
 	Factors         *mfa.Guard        // of logins; shared with who changes their enforcement
 	LockoutDefaults lockout.Defaults  // where a mount says nothing else
 	Events          *events.Bus       // nil: nobody is told what handlers emit
+	Snapshot        *loaded.Slot      // for requests that name a loaded snapshot
 
 	// Standby is set on a node that does not lead. The gateway then answers reads from
 	// this node's state. It answers everything else with storage.ErrNotLeader, before
@@ -69,7 +71,7 @@ func New(c Config) *Gateway {
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}
 	g.lender = &lender{revoker: c.Leases, logger: c.Logger}
-	g.admission = &admission{places: g.places, listings: storage.NewListings(listingsKept)}
+	g.admission = &admission{places: g.places, listings: storage.NewListings(listingsKept), snapshot: c.Snapshot}
 	if c.Quotas != nil {
 		counter := &leaseCounter{store: c.Store, quotas: c.Quotas, meter: g.meter}
 		c.Root.Tokens.CountBy(counter)
@@ -121,6 +123,9 @@ func recoverPanic(logger hclog.Logger, req *Request, err *error) {
 
 // once makes one attempt to serve req.
 func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Response, error) {
+	if g.standby && req.Snapshot.ID != "" { // only the active node has it
+		return nil, storage.ErrNotLeader
+	}
 	v, err := g.admission.admit(ctx, req)
 	rec.last = v
 	if g.standby && err == nil && !v.local() {
@@ -222,6 +227,9 @@ func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 	out := &Response{Empty: resp == nil, Auth: v.Auth, MountType: v.Mount.Entry.Type, LeaseID: v.LeaseID, Route: v.route, settled: v.Settled}
 	if resp != nil {
 		out.Response = *resp
+	}
+	if v.req.recovers() {
+		out.Route = nil // it describes the response to a write
 	}
 	if err := g.lender.lend(ctx, v, out); err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func (v *visit) parameters() map[string]policy.Param {
 	add := func(name string, value json.RawMessage) {
 		if !declaredOnly || slices.ContainsFunc(fields, func(f engine.Field) bool { return f.Name == name }) {
 			p := typedParameter(fields, name, value)
-			p.Paging = v.req.Operation.Lists() && (name == "after" || name == "limit")
+			p.Paging = v.req.Operation.Lists() && (name == "after" || name == "limit") || name == "read_snapshot_id" && v.req.Snapshot.ID != ""
 			out[name] = p
 		}
 	}

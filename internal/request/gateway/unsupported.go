@@ -15,12 +15,14 @@ type unsupportedParameter struct {
 	advice     string
 }
 
+const snapshotAdvice = "it belongs in the query, as -snapshot-id sends it"
+
 // unsupportedParameters lists them. TestVaultParameters in internal/server finds those that are missing.
 func unsupportedParameters() []unsupportedParameter {
 	on := func(types ...string) []string { return types }
 	return []unsupportedParameter{
 		{on("token"), []string{"alias_metadata"}, "", "set custom_metadata on the entity alias instead"},
-		{nil, []string{"read_snapshot_id", "recover_snapshot_id"}, "", "restore the snapshot on another server, and read it there"},
+		{nil, []string{"read_snapshot_id", "recover_snapshot_id"}, "", snapshotAdvice},
 		{on("cert"), []string{"lease"}, "", "use token_ttl"},
 		{on("jwt", "oidc"), []string{"distributed_claim_access_token"}, "", "have the provider put the groups into the token"},
 		{on("ldap"), []string{"password_policy"}, "", "config/rotate-root generates a random password"},
@@ -39,6 +41,10 @@ func unsupportedParameters() []unsupportedParameter {
 
 // refuseUnsupported returns an error if the request sets one of unsupportedParameters on a route that does not declare it.
 func refuseUnsupported(v *visit) error {
+	// A secret may have keys of any name, but "vault write PATH recover_snapshot_id=ID" is not meant to replace it.
+	if v.route.FreeForm && len(v.ignored) == 1 && (v.ignored[0] == "recover_snapshot_id" || v.ignored[0] == "read_snapshot_id") {
+		return engine.Invalidf("%s is not supported in the body, and the live data was not touched: %s", v.ignored[0], snapshotAdvice)
+	}
 	if v.route.FreeForm || len(v.ignored) == 0 && len(v.query()) == 0 {
 		return nil
 	}

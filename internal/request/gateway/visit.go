@@ -23,7 +23,7 @@ type visit struct {
 
 	unrecorded bool // refused so early that it is not to be recorded
 
-	decided, allowed bool // what the caller's rules said, once they were asked
+	decided, allowed, sudo bool // what the caller's rules said, once they were asked
 }
 
 // spend counts a use of the caller's token in tx, if its uses are limited.

@@ -70,6 +70,29 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	return nil, roles.put(req.Storage, name, r)
 }
 
+// Recoveries lists what can be read in a loaded snapshot: roles, and no keys or clients.
+func (a *API) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
+}
+
+// recoverRole recovers a role whose key still exists and fits it, as a write demands.
+func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	name := req.Data.String("name")
+	result, err := from.CopyEntry(ctx, roles.folder+name, req, roles.folder+name)
+	if err != nil || !result.Writes() {
+		return result, err
+	}
+	r, err := roles.need(ctx, req.Storage, name)
+	if err != nil {
+		return result, err
+	}
+	k, err := a.use(ctx, req, r.Key)
+	if err != nil {
+		return result, err
+	}
+	return result, fits("ttl", r.TTL, k)
+}
+
 func deleteRole(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(roles.folder + req.Data.String("name"))
 	return nil, nil

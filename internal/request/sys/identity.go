@@ -20,7 +20,7 @@ type identityMount struct {
 
 func newIdentityMount(addr string, factors *mfa.Guard) identityMount {
 	oidc := oidcapi.New(addr)
-	return identityMount{slices.Concat(identityapi.Routes(), oidc.Routes(), mfaapi.New(factors).Routes()), oidc}
+	return identityMount{routes{slices.Concat(identityapi.Routes(), oidc.Routes(), mfaapi.New(factors).Routes()), oidc.Recoveries()}, oidc}
 }
 
 // Expire implements engine.Expirer. What ends by itself is a record, whose key is the item's name; or all below a key that ends in a slash.

@@ -95,3 +95,25 @@ func unbase64(text string) string {
 func deletePolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return nil, c.ACLs.Delete(c.Tx, req.Data.String("name"))
 }
+
+func policyRecoveries() map[string]engine.Recovery {
+	one := engine.Recovery{Recover: recoverPolicy, Copies: true}
+	return map[string]engine.Recovery{"policy": {}, "policy/{name...}": one, "policies/acl": {}, "policies/acl/{name...}": one}
+}
+
+func recoverPolicy(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	c, name := call.Of(req), req.Data.String("name")
+	old, found, err := c.ACLs.Text(ctx, call.Of(from.Request).Tx, from.Data.String("name"))
+	if err != nil || !found {
+		return engine.Recovered{}, cmp.Or(err, engine.ErrNothingToRecover)
+	}
+	live, exists, err := c.ACLs.Text(ctx, c.Tx, name)
+	if err != nil {
+		return engine.Recovered{}, err
+	}
+	result, err := from.Compare(exists, live, old)
+	if err != nil || !result.Writes() {
+		return result, err
+	}
+	return result, c.ACLs.Put(c.Tx, name, old)
+}

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/browser"
 	"github.com/strongroom/strongroom/internal/request/consumer"
+	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/request/mfaapi"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
@@ -41,6 +42,7 @@ type Config struct {
 	Lockouts *lockout.Guard
 	Factors  *mfa.Guard
 	Leases   Leases
+	Loaded   *loaded.Slot
 
 	Consumers *consumer.Registry
 	Schedules *schedule.Scheduler
@@ -62,16 +64,22 @@ func (c *Config) Types() map[string]mount.Type {
 	return map[string]mount.Type{
 		"cubbyhole": {Personal: true, Factory: cubbyhole.Factory},
 		"identity":  {System: true, Factory: func(engine.Env) (engine.Engine, error) { return newIdentityMount(c.APIAddr, c.Factors), nil }},
-		"system":    {System: true, Factory: func(engine.Env) (engine.Engine, error) { return routes(c.system()), nil }},
-		"token":     {System: true, Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return routes(tokenapi.Routes()), nil }},
+		"system":    {System: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{c.system(), policyRecoveries()}, nil }},
+		"token":     {System: true, Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{tokenapi.Routes(), tokenapi.Recoveries()}, nil }},
 	}
 }
 
 // routes is an engine that is only a list of routes.
-type routes []engine.Route
+type routes struct {
+	all        []engine.Route
+	recoveries map[string]engine.Recovery
+}
 
 // Routes implements engine.Engine.
-func (r routes) Routes() []engine.Route { return r }
+func (r routes) Routes() []engine.Route { return r.all }
+
+// Recoveries implements engine.Recoverer.
+func (r routes) Recoveries() map[string]engine.Recovery { return r.recoveries }
 
 // system gives each group of routes what it needs.
 func (c *Config) system() []engine.Route {
@@ -101,6 +109,7 @@ func (c *Config) system() []engine.Route {
 			snapshotRoutes(),
 			scheduleRoutes{c.Schedules}.routes(),
 			exportRoutes(),
+			snapshotLoadRoutes{c.Loaded}.routes(),
 			ceremonyRoutes(),
 			rotateRoutes{c.Node}.routes(),
 			auditRoutes{c.Audit}.routes(),

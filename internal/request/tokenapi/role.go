@@ -1,6 +1,7 @@
 package tokenapi
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -101,4 +102,26 @@ func writeTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*en
 func deleteTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	c.Tokens.DeleteRole(c.Tx, req.Data.String("role_name"))
 	return nil, nil
+}
+
+// Recoveries lists what can be read in a loaded snapshot: roles, and no tokens.
+func Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"roles": {}, "roles/{role_name}": {Recover: recoverTokenRole}}
+}
+
+func recoverTokenRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	c, name := call.Of(req), req.Data.String("role_name")
+	old, err := c.Tokens.Role(ctx, call.Of(from.Request).Tx, name)
+	if old == nil {
+		return engine.Recovered{}, cmp.Or(err, engine.ErrNothingToRecover)
+	}
+	live, err := c.Tokens.Role(ctx, c.Tx, name)
+	if err != nil {
+		return engine.Recovered{}, err
+	}
+	result, err := from.Compare(live != nil, live, old)
+	if err != nil || !result.Writes() {
+		return result, err
+	}
+	return result, c.Tokens.PutRole(c.Tx, name, old)
 }

@@ -28,6 +28,7 @@ type exchange struct {
 	path      string // below /v1/
 	body      []byte
 	forwarded bool
+	snapshot  gateway.SnapshotRef
 }
 
 // requestID is a random UUID. It is no secret, so the runtime's generator is enough, which needs no system call.
@@ -85,7 +86,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.remote(), Peer: x.peer(), WrapTTL: wrapTTL}, nil
+	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.remote(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot}, nil
 }
 
 // reading is what a GET with this query asks for: list=true lists, and scan=true scans.
@@ -134,36 +135,17 @@ func (x *exchange) check() error {
 	if x.namespace, err = namespace.CheckBase(header(x.r, "X-Vault-Namespace")); err != nil {
 		return err
 	}
-	switch {
-	case x.path == "" || len(x.path) > 4096 || !utf8.ValidString(x.path) || strings.ContainsFunc(x.path, func(r rune) bool { return r < ' ' || r == 0x7f }):
+	return checkPath(x.path)
+}
+
+func checkPath(path string) error {
+	if path == "" || len(path) > 4096 || !utf8.ValidString(path) || strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 		return engine.Invalidf("the path must be printable UTF-8 of 1 to 4096 bytes")
 	}
-	for seg := range strings.SplitSeq(strings.TrimSuffix(x.path, "/"), "/") {
+	for seg := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." {
 			return engine.Invalidf("the path holds an empty, \".\" or \"..\" segment")
 		}
 	}
-	if name := snapshotSelector(x.r); name != "" {
-		return engine.Invalidf("%s is not supported, and the live data was not touched: restore the snapshot on another server, and read it there", name)
-	}
 	return nil
-}
-
-// snapshotSelector returns the parameter or header with which r asks for the data of a loaded snapshot; "" if there is none.
-func snapshotSelector(r *http.Request) string {
-	for _, name := range []string{"X-Vault-Recover-Snapshot-Id", "X-Vault-Recover-Source-Path"} {
-		if header(r, name) != "" {
-			return name
-		}
-	}
-	if r.URL.RawQuery == "" {
-		return ""
-	}
-	query := r.URL.Query()
-	for _, name := range []string{"read_snapshot_id", "recover_snapshot_id"} {
-		if strings.Join(query[name], "") != "" {
-			return name
-		}
-	}
-	return ""
 }

@@ -160,7 +160,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 		h.respondError(w, x.id, engine.Errorf(engine.Precondition, "missing 'X-Vault-Request' header: this listener wants it to be \"true\""))
 		return
 	}
-	if err := x.check(); err != nil {
+	if err := cmp.Or(x.check(), h.checkSnapshotRef(x)); err != nil {
 		h.respondError(w, x.id, err)
 		return
 	}
@@ -349,6 +349,8 @@ func (h *Handler) stream(x *exchange) func(*exchange) {
 		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.save) }
 	case (x.path == snapshotPath || x.path == snapshotForcePath) && isWrite(x.r.Method):
 		return h.restoreSnapshot
+	case x.path == snapshotLoadPath && isWrite(x.r.Method):
+		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.load) }
 	case x.path == snapshotImportPath && isWrite(x.r.Method):
 		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.take) }
 	case x.path == exportPath && isWrite(x.r.Method):

@@ -1,0 +1,37 @@
+package approle
+
+import (
+	"context"
+
+	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// Recoveries implements engine.Recoverer.
+func (m *Method) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"role": {}, "role/{role_name}": {Recover: m.recoverRole}}
+}
+
+// recoverRole recovers a role's settings, and never a secret ID. A live role keeps its role ID and its secret IDs.
+// A deleted one gets its role ID back, and a new UID: its old secret IDs may still be stored, and must stay revoked.
+func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	old, live, err := m.roles.LoadBoth(ctx, req, from)
+	if err != nil {
+		return engine.Recovered{}, err
+	}
+	r := *old
+	r.UID, r.OldKey = uuid.NewString(), ""
+	if live != nil {
+		r.UID, r.RoleID, r.OldKey, r.LocalSecretIDs = live.UID, live.RoleID, live.OldKey, live.LocalSecretIDs
+	}
+	result, err := from.Compare(live != nil, live, &r)
+	if err != nil || !result.Writes() {
+		return result, err
+	}
+	if live == nil && r.BindSecretID {
+		result.Warnings = []string{"The role has its old role ID, but no secret IDs: generate new ones."}
+	}
+	_, err = m.saveRole(ctx, req, live, &r)
+	return result, err
+}

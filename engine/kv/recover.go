@@ -1,0 +1,150 @@
+package kv
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// historyBudget bounds the bytes of earlier versions that one recover writes. The rest of a batch is for the record and its authors.
+const historyBudget = storage.MaxBatch - 2*maxData
+
+// Recoveries implements engine.Recoverer.
+func (plain) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"{path...}": {Recover: recoverPlain, Copies: true}}
+}
+
+// Recoveries implements engine.Recoverer. A read of a path without data/ gets the same advice as a live one.
+func (versioned) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{
+		"data/{path...}": {Recover: recoverData, Copies: true, Fields: []string{"version", "options"}},
+		"config":         {}, "metadata/{path...}": {}, "subkeys/{path...}": {}, "{path...}": {},
+	}
+}
+
+func recoverPlain(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	path := req.Data.String("path")
+	if err := checkPath(path); err != nil {
+		return engine.Recovered{}, err
+	}
+	result, err := from.CopyEntry(ctx, secretPrefix+from.Data.String("path"), req, secretPrefix+path)
+	if result.Writes() {
+		req.Emit(engine.Event{Type: "kv-v1/write", Path: req.Path, DataPath: req.Path, Subject: req.Path, Modified: true})
+	}
+	return result, err
+}
+
+// recoverData recovers a version 2 secret. It never removes or renumbers a live version.
+func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (none engine.Recovered, err error) {
+	if err := checkPath(req.Data.String("path")); err != nil {
+		return none, err
+	}
+	old, err := open(ctx, from.Request)
+	if err != nil {
+		return none, err
+	}
+	n, oldVersion, data, err := old.recoverable(ctx, req)
+	if err != nil {
+		return none, err
+	}
+	s, err := open(ctx, req)
+	if err != nil {
+		return none, err
+	}
+	c, err := loadConfig(ctx, req.Storage)
+	if err != nil {
+		return none, err
+	}
+	current, has := s.version(s.current)
+	pinned := req.Data.Int("version") > 0
+	same, _ := s.version(n)
+	refill := pinned && !from.Copy && same.destroyed && same.created == oldVersion.created
+	result, err := from.Compare(has && current.readable(time.Now().UnixNano()) && !refill, json.RawMessage(s.data), json.RawMessage(data))
+	if result.Version = s.current; err != nil || !result.Writes() {
+		return result, err
+	}
+	// The stock client cannot send options.cas with a recover. Where there is no secret, no write can be lost without it.
+	c.CASRequired = c.CASRequired && s.found
+	if err := checkAndSet(req, c, &s.record); err != nil {
+		return none, err
+	}
+	switch {
+	case refill:
+		return s.refill(ctx, req, n, data)
+	case !s.found && !pinned && !from.Copy: // a copy gets no history: reading the source does not show deleted versions
+		return s.restoreHistory(ctx, req, &old)
+	case has:
+		result.Outcome = engine.Updated
+	}
+	// The next ordinary write removes the versions beyond max_versions.
+	v := s.addKeeping(c, data, min(uint64(s.history.len())+1, mostVersions))
+	tell(req, "data-write", req.Path, &s)
+	result.Version = s.current
+	return result, s.attribute(ctx, req, "recover", v.created, createdBy)
+}
+
+// recoverable returns the version that req asks for, and its data. s is a secret in a snapshot.
+func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, version, []byte, error) {
+	n, v, err := s.pick(req)
+	switch {
+	case !s.found:
+		return 0, v, nil, engine.ErrNothingToRecover
+	case err != nil:
+		return 0, v, nil, engine.Invalidf("nothing to recover: the snapshot does not have that version. Read the secret's metadata in the snapshot")
+	case !v.readable(time.Now().UnixNano()):
+		return 0, v, nil, engine.Invalidf("nothing to recover: version %d is deleted or destroyed in the snapshot too. Name another version, or load an earlier snapshot", n)
+	}
+	data, err := s.load(ctx, n)
+	return n, v, data, err
+}
+
+// refill gives the destroyed version n its data back, for clients that ask for it by number.
+func (s *secret) refill(ctx context.Context, req *engine.Request, n uint64, data []byte) (engine.Recovered, error) {
+	v, _ := s.version(n)
+	s.set(n, version{created: v.created})
+	if n == s.current {
+		s.data = data
+	} else {
+		s.view.Put(s.versionKey(n), data)
+	}
+	now := time.Now().UnixNano()
+	s.save(now)
+	tell(req, "undelete", req.Path, s)
+	return engine.Recovered{Outcome: engine.Updated, Version: n}, s.attribute(ctx, req, "recover", now, updatedBy)
+}
+
+// restoreHistory makes s, which does not exist, the secret old with its versions, settings and authors.
+// It leaves out the oldest versions if they do not fit into one commit.
+func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *secret) (engine.Recovered, error) {
+	result := engine.Recovered{Outcome: engine.Created, Version: old.current}
+	by, err := old.loadAuthors(ctx)
+	if err != nil {
+		return result, err
+	}
+	s.record, s.found = old.record, true
+	for n, size := old.current-1, 0; n >= old.first(); n-- {
+		if v, _ := old.version(n); v.destroyed {
+			continue
+		}
+		data, err := old.load(ctx, n)
+		if err != nil {
+			return result, err
+		}
+		const mountPrefix = 64 // bytes, at most
+		if size += mountPrefix + len(s.versionKey(n)) + len(data) + storage.BatchOverhead; size > historyBudget {
+			s.history = s.history[(n+1-old.first())*entrySize:]
+			result.Warnings = []string{fmt.Sprintf("Versions up to %d were left out, because the history is too large for one write. You can still read them in the snapshot.", n)}
+			break
+		}
+		s.view.Put(s.versionKey(n), data)
+	}
+	now := time.Now().UnixNano()
+	s.view.Put(authorsPrefix+s.path, by.encode())
+	s.save(now)
+	tell(req, "data-write", req.Path, s)
+	return result, s.attribute(ctx, req, "recover", now, updatedBy)
+}

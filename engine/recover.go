@@ -1,0 +1,103 @@
+package engine
+
+import (
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+)
+
+// Recover is the capability, and the operation in the audit log, of a write that takes its value from a loaded snapshot.
+// The handler sees it as Create or Update.
+const Recover Operation = "recover"
+
+// Recoverer is implemented by an engine whose data can be read in a loaded snapshot, and recovered from it (ADR 34).
+type Recoverer interface {
+	// Recoveries lists, by Route.Path, the routes that may be read and listed in a snapshot.
+	// Their handlers must have no effect, and issue no credentials.
+	Recoveries() map[string]Recovery
+}
+
+// Recovery describes how a route is recovered. With the zero value it can only be read.
+type Recovery struct {
+	// Recover writes to req.Storage what the source has. Like a Handler, it may run more than once.
+	Recover func(ctx context.Context, req *Request, from Source) (Recovered, error)
+	Copies  bool     // the source may be another path of the route
+	Fields  []string // those of the route's fields that the body may have
+}
+
+// Source is what a recover reads: a request for the source path, whose Storage is the snapshot.
+type Source struct {
+	*Request
+	Copy         bool // the path differs from the target's
+	KeepExisting bool // a live value is not replaced
+}
+
+// Recovered is the result of a recover.
+type Recovered struct {
+	Outcome  Outcome  `json:"outcome"`
+	Version  uint64   `json:"version,omitempty"` // of a KV 2 secret: the live version that has the value
+	Warnings []string `json:"-"`
+}
+
+// Outcome says what a recover did.
+type Outcome string
+
+// The outcomes.
+const (
+	Created   Outcome = "created"
+	Updated   Outcome = "updated"
+	Unchanged Outcome = "unchanged" // the live value equals the snapshot's
+	Skipped   Outcome = "skipped"   // because of Source.KeepExisting
+)
+
+// Writes reports whether the live data changes.
+func (r Recovered) Writes() bool { return r.Outcome == Created || r.Outcome == Updated }
+
+// ErrNothingToRecover: the snapshot has no value at the path. The command line matches the words before the colon.
+var ErrNothingToRecover = Invalidf("nothing to recover: the snapshot has no value at this path. List the folder in the snapshot, or load an earlier one")
+
+// Compare returns the result of replacing live with old, by their JSON forms. live is ignored unless it exists.
+func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
+	if !exists {
+		return Recovered{Outcome: Created}, nil
+	}
+	a, err := json.Marshal(live)
+	if err != nil {
+		return Recovered{}, err
+	}
+	b, err := json.Marshal(old)
+	switch {
+	case subtle.ConstantTimeCompare(a, b) == 1:
+		return Recovered{Outcome: Unchanged}, err
+	case s.KeepExisting:
+		return Recovered{Outcome: Skipped}, err
+	}
+	return Recovered{Outcome: Updated}, err
+}
+
+// CopyEntry recovers a record that stands alone: it writes the snapshot's entry at sourceKey to key.
+func (s Source) CopyEntry(ctx context.Context, sourceKey string, req *Request, key string) (Recovered, error) {
+	old, err := s.Storage.Get(ctx, sourceKey)
+	if err != nil {
+		return Recovered{}, err
+	}
+	if !old.Exists() {
+		return Recovered{}, ErrNothingToRecover
+	}
+	live, err := req.Storage.Get(ctx, key)
+	if err != nil {
+		return Recovered{}, err
+	}
+	result, err := s.Compare(live.Exists(), live.Value, old.Value)
+	if result.Writes() {
+		req.Storage.Put(key, old.Value)
+	}
+	return result, err
+}
+
+// RecoverEntry is the Recovery of records that stand alone, in folder, under the name that the path parameter param has.
+func RecoverEntry(folder, param string) Recovery {
+	return Recovery{Recover: func(ctx context.Context, req *Request, from Source) (Recovered, error) {
+		return from.CopyEntry(ctx, folder+from.Data.String(param), req, folder+req.Data.String(param))
+	}}
+}

@@ -1,0 +1,27 @@
+package ssh
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Recoveries implements engine.Recoverer.
+func (*backend) Recoveries() map[string]engine.Recovery {
+	return map[string]engine.Recovery{"roles": {}, "roles/{role}": {Recover: recoverRole}}
+}
+
+// recoverRole recovers a role. As after a write, one that signs keys leaves config/zeroaddress.
+func recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	name := req.Data.String("role")
+	result, err := from.CopyEntry(ctx, rolePrefix+name, req, rolePrefix+name)
+	if err != nil || !result.Writes() {
+		return result, err
+	}
+	var r roleListed
+	if _, err := storage.GetJSON(ctx, req.Storage, rolePrefix+name, &r); err != nil || r.Type == typeOTP {
+		return result, err
+	}
+	return result, forgetZeroAddress(ctx, req.Storage, name)
+}

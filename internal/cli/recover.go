@@ -1,0 +1,188 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"net/http"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+const recoverHelp = `
+Recovers a KV secret, a policy or a role from a snapshot that "{program} operator raft snapshot load" has loaded.
+The rest of the live data stays as it is. It needs the capability recover.
+
+    $ {cmd} -snapshot-id=ID secret/app
+    $ {cmd} -snapshot-id=ID -from=secret/app secret/app-old
+    $ {cmd} -snapshot-id=ID sys/policies/acl/app
+    $ {cmd} -snapshot-id=ID -recursive -dry-run secret/team
+
+In KV version 2 the value becomes a new version, and a secret that is gone returns with its history. The path may
+have data/ after the mount. Anywhere else the live value is replaced.
+
+-recursive recovers what is missing in a folder. Live values stay, unless you add -overwrite.`
+
+// recoverOptions are the flags of recover.
+type recoverOptions struct {
+	snapshotID, mount, from      string
+	version, cas                 int
+	recursive, overwrite, dryRun bool
+}
+
+func recoverCommand() *command {
+	return &command{
+		name: "recover", synopsis: "Recover a secret, policy or role from a loaded snapshot",
+		usage: "[options] -snapshot-id=ID PATH", min: 1, max: 1, output: formatted,
+		help: recoverHelp,
+		setup: func(f *flag.FlagSet) action {
+			var o recoverOptions
+			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
+			f.StringVar(&o.from, "from", "", "Recover a copy of this `path`, which is on the same mount.")
+			mountFlag(f, &o.mount)
+			f.IntVar(&o.version, "version", 0, "KV version 2: the version in the snapshot. The default is its current one. A version that was destroyed since gets its data back in place.")
+			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret has this version.")
+			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
+			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
+			f.BoolVar(&o.dryRun, "dry-run", false, "Print what would be recovered, and write nothing.")
+			return request(o.run).action()
+		},
+	}
+}
+
+func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) error {
+	switch {
+	case o.snapshotID == "":
+		return usagef("-snapshot-id is missing: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
+	case c.given("from") && cleanPath(o.from) == "" && o.mount == "":
+		return usagef("-from is empty: name the path to copy, or leave it out")
+	case o.version < 0:
+		return usagef("Invalid version %d: versions are whole numbers from 1", o.version)
+	case o.recursive && c.given("version", "cas"):
+		return usagef("-version and -cas apply to one secret: leave out -recursive")
+	}
+	target, err := o.resolve(ctx, c, client, c.args[0])
+	source := target
+	if err == nil && c.given("from") {
+		source, err = o.resolve(ctx, c, client, o.from)
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.options.policy:
+		c.println(o.policy(source, target))
+		return nil
+	case o.recursive:
+		return o.recoverFolder(ctx, c, client, source, target)
+	case target.key == "" || strings.HasSuffix(c.args[0], "/"):
+		return usagef("%s is a folder: add -recursive", c.args[0])
+	}
+	path := target.path("data")
+	secret, err := o.send(ctx, client, source, target)
+	if err != nil {
+		return apiError("Error recovering "+path, err)
+	}
+	if !c.isTable() || secret.WrapInfo != nil {
+		return c.printSecret(secret)
+	}
+	switch {
+	case secret.Data["outcome"] == "unchanged":
+		c.success("Nothing to do: %s has the snapshot's value", path)
+	case o.dryRun:
+		c.printf("Dry run: %s would be %s", path, secret.Data["outcome"])
+	case secret.Data["version"] != nil:
+		c.success("Data recovered to: %s (version %v)", path, secret.Data["version"])
+	default:
+		c.success("Data recovered to: %s", path)
+	}
+	c.warnings(secret.Warnings)
+	return nil
+}
+
+// resolve splits arg at its mount. Without -mount, a KV version 2 path may be in the form of the API or of "vault kv".
+func (o *recoverOptions) resolve(ctx context.Context, c *call, client *api.Client, arg string) (kvTarget, error) {
+	target, err := resolveKV(ctx, c, client, o.mount, arg)
+	if o.mount == "" && isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // such as a disabled mount: the recover gets a better error
+		return kvTarget{key: cleanPath(arg)}, nil
+	}
+	if section, key, _ := strings.Cut(target.key, "/"); target.v2 && o.mount == "" && (section == "data" || section == "metadata") {
+		target.key = key
+	}
+	return target, err
+}
+
+// send recovers one path. The client library's Recover cannot send a body.
+func (o *recoverOptions) send(ctx context.Context, client *api.Client, source, target kvTarget) (*api.Secret, error) {
+	req := client.NewRequest(http.MethodPut, "/v1/"+target.path("data"))
+	req.Params.Set("recover_snapshot_id", o.snapshotID)
+	if source != target {
+		req.Headers.Set(api.RecoverSourcePathHeaderName, source.path("data"))
+	}
+	body := map[string]any{}
+	if o.dryRun {
+		body["dry_run"] = true
+	}
+	if o.recursive && !o.overwrite {
+		body["keep_existing"] = true
+	}
+	if o.version > 0 {
+		body["version"] = o.version
+	}
+	if o.cas >= 0 {
+		body["options"] = map[string]int{"cas": o.cas}
+	}
+	if err := req.SetJSONBody(body); err != nil {
+		return nil, err
+	}
+	//lint:ignore SA1019 no other method sends both a query and a body
+	resp, err := client.RawRequestWithContext(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	secret, err := api.ParseSecret(resp.Body)
+	return cmp.Or(secret, &api.Secret{}), err
+}
+
+// policy returns the rules that the command needs, for -output-policy. The client library does not know the capability recover.
+func (o *recoverOptions) policy(source, target kvTarget) string {
+	below := ""
+	if o.recursive {
+		below = "/*"
+	}
+	rules := []policyRule{{target.path("data") + below, []string{"recover"}}}
+	if source != target {
+		rules = []policyRule{{target.path("data") + below, []string{"create", "update", "recover"}}, {source.path("data") + below, []string{"read", "recover"}}}
+	}
+	if last := &rules[len(rules)-1]; o.recursive && source.v2 {
+		rules = append(rules, policyRule{source.path("metadata") + below, []string{"list", "recover"}})
+	} else if o.recursive {
+		last.capabilities = append(last.capabilities, "list")
+	}
+	texts := make([]string, len(rules))
+	for i, rule := range rules {
+		texts[i] = rule.String()
+	}
+	return strings.Join(texts, "\n")
+}
+
+// snapshotID is the flag -snapshot-id of a command that reads. If it is empty, the command reads the live data.
+type snapshotID string
+
+func (id *snapshotID) declare(f *flag.FlagSet) {
+	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot with this `ID`. This also needs the capability recover.")
+}
+
+// addTo returns query, which may be nil, with the parameter that names the snapshot.
+func (id snapshotID) addTo(query map[string][]string, c *call, path string) map[string][]string {
+	if id == "" {
+		return query
+	}
+	alsoNeeds(c, path, "recover")
+	if query == nil {
+		query = map[string][]string{}
+	}
+	query["read_snapshot_id"] = append(query["read_snapshot_id"], string(id))
+	return query
+}

@@ -1,0 +1,19 @@
+package policy
+
+import "github.com/strongroom/strongroom/engine"
+
+// Recovers reports whether the rule that decides op on path has the capability recover, and whether it constrains parameters.
+func (a *ACL) Recovers(op engine.Operation, path string) (granted, constrained bool) {
+	if a == nil || a.root {
+		return a != nil, false
+	}
+	c := a.find(path, op.Lists())
+	if c == nil || c.Capabilities&(Deny|Recover) != Recover {
+		return false, false
+	}
+	if a.limit == nil {
+		return true, c.checks
+	}
+	granted, constrained = a.limit.Recovers(op, path)
+	return granted, constrained || c.checks
+}

@@ -1,0 +1,107 @@
+package gateway
+
+import (
+	"context"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// recovers reports whether the request is a recover.
+func (r *Request) recovers() bool { return r.Snapshot.ID != "" && r.Operation == engine.Update }
+
+// copies reports whether v recovers from another path than its own.
+func (v snapshotVisit) copies() bool {
+	return v.req.Snapshot.SourcePath != "" && v.req.Snapshot.SourcePath != v.req.Path
+}
+
+// recoverFields are what the body of every recover may have.
+func recoverFields() []engine.Field {
+	return []engine.Field{{Name: "dry_run", Type: engine.Bool}, {Name: "keep_existing", Type: engine.Bool}}
+}
+
+// checkAccess returns an error unless the caller's policies grant the request.
+//
+// A read or list needs its own capability and recover. A recover in place needs only recover, as in Vault.
+// A copy chooses what is written, so it also needs the capability of a write.
+func (v snapshotVisit) checkAccess() error {
+	op := v.engReq.Operation
+	if v.req.recovers() && !v.copies() {
+		op = engine.Recover
+	}
+	v.decided = true
+	for _, path := range []string{v.path, v.canonical()} {
+		granted, constrained := v.ACL.Recovers(op, v.Prefix+path)
+		if !granted {
+			return ErrForbidden
+		}
+		if constrained && v.req.recovers() {
+			return errConstrained
+		}
+	}
+	return v.checkPolicies(op)
+}
+
+// errConstrained: a recover has no parameters to which the constraints could be applied, so it would bypass them.
+var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, which a recover would bypass. "+
+	"Read the value from the snapshot, and write it")
+
+// recoverSource returns the path on the mount from which v recovers, and its parameters. It authorizes the source of a copy.
+func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request, error) {
+	if !v.copies() {
+		return v.engReq, nil
+	}
+	if !recovery.Copies {
+		return nil, engine.Invalidf("a role can only be recovered under its own name. For a copy, read it from the snapshot and write it")
+	}
+	here, path := v.Tree.Resolve(v.req.Namespace, v.req.Snapshot.SourcePath)
+	source := visit{Call: v.Call, req: &Request{Operation: engine.Read, Snapshot: SnapshotRef{ID: v.req.Snapshot.ID}}, path: path}
+	source.Mount = nil
+	rest, params := match(&source)
+	if here != v.Here || source.Mount != v.Mount || source.route != v.route {
+		return nil, engine.Invalidf("the source must be a path of the same kind on the mount %s. For a copy elsewhere, read it from the snapshot and write it", v.Mount.Entry.Path)
+	}
+	source.engReq = &engine.Request{Operation: engine.Read, Path: rest}
+	if err := source.decode(params); err != nil {
+		return nil, err
+	}
+	// The source is checked as an unwrapped recover that needs read: a copy must not bypass mandatory wrapping or a constraint on version.
+	source.req.Operation, source.req.Snapshot.SourcePath, source.Wrap.TTL = engine.Update, path, 0
+	err := snapshotVisit{visit: &source}.checkAccess()
+	v.allowed, v.sudo = err == nil, v.sudo && source.sudo
+	return source.engReq, err
+}
+
+// admitRecover checks the body and the source of a recover, and sets its handler.
+func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
+	v.ignored = nil // checked below
+	options, others, err := engine.Decode(recoverFields(), v.req.Body, nil, nil)
+	if err != nil {
+		return err
+	}
+	for _, name := range others {
+		if !slices.Contains(recovery.Fields, name) {
+			return engine.Invalidf("a recover takes its values from the snapshot: remove %.40q from the request; the live data was not touched", name)
+		}
+	}
+	source, err := v.recoverSource(recovery)
+	if err != nil {
+		return err
+	}
+	v.handler = func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+		old, err := v.inSnapshot(ctx, source.Path, source.Data)
+		if err != nil {
+			return nil, err
+		}
+		if options.Bool("dry_run") { // in a transaction that is never committed
+			dry := *v.visit
+			dry.Tx = storage.Begin(v.Tx.Store())
+			req = prepare(&dry, req.Path)
+			req.Data = v.engReq.Data
+		}
+		result, err := recovery.Recover(ctx, req, engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")})
+		return &engine.Response{Data: result, Warnings: result.Warnings}, err
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+package gateway
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// SnapshotRef names a loaded snapshot. A read or list with one is served from the snapshot, and a write is a recover (ADR 34).
+type SnapshotRef struct {
+	ID         string // "": the request is about the live data
+	SourcePath string // of a recover, in the same form as Request.Path; "": the request's own path
+}
+
+// UnsupportedInSnapshot is the error for a request that names a snapshot on a path that does not support it.
+var UnsupportedInSnapshot = engine.Invalidf("snapshots are not supported for this path and operation, and the live data was not touched. " +
+	"They cover KV secrets, cubbyholes, ACL policies and roles; for anything else, restore the snapshot on another server")
+
+// snapshotVisit is an attempt at a request that names a snapshot.
+type snapshotVisit struct {
+	*visit
+	slot *loaded.Slot
+}
+
+// admit takes a request that names a snapshot and has passed the caller's policies. It replaces the handler of the live data.
+func (v snapshotVisit) admit() error {
+	var recovery engine.Recovery
+	supported := false
+	if r, ok := v.Mount.Engine.(engine.Recoverer); ok {
+		recovery, supported = r.Recoveries()[v.route.Path]
+	}
+	switch op := v.req.Operation; {
+	case supported && op.Reads():
+		read := v.handler
+		v.handler = func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+			old, err := v.inSnapshot(ctx, req.Path, req.Data)
+			if err != nil {
+				return nil, err
+			}
+			return read(ctx, old)
+		}
+		return nil
+	case op == engine.Update && recovery.Recover != nil:
+		return v.admitRecover(recovery)
+	case op == engine.Update && supported && v.Mount.Entry.Type == "kv":
+		return engine.Invalidf("a KV version 2 secret is recovered at %sdata/PATH, with its metadata; the live data was not touched", v.Mount.Entry.Path)
+	}
+	return UnsupportedInSnapshot
+}
+
+// inSnapshot returns a request to v's mount whose storage is the snapshot. It has nothing with which a handler could act on live data.
+func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.Data) (*engine.Request, error) {
+	snapshot, err := v.slot.Open(v.req.Snapshot.ID)
+	if err != nil {
+		return nil, err
+	}
+	prefix, err := v.snapshotPrefix(ctx, snapshot)
+	if err != nil {
+		return nil, err
+	}
+	old := visit{Call: call.Call{Tx: storage.Begin(loaded.Subtree(snapshot, prefix, v.Mount.Prefix)), Place: v.Place, Namespace: v.Namespace, Mount: v.Mount, Token: v.Token}}
+	req := &engine.Request{Operation: engine.Read, Path: path, Data: data, Mount: v.Mount.Mount, Namespace: v.Namespace, Storage: old.slice()}
+	if v.req.Operation.Lists() {
+		req.Operation = v.req.Operation
+	}
+	if v.system() {
+		req.Server = &old.Call
+	}
+	return req, nil
+}
+
+// snapshotPrefix returns where the snapshot keeps the data of v's mount. A mount is known by its UUID, so it may have been moved since.
+func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Store) (string, error) {
+	if found, err := hasKeys(ctx, snapshot, v.Mount.Prefix); err != nil || found {
+		return v.Mount.Prefix, err
+	}
+	tx := storage.Begin(snapshot)
+	tree, err := namespace.Load(ctx, tx)
+	if err != nil {
+		return "", err
+	}
+	ns := tree.ByPath(v.Here.Path)
+	if ns == nil {
+		return "", engine.Invalidf("the snapshot has no namespace %s: load a later one", v.Here.Path)
+	}
+	table, err := mount.Load(ctx, tx, ns.ID)
+	if err != nil {
+		return "", err
+	}
+	if slices.ContainsFunc(table.Entries, func(e mount.Entry) bool { return e.UUID == v.Mount.Entry.UUID }) {
+		return v.Mount.Prefix, nil // it was empty
+	}
+	old, ok := table.Find(v.Mount.Entry.Path)
+	if !ok {
+		return "", engine.Invalidf("the snapshot has no mount at %s. To reach a mount that was disabled, enable one at the path that it had", v.Mount.Entry.Path)
+	}
+	// Policies for today's mount were not written for its predecessor, whose owner may have been someone else.
+	// Neither may the administrator of a new namespace grant access to the old one of that name.
+	if !v.sudo || tree.ByID(v.Home.Here.ID) == nil {
+		return "", engine.Errorf(engine.Denied, "permission denied: %s was another mount when the snapshot was taken. "+
+			"Its data needs the capability sudo on this path, and a token of a namespace that existed then", v.Mount.Entry.Path)
+	}
+	if v.system() {
+		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
+	}
+	return mount.DataPrefix(old.UUID), v.checkPredecessor(ctx, old)
+}
+
+// checkPredecessor returns an error unless v's mount can stand in for old, which had the same path in the snapshot.
+func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) error {
+	live := v.Tx.Store()
+	stored, err := hasKeys(ctx, live, mount.DataPrefix(old.UUID)) // in any namespace
+	if err != nil {
+		return err
+	}
+	disabled, err := mount.Disabled(ctx, live, old.UUID)
+	switch now := v.Mount.Entry; {
+	case err != nil:
+		return err
+	case v.Routing.Has(old.UUID) || stored && !disabled:
+		return engine.Invalidf("the mount that the snapshot has at %s was moved: use its current path", old.Path)
+	case old.Type != now.Type:
+		return engine.Invalidf("%s has the type %s in the snapshot: enable a mount of that type there", old.Path, old.Type)
+	case old.Options["version"] == "2" && now.Options["version"] != "2":
+		return engine.Invalidf(`%s is KV version 2 in the snapshot: run "vault kv enable-versioning %[1]s" first`, old.Path)
+	}
+	return nil
+}
+
+func hasKeys(ctx context.Context, s storage.Store, prefix string) (bool, error) {
+	for _, err := range s.Keys(ctx, prefix, "") {
+		return err == nil, err
+	}
+	return false, nil
+}

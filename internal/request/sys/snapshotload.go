@@ -1,0 +1,62 @@
+package sys
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/request/loaded"
+)
+
+// snapshotLoadRoutes serve sys/storage/raft/snapshot-load
+// (https://developer.hashicorp.com/vault/api-docs/system/storage/raftsnapshotload). httpapi serves the upload, which is a stream.
+type snapshotLoadRoutes struct{ slot *loaded.Slot }
+
+func (s snapshotLoadRoutes) routes() []engine.Route {
+	return []engine.Route{
+		{Path: "storage/raft/snapshot-load", Help: "Load a snapshot beside the live data, or list the loaded one.", External: true,
+			Answers: engine.Answers{engine.Update: loaded.Status{}, engine.List: engine.Keys{}}, Write: notStreamed, List: s.list},
+		{Path: "storage/raft/snapshot-load/{snapshot_id}", Help: "Read the status of a loaded snapshot, or unload it.", External: true,
+			Fields:  []engine.Field{{Name: "snapshot_id", Help: "ID that the load returned."}, {Name: "force", Type: engine.Bool, Help: "Accepted for compatibility: an unload always succeeds."}},
+			Answers: engine.Answers{engine.Read: loaded.Status{}, engine.Delete: engine.Nothing{}}, Read: s.read, Delete: s.unload},
+		{Path: "storage/raft/snapshot-auto/snapshot-load/{name}", Help: "Load a snapshot from a schedule's storage beside the live data.", External: true,
+			Fields:  []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}, {Name: "url", Required: true, Help: "URL of the snapshot, as the schedule lists it."}},
+			Answers: engine.Answers{engine.Update: loaded.Status{}}, Write: call.Handle(s.fetch)},
+	}
+}
+
+// fetchWait is how long a request waits for a download. It is well below the timeouts of clients and proxies.
+const fetchWait = 20 * time.Second
+
+func (s snapshotLoadRoutes) fetch(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	plan, err := requestedPlan(ctx, c, req)
+	if err != nil {
+		return nil, err
+	}
+	url := req.Data.String("url")
+	status, err := s.slot.Fetch(ctx, url, fetchWait, func(ctx context.Context) (io.ReadCloser, error) { return plan.OpenSnapshot(ctx, url) })
+	return &engine.Response{Data: status}, err
+}
+
+func (s snapshotLoadRoutes) list(context.Context, *engine.Request) (*engine.Response, error) {
+	status, ok := s.slot.Status()
+	if !ok {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: engine.Keys{Keys: []string{status.ID}}}, nil
+}
+
+func (s snapshotLoadRoutes) read(_ context.Context, req *engine.Request) (*engine.Response, error) {
+	status, ok := s.slot.Status()
+	if !ok || status.ID != req.Data.String("snapshot_id") {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: status}, nil
+}
+
+func (s snapshotLoadRoutes) unload(_ context.Context, req *engine.Request) (*engine.Response, error) {
+	s.slot.Unload(req.Data.String("snapshot_id"))
+	return nil, nil
+}

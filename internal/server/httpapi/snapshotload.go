@@ -1,0 +1,78 @@
+package httpapi
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/request/gateway"
+)
+
+const snapshotLoadPath = "sys/storage/raft/snapshot-load"
+
+// load loads the snapshot in the body beside the live data.
+func (s *snapshots) load(x *exchange, session node.Session) error {
+	if err := authorize(x, session); err != nil {
+		return err
+	}
+	status, err := session.LoadSnapshot(x.r.Body)
+	if err != nil {
+		return err
+	}
+	s.respond(x.w, x.id, &gateway.Response{Response: engine.Response{Data: status}, MountType: "system"})
+	return nil
+}
+
+// checkSnapshotRef sets x.snapshot. It refuses a snapshot on the paths that the gateway does not serve; the gateway checks its own.
+func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
+	if x.snapshot, err = snapshotRef(x.r); err != nil || x.snapshot.ID == "" {
+		return err
+	}
+	if h.local[x.path] != nil || h.opened(x) != nil || h.stream(x) != nil || x.path == "sys/seal" {
+		return gateway.UnsupportedInSnapshot
+	}
+	return nil
+}
+
+// snapshotRef returns the loaded snapshot that r names. Whatever is unclear is an error: r would be served from the live data.
+func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
+	recovers, sources := r.Header["X-Vault-Recover-Snapshot-Id"], r.Header["X-Vault-Recover-Source-Path"]
+	var reads []string
+	if r.URL.RawQuery != "" {
+		query, err := url.ParseQuery(r.URL.RawQuery)
+		if err != nil && strings.Contains(r.URL.RawQuery, "snapshot") {
+			return ref, engine.Invalidf("the query is malformed, and the live data was not touched: %v", err)
+		}
+		reads, recovers = query["read_snapshot_id"], slices.Concat(recovers, query["recover_snapshot_id"])
+	}
+	if len(reads)+len(recovers)+len(sources) == 0 {
+		return ref, nil
+	}
+	// Generated clients send an empty recover_snapshot_id with every write. Without a body it is a recover whose ID is missing.
+	missing := len(recovers) > 0 && isWrite(r.Method) && r.ContentLength == 0
+	reads, recovers, sources = distinct(reads), distinct(recovers), distinct(sources)
+	switch {
+	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
+		return ref, engine.Invalidf("the request names several snapshots or source paths, and the live data was not touched: name one")
+	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
+		return ref, engine.Invalidf("a snapshot is not supported with this method, and the live data was not touched: read and list with read_snapshot_id, and write with recover_snapshot_id")
+	case len(recovers) == 0 && (missing || len(sources) > 0):
+		return ref, engine.Invalidf("recover_snapshot_id is missing, and the live data was not touched: give the ID of a loaded snapshot")
+	}
+	ref = gateway.SnapshotRef{ID: strings.Join(append(reads, recovers...), ""), SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/")}
+	if len(ref.ID) > 64 {
+		return ref, engine.Invalidf("the snapshot ID is too long: it is the snapshot_id that the load returned")
+	}
+	if len(sources) > 0 {
+		err = checkPath(ref.SourcePath)
+	}
+	return ref, err
+}
+
+// distinct returns the values that are not empty, each once.
+func distinct(values []string) []string {
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(values))), func(s string) bool { return s == "" })
+}
