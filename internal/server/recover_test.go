@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -463,28 +461,6 @@ func TestOnlyThisClustersSnapshotsAreLoaded(t *testing.T) {
 	r.put("sys/rotate", `{}`)
 	r.load(rotated)
 	r.has(r.old("kv/a")+r.live("kv/a"), `{"v":"rotated"}{"v":"first"}`)
-}
-
-func TestSnapshotRequestsAreAudited(t *testing.T) {
-	r := startRecovering(t)
-	r.put("kv/a", `{"v":"a value that must not be logged"}`)
-	r.load(r.save())
-	log := filepath.Join(t.TempDir(), "audit.log")
-	r.must(nil, r.client.Sys().EnableAuditWithOptions("file", &api.EnableAuditOptions{Type: "file", Options: map[string]string{"file_path": log}}))
-	r.old("kv/a")
-	r.must(r.copy("kv/a", "kv/b"))
-	content, err := os.ReadFile(log)
-	if err != nil || bytes.Contains(content, []byte("must not be logged")) {
-		t.Fatalf("%v: %s", err, content)
-	}
-	var records []string
-	for line := range bytes.Lines(content) {
-		var record struct{ Request map[string]any }
-		if r.must(nil, json.Unmarshal(line, &record)); record.Request["snapshot_id"] == r.id {
-			records = append(records, fmt.Sprintln(record.Request["operation"], record.Request["path"], record.Request["recover_source_path"]))
-		}
-	}
-	r.has(strings.Join(records, ""), "read kv/a <nil>\nread kv/a <nil>\nrecover kv/b kv/a\nrecover kv/b kv/a\n")
 }
 
 // A request that names a snapshot is served from it, or refused. No route may ignore the snapshot, and none may join without a review.

@@ -2,6 +2,7 @@ package sys
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
@@ -32,6 +33,9 @@ const fetchWait = 20 * time.Second
 
 func (s snapshotLoadRoutes) fetch(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	plan, err := requestedPlan(ctx, c, req)
+	if errors.Is(err, engine.ErrNotFound) {
+		err = engine.Invalidf("there is no schedule %q: list them at sys/storage/raft/snapshot-auto/config", req.Data.String("name"))
+	}
 	if err != nil {
 		return nil, err
 	}
