@@ -24,7 +24,7 @@ func snapshotGroup() *command {
 	return &command{
 		name: "snapshot", synopsis: "Save, restore and look at snapshots",
 		help: "A snapshot holds all data of a cluster, encrypted as it is stored.",
-		sub:  []*command{snapshotInspectCommand(), snapshotListCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotVerifyCommand()},
+		sub:  []*command{snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
 	}
 }
 

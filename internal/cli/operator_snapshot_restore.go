@@ -121,8 +121,8 @@ func stepsAfterRestore(status *sealStatus) string {
 	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. Then use that cluster's tokens.\n\n    vault operator unseal", sealed, where, keys)
 }
 
-// uploadSnapshot streams the snapshot to the server, without a timeout and without retries. It returns the server's warnings.
-func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) ([]string, error) {
+// postSnapshot streams the snapshot to the server, without a timeout and without retries. complete reports whether all of it was sent.
+func postSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) (resp *api.Response, complete bool, err error) {
 	body := &uploadBody{from: source.file, progress: newProgress(c.IO, "Uploading", source.size, !source.downloaded)}
 	if !source.seekable {
 		body.from = &pipe{from: source.file}
@@ -134,10 +134,16 @@ func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path strin
 	req := client.NewRequest(http.MethodPost, "/v1/"+path)
 	req.Body = body
 	//lint:ignore SA1019 the client's own restore drops the warnings, and cannot follow a redirect
-	resp, err := client.RawRequestWithContext(ctx, req)
+	resp, err = client.RawRequestWithContext(ctx, req)
 	body.progress.stop()
+	return resp, body.complete.Load(), err
+}
+
+// uploadSnapshot sends the snapshot to be restored, and returns the server's warnings.
+func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) ([]string, error) {
+	resp, complete, err := postSnapshot(ctx, c, client, path, source)
 	if err != nil {
-		return nil, uploadError(err, body.complete.Load())
+		return nil, uploadError(err, complete)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode >= http.StatusMultipleChoices {

@@ -220,7 +220,7 @@ func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v.isLoginOrRenewal() {
+	if isLoginOrRenewal(v) {
 		v.Tx.MarkRoutine()
 	}
 	announce(g.bus, v.Tx, v.Here, v.Mount, v.engReq)

@@ -48,7 +48,7 @@ func (v *visit) local() bool {
 }
 
 // isLoginOrRenewal reports whether the handler has served a step of a login, or has issued or renewed a token.
-func (v *visit) isLoginOrRenewal() bool {
+func isLoginOrRenewal(v *visit) bool {
 	return v.Auth != nil || v.route.Public && strings.HasPrefix(v.Mount.Entry.Path, "auth/")
 }
 

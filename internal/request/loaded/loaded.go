@@ -44,7 +44,8 @@ type Status struct {
 	CreatedAt string `json:"created_at" help:"When it was loaded."`
 	ExpiresAt string `json:"expires_at" help:"When it will be unloaded."`
 	TakenAt   string `json:"taken_at,omitempty" help:"When the snapshot was taken."`
-	URL       string `json:"url,omitempty" help:"Where it was loaded from, if from a schedule."`
+	Schedule  string `json:"auto_config_name,omitempty" help:"The schedule from whose storage it was loaded."`
+	URL       string `json:"url,omitempty"`
 	Error     string `json:"error,omitempty"`
 }
 
@@ -73,7 +74,7 @@ func NewSlot(c Config, logger hclog.Logger) *Slot { return &Slot{config: c, logg
 
 // Load reads a whole snapshot from r. After an error nothing is loaded.
 func (s *Slot) Load(r io.Reader) (Status, error) {
-	e, err := s.reserve("")
+	e, err := s.reserve("", "")
 	if err != nil {
 		return Status{}, err
 	}
@@ -81,8 +82,8 @@ func (s *Slot) Load(r io.Reader) (Status, error) {
 }
 
 // Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, it returns the status Loading.
-func (s *Slot) Fetch(ctx context.Context, url string, wait time.Duration, open func(context.Context) (io.ReadCloser, error)) (Status, error) {
-	e, err := s.reserve(url)
+func (s *Slot) Fetch(ctx context.Context, schedule, url string, wait time.Duration, open func(context.Context) (io.ReadCloser, error)) (Status, error) {
+	e, err := s.reserve(schedule, url)
 	if err != nil {
 		return Status{}, err
 	}
@@ -104,7 +105,7 @@ func (s *Slot) Fetch(ctx context.Context, url string, wait time.Duration, open f
 }
 
 // reserve puts a new entry into the slot. It replaces only one that has failed.
-func (s *Slot) reserve(url string) (*entry, error) {
+func (s *Slot) reserve(schedule, url string) (*entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -119,7 +120,7 @@ func (s *Slot) reserve(url string) (*entry, error) {
 		return nil, err
 	}
 	id, now := uuid.NewString(), time.Now().UTC()
-	e := &entry{table: t, status: Status{ID: id, Status: Loading, URL: url, CreatedAt: now.Format(time.RFC3339), ExpiresAt: now.Add(lifetime).Format(time.RFC3339)}}
+	e := &entry{table: t, status: Status{ID: id, Status: Loading, Schedule: schedule, URL: url, CreatedAt: now.Format(time.RFC3339), ExpiresAt: now.Add(lifetime).Format(time.RFC3339)}}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.expiry = time.AfterFunc(lifetime, func() { s.Unload(id) })
 	s.current = e

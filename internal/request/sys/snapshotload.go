@@ -40,7 +40,7 @@ func (s snapshotLoadRoutes) fetch(ctx context.Context, c *call.Call, req *engine
 		return nil, err
 	}
 	url := req.Data.String("url")
-	status, err := s.slot.Fetch(ctx, url, fetchWait, func(ctx context.Context) (io.ReadCloser, error) { return plan.OpenSnapshot(ctx, url) })
+	status, err := s.slot.Fetch(ctx, req.Data.String("name"), url, fetchWait, func(ctx context.Context) (io.ReadCloser, error) { return plan.OpenSnapshot(ctx, url) })
 	return &engine.Response{Data: status}, err
 }
 

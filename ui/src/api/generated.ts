@@ -558,6 +558,22 @@ export interface components {
             destroyed: boolean;
             version: number;
         };
+        LoadedStatus: {
+            /** @description The schedule from whose storage it was loaded. */
+            auto_config_name?: string;
+            cluster_id: string;
+            /** @description When it was loaded. */
+            created_at: string;
+            error?: string;
+            /** @description When it will be unloaded. */
+            expires_at: string;
+            snapshot_id: string;
+            /** @enum {string} */
+            status: "loading" | "ready" | "error";
+            /** @description When the snapshot was taken. */
+            taken_at?: string;
+            url?: string;
+        };
         MFAConstraint: {
             any: components["schemas"]["MFAMethod"][];
         };
@@ -1949,6 +1965,12 @@ export interface components {
             };
             "sys/storage/raft/snapshot-auto/summary": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysBackupSummary"];
+            };
+            "sys/storage/raft/snapshot-load": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Keys"];
+            };
+            "sys/storage/raft/snapshot-load/{snapshot_id}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LoadedStatus"];
             };
             "sys/version-history": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["NamedSysInstalledVersion"];
@@ -6458,6 +6480,14 @@ export interface components {
                 answers: null;
                 takes: Record<string, never>;
             };
+            "sys/storage/raft/snapshot-auto/snapshot-load/{name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["LoadedStatus"];
+                };
+                takes: {
+                    url: string;
+                };
+            };
             "sys/storage/raft/snapshot-force": {
                 answers: components["schemas"]["SysRestored"] | null;
                 takes: Record<string, never>;
@@ -6473,6 +6503,12 @@ export interface components {
                     namespace?: string;
                     unwrapped_key?: string;
                 };
+            };
+            "sys/storage/raft/snapshot-load": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["LoadedStatus"];
+                };
+                takes: Record<string, never>;
             };
             "sys/tools/hash": {
                 answers: components["schemas"]["Envelope"] & {
@@ -6998,6 +7034,7 @@ export type KvSecret = components['schemas']['KvSecret'];
 export type KvSettings = components['schemas']['KvSettings'];
 export type KvSubkeys = components['schemas']['KvSubkeys'];
 export type KvWritten = components['schemas']['KvWritten'];
+export type LoadedStatus = components['schemas']['LoadedStatus'];
 export type MfaConstraint = components['schemas']['MFAConstraint'];
 export type MfaMethod = components['schemas']['MFAMethod'];
 export type MfaRequirement = components['schemas']['MFARequirement'];

@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+)
+
+const snapshotLoadPath = "sys/storage/raft/snapshot-load"
+
+const snapshotLoadHelp = `
+Loads a snapshot of this cluster beside the live data, and prints its snapshot_id. Pass that to -snapshot-id of
+read, list, kv get, kv list and recover.
+
+    $ {cmd} backup.snap
+    $ {cmd} -at="2h ago" s3://backups/vault
+    $ {cmd} -auto-snapshot-config=offsite -url=s3://backups/vault/NAME.snap
+
+A bucket is read as by 'snapshot restore'. With -auto-snapshot-config, the server downloads the snapshot with that
+schedule's credentials: the newest one, or the one that -url names.
+
+One snapshot can be loaded at a time. It stays for 72 hours, or until the active node changes or is sealed.`
+
+func snapshotLoadCommand() *command {
+	return &command{
+		name: "load", synopsis: "Load a snapshot beside the live data, to recover single paths",
+		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
+		help: snapshotLoadHelp,
+		setup: func(f *flag.FlagSet) action {
+			schedule := f.String("auto-snapshot-config", "", "Load from the storage of the schedule with this `name`.")
+			url := f.String("url", "", "With -auto-snapshot-config, the snapshot's `URL`, as sys/storage/raft/snapshot-auto/snapshots/NAME lists it.")
+			selection := declareSelection(f)
+			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+				var status *api.Secret
+				switch {
+				case (*schedule == "") == (len(c.args) == 0):
+					return usagef("Name either a snapshot, or a schedule with -auto-snapshot-config")
+				case *schedule == "" && c.given("url"):
+					return usagef("-url needs -auto-snapshot-config. Without a schedule, pass the URL as the argument")
+				case *schedule != "" && c.given("at", "cluster-id"):
+					return usagef("-at and -cluster-id choose below s3://BUCKET/PREFIX. With -auto-snapshot-config, name the snapshot with -url")
+				case *schedule != "":
+					status, err = loadScheduled(ctx, c, client, *schedule, *url)
+				case c.options.curl || c.options.policy:
+					return describeRestore(ctx, c, client, snapshotLoadPath, selection)
+				default:
+					status, err = loadSnapshot(ctx, c, client, selection)
+				}
+				if err != nil {
+					return apiError("Error loading the snapshot", err)
+				}
+				return c.printSecret(status)
+			}).action()
+		},
+	}
+}
+
+func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *snapshotSelection) (*api.Secret, error) {
+	source, err := openSnapshot(ctx, c, selection)
+	if err != nil {
+		return nil, err
+	}
+	defer source.Close()
+	resp, _, err := postSnapshot(ctx, c, client, snapshotLoadPath, source)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("the server responded with %s. Use the address of the active node", resp.Status)
+	}
+	return api.ParseSecret(resp.Body)
+}
+
+// loadScheduled has the server load url from a schedule's storage, and waits until it is ready.
+func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, url string) (status *api.Secret, err error) {
+	const auto = "sys/storage/raft/snapshot-auto/"
+	alsoNeeds(c, snapshotLoadPath+"/*", "read")
+	if url == "" {
+		alsoNeeds(c, auto+"snapshot-load/"+schedule, "update")
+		if status, err = client.Logical().ReadWithContext(ctx, auto+"status/"+schedule); err != nil {
+			return nil, err
+		}
+		if status != nil {
+			url, _ = status.Data["last_snapshot_url"].(string)
+		}
+		if url == "" {
+			return nil, fmt.Errorf("there is no schedule %q that has taken a snapshot. Check its name, or name a snapshot with -url", schedule)
+		}
+	}
+	status, err = client.Logical().WriteWithContext(ctx, auto+"snapshot-load/"+schedule, map[string]any{"url": url})
+	for err == nil && status != nil && status.Data["status"] == "loading" {
+		time.Sleep(time.Second)
+		status, err = client.Logical().ReadWithContext(ctx, fmt.Sprint(snapshotLoadPath, "/", status.Data["snapshot_id"]))
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case status == nil:
+		return nil, fmt.Errorf("it was unloaded, or the active node changed: load it again")
+	case status.Data["status"] == "error":
+		return nil, fmt.Errorf("%v", status.Data["error"])
+	}
+	return status, nil
+}
+
+func snapshotUnloadCommand() *command {
+	return &command{
+		name: "unload", synopsis: "Unload a loaded snapshot",
+		usage: "[options] ID", min: 1, max: 1, output: formatted,
+		help: `
+Removes a loaded snapshot from the server. It also succeeds if that snapshot is not loaded.
+"{program} list sys/storage/raft/snapshot-load" prints the ID.`,
+		setup: func(f *flag.FlagSet) action {
+			f.Bool("force", false, "Accepted for compatibility: an unload always succeeds.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				if cleanPath(c.args[0]) == "" {
+					return usagef("The ID is empty: \"vault list %s\" prints it", snapshotLoadPath)
+				}
+				if _, err := client.Sys().RaftUnloadSnapshotWithContext(ctx, c.args[0]); err != nil {
+					return apiError("Error unloading the snapshot", err)
+				}
+				c.success("Unloaded the snapshot (if it was loaded): %s", c.args[0])
+				return nil
+			}).action()
+		},
+	}
+}
