@@ -146,6 +146,16 @@ func TestChurn(t *testing.T) {
 	}
 }
 
+func TestBackup(t *testing.T) {
+	var out, log bytes.Buffer
+	if err := run(t.Context(), options{dir: t.TempDir(), folder: 320, backup: true, conns: 4, length: time.Millisecond, log: &log}, &out); err != nil {
+		t.Fatalf("%v\n%s", err, &log)
+	}
+	if !strings.Contains(out.String(), "a write has its receipt after") || strings.Count(out.String(), "\n| KV v2 ") != 2 {
+		t.Errorf("\n%s", &out)
+	}
+}
+
 func TestReadAnswer(t *testing.T) {
 	for _, tc := range []struct{ answer, err string }{
 		{"HTTP/1.1 200 OK\r\nA: b\r\nContent-Length: 2\r\n\r\n{}", ""},

@@ -6,6 +6,7 @@
 //	go run ./test/bench -writes    what a write costs on one node and on three, and where the time goes; a minute
 //	go run ./test/bench -growth N  what requests cost with N secrets, beside a tenth as much data
 //	go run ./test/bench -idle      what servers take that nobody asks; three minutes
+//	go run ./test/bench -backup    how soon a write is in a bucket, and what on_change costs requests; five minutes
 //	go run ./test/bench -json      the same as JSON
 //	go run ./test/bench -leases N  start and memory, empty and with N leases and N/10 secrets
 //	go run ./test/bench -certificates N  OCSP and lists, with N certificates and N/10 revocations
@@ -39,6 +40,7 @@ type options struct {
 	elide  bool   // audit devices record only the number of keys in a list
 	idle   bool   // what servers take at rest, instead of requests
 	writes bool   // only what writes cost
+	backup bool   // only snapshots after changes
 	only   string // part of a workload's name; "": all
 	leases int    // for the figures at scale; 0: none
 	churn  int    // tokens made and revoked, for what that leaves; 0: none
@@ -65,6 +67,7 @@ func main() {
 	flag.IntVar(&o.growth, "growth", 0, "measure what requests cost with so many secrets and leases, beside a tenth as much (1000000 take some minutes)")
 	flag.BoolVar(&o.idle, "idle", false, "measure the CPU time of servers that nobody asks anything, instead of requests (three minutes)")
 	flag.BoolVar(&o.writes, "writes", false, "measure only the CPU time of writes, on one node and on three (a minute)")
+	flag.BoolVar(&o.backup, "backup", false, "measure only how soon a write is in a bucket, and what on_change costs requests (five minutes)")
 	flag.IntVar(&o.patience, "patience", 0, "with -idle, the performance_multiplier of the servers")
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
 	flag.IntVar(&o.conns, "connections", 0, "with -costs, -writes or -growth, the `number` of clients (default 64)")
@@ -127,6 +130,8 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		rep.Churn, err = b.measureChurn(ctx)
 	case o.growth > 0:
 		rep.Growth, err = b.measureGrowth(ctx)
+	case o.backup:
+		rep.Backups, err = b.measureBackups(ctx)
 	case o.idle:
 		rep.Idle, err = b.measureIdle(ctx)
 	case o.writes:

@@ -35,6 +35,7 @@ type report struct {
 	Layers []layer   `json:"layers,omitempty"`
 
 	Revoked *revoked `json:"revoked,omitempty"`
+	Backups *backups `json:"backups,omitempty"`
 }
 
 // raftRow sets the server's KV writes beside what Raft, its log and the state can do at most.
@@ -55,6 +56,9 @@ func (r report) markdown(w io.Writer) {
 		return
 	case r.Revoked != nil:
 		r.revoked(w)
+		return
+	case r.Backups != nil:
+		r.backups(w)
 		return
 	case len(r.Churn) > 0:
 		r.churn(w)
