@@ -20,10 +20,10 @@ func TestVaultRestore(t *testing.T) {
 	}
 	testBehaviours(t, vault, []behaviour{
 		{name: "HCL", set: with(bucket, "server.standalone.config=ui = true", "server.restore.at=2026-01-02T03:04:05+01:00", "server.restore.clusterId=ab-12"), file: configFile, want: map[string]string{
-			hcl: "ui = true\n\nrestore \"aws-s3\" {\n  at = \"2026-01-02T03:04:05+01:00\"\n  cluster_id = \"ab-12\"\n  url = \"s3://backups/prod\"\n}\ndisable_mlock = true",
+			hcl: "ui = true\n\nrestore \"aws-s3\" {\n  at = \"2026-01-02T03:04:05+01:00\"\n  cluster_id = \"ab-12\"\n  nodes = 1\n  url = \"s3://backups/prod\"\n}\ndisable_mlock = true",
 		}},
-		{name: "JSON", set: with(bucket, `server.standalone.config=\{\}`), file: configFile, want: map[string]string{
-			hcl: `{"disable_mlock":true,"restore":{"aws-s3":{"url":"s3://backups/prod"}}}`,
+		{name: "JSON", set: with(bucket, "server.ha.enabled=true", "server.ha.replicas=5", `server.ha.config=\{\}`), file: configFile, want: map[string]string{
+			hcl: `{"disable_mlock":true,"restore":{"aws-s3":{"nodes":5,"url":"s3://backups/prod"}}}`,
 		}},
 		{name: "a second block in HCL", set: with(bucket, `server.standalone.config=restore "aws-s3" \{\}`), file: configFile, fails: "has its own restore block"},
 		{name: "a second block in JSON", set: with(bucket, `server.standalone.config=\{"restore": \{\}\}`), file: configFile, fails: `has its own "restore"`},

@@ -2,11 +2,14 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/s3test"
 )
 
 // TestGitOps runs the commands of examples/gitops on an empty cluster. It is not parallel, because TestPods builds the
@@ -62,6 +65,8 @@ func TestGitOps(t *testing.T) {
 	p.kubectl(t, "patch", "secret", "longhorn-r2", "-n", "vault", "-p", `{"stringData": {"AWS_ACCESS_KEY_ID": "rotated"}}`)
 	p.awaitBucketKey(t, "rotated")
 
+	t.Run("restore", func(t *testing.T) { testSelfRestore(t, p, login.Auth.Token) })
+
 	// Deleting everything at once removes the access, and no data.
 	p.kubectl(t, "delete", "-f", "examples/gitops/manifests/platform-login.yaml", "-f", "examples/gitops/manifests/access.yaml", "--timeout=2m")
 	var policies, secret struct{ Data map[string]any }
@@ -70,6 +75,31 @@ func TestGitOps(t *testing.T) {
 	if got, _ := json.Marshal(policies.Data["keys"]); string(got) != `["default","platform","root"]` || secret.Data["data"] == nil {
 		t.Errorf("after the deletion, the policies are %s, and the secret is %v", got, secret.Data)
 	}
+}
+
+// testSelfRestore deletes the servers with their volumes. The same values must then restore them without anybody's help,
+// although they also have initialize blocks.
+func testSelfRestore(t *testing.T, p *pods, token string) {
+	s3 := s3test.SeaweedFS(t)
+	p.connectBucket(t, s3)
+	p.callServer(t, token, http.MethodPost, "sys/storage/raft/snapshot-auto/config/r2", fmt.Sprintf(`{"storage_type": "aws-s3", "interval": "1h", "on_change": "1s",
+		"aws_s3_endpoint": %q, "aws_s3_bucket": %q, "path_prefix": "gitops", "aws_access_key_id": %q, "aws_secret_access_key": %q}`,
+		bucketEndpoint, s3.Bucket, s3.AccessKeyID, s3.SecretAccessKey), nil)
+	p.callServer(t, token, http.MethodPost, "secret/data/not-in-git", `{"data": {"value": "kept"}}`, nil)
+	p.awaitBackup(t, token, "r2")
+
+	p.helm(t, "uninstall", "vault", "-n", "vault", "--wait")
+	p.kubectl(t, "delete", "persistentvolumeclaim", "--all", "-n", "vault", "--timeout=2m")
+	p.kubectl(t, "create", "secret", "generic", "vault-backup", "-n", "vault",
+		"--from-literal=AWS_ACCESS_KEY_ID="+s3.AccessKeyID, "--from-literal=AWS_SECRET_ACCESS_KEY="+s3.SecretAccessKey)
+	p.helm(t, "install", "vault", "./charts/vault", "-n", "vault", "-f", "examples/gitops/values/vault.yaml",
+		"--set", "server.restore.url="+s3.URL("gitops")+",server.restore.secretName=vault-backup,server.restore.endpoint="+bucketEndpoint)
+	p.kubectl(t, "wait", "statefulset/vault", "-n", "vault", "--for=jsonpath={.status.readyReplicas}=3", "--timeout=4m")
+	if got, err := p.client(t, "vault-2", token).KVv2("secret").Get(t.Context(), "not-in-git"); err != nil || got.Data["value"] != "kept" {
+		t.Fatalf("after the restore: %v, %v", got, err)
+	}
+	p.kubectl(t, "patch", "secret", "longhorn-r2", "-n", "vault", "-p", `{"stringData": {"AWS_ACCESS_KEY_ID": "restored"}}`)
+	p.awaitBucketKey(t, "restored")
 }
 
 func (p *pods) awaitBucketKey(t *testing.T, want string) {

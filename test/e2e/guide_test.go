@@ -13,24 +13,18 @@ import (
 
 const guidePath = "../../docs/production-guide.md"
 
-// guide is the run of the production guide's text.
+// guide is a run of a page's commands.
 type guide struct {
+	path     string
 	pods     *pods
 	terminal *terminal
 	session  bool        // `kubectl exec … -- /bin/sh` is open
 	fill     [][2]string // what the reader has to fill in
 }
 
-// testGuide types the guide into a terminal, block by block, and checks what each prints.
-func testGuide(t *testing.T, p *pods) {
-	blocks := readGuide(t)
-	g := &guide{pods: p, fill: [][2]string{
-		{"<YOUR_ACCOUNT_ID>", "0123456789abcdef"},
-		{"<name>", secretName},
-		{"<namespace>", secretSpace},
-		{"<role-name>", "longhorn-role"},
-		{"<policy-name>", "longhorn-r2-policy"},
-	}}
+// newGuide opens a terminal in a folder that has the charts, like a checkout.
+func newGuide(t *testing.T, p *pods, path string, fill [][2]string) *guide {
+	g := &guide{path: path, pods: p, fill: fill}
 	var enter []string
 	if p.cluster != nil {
 		enter = p.cluster.Enter() // where port 8200 is free
@@ -38,11 +32,24 @@ func testGuide(t *testing.T, p *pods) {
 	g.terminal = openTerminal(t, t.TempDir(), enter, p.access.Env...)
 	charts, err := filepath.Abs("../../charts")
 	if err == nil {
-		err = os.Symlink(charts, filepath.Join(g.terminal.dir, "charts")) // it is a checkout
+		err = os.Symlink(charts, filepath.Join(g.terminal.dir, "charts"))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	return g
+}
+
+// testGuide types the guide into a terminal, block by block, and checks what each prints.
+func testGuide(t *testing.T, p *pods) {
+	blocks := readGuide(t)
+	g := newGuide(t, p, guidePath, [][2]string{
+		{"<YOUR_ACCOUNT_ID>", "0123456789abcdef"},
+		{"<name>", secretName},
+		{"<namespace>", secretSpace},
+		{"<role-name>", "longhorn-role"},
+		{"<policy-name>", "longhorn-r2-policy"},
+	})
 	expected := expectations()
 	for _, b := range blocks {
 		var e expectation
@@ -90,7 +97,7 @@ func readGuide(t *testing.T) []*block {
 // the cluster is typed again for a while, as a reader would.
 func (g *guide) run(t *testing.T, b *block, e expectation) {
 	t.Helper()
-	where := fmt.Sprintf("%s:%d", guidePath, b.line)
+	where := fmt.Sprintf("%s:%d", g.path, b.line)
 	if g.session && (strings.Contains(b.prose, "`exit`") || strings.HasPrefix(b.first(), "kubectl ") || strings.HasPrefix(b.first(), "helm ")) {
 		g.does(t, "exit")
 		g.session = false
@@ -215,7 +222,7 @@ func (g *guide) substitute(t *testing.T, b *block) string {
 		text = strings.ReplaceAll(text, pair[0], pair[1])
 	}
 	if left := regexp.MustCompile(`<[A-Za-z][A-Za-z0-9_-]*>`).FindString(text); left != "" {
-		t.Fatalf("%s:%d: nothing to fill in for %s", guidePath, b.line, left)
+		t.Fatalf("%s:%d: nothing to fill in for %s", g.path, b.line, left)
 	}
 	return text
 }

@@ -29,7 +29,9 @@ func TestPods(t *testing.T) {
 	t.Parallel()
 	p := newPods(t)
 	if t.Run("Guide", func(t *testing.T) { testGuide(t, p) }) {
-		t.Run("Days", func(t *testing.T) { testDays(t, p) })
+		if t.Run("Days", func(t *testing.T) { testDays(t, p) }) {
+			t.Run("Disaster", func(t *testing.T) { testDisaster(t, p) })
+		}
 	}
 }
 
@@ -43,6 +45,7 @@ type pods struct {
 	access  kubetest.Access
 	cluster *kubetest.Cluster // nil when it is somebody else's
 	version string            // of charts and images
+	images  string            // their folder
 	made    []string          // namespaces
 
 	root   string   // the root token
@@ -60,24 +63,36 @@ func newPods(t *testing.T) *pods {
 // newEmptyPods returns a cluster whose nodes have the images, without the guide's namespaces.
 func newEmptyPods(t *testing.T) *pods {
 	p := &pods{version: chartVersion(t)}
-	command := func(ctx context.Context, args ...string) *exec.Cmd { return p.tool(ctx, "kubectl", args...) }
 	if path := os.Getenv(foreignKubeconfig); path != "" {
 		var err error
 		if p.access, err = kubetest.ForeignAccess(t.Context(), path); err != nil {
 			t.Fatal(err)
 		}
-		p.kube = newKube(t, command)
+		p.kube = newKube(t, p.kubectlCommand)
 		p.borrowed(t)
 		t.Logf("left out, since this cluster's nodes are not ours: importing the images, which they must have: strongroom:%[1]s and strongroom-operator:%[1]s", p.version)
 	} else {
 		images := make(chan string, 1)
 		go func() { images <- buildImages(t, p.version) }()
-		p.cluster = kubetest.NewCluster(t, 3)
-		p.access = p.cluster.Access()
-		p.kube = newKube(t, command)
-		p.imports(t, <-images, "strongroom", "strongroom-operator")
+		p.startCluster(t)
+		p.images = <-images
+		p.importImages(t)
 	}
 	return p
+}
+
+func (p *pods) startCluster(t *testing.T) {
+	p.cluster = kubetest.NewCluster(t, 3)
+	p.access = p.cluster.Access()
+	p.kube = newKube(t, p.kubectlCommand)
+}
+
+func (p *pods) importImages(t *testing.T) {
+	p.imports(t, p.images, "strongroom", "strongroom-operator")
+}
+
+func (p *pods) kubectlCommand(ctx context.Context, args ...string) *exec.Cmd {
+	return p.tool(ctx, "kubectl", args...)
 }
 
 // borrowed sees to it that nothing is left of the test on somebody else's cluster.

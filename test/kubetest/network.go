@@ -90,6 +90,9 @@ func ipIn(enter []string, commands ...string) error {
 	return nil
 }
 
+// HostAddress is this machine's address in the cluster's network. Pods can reach what listens there.
+func (c *Cluster) HostAddress() string { return c.network.slot.machine() }
+
 // Enter is the beginning of a command line, which runs the rest of it in the
 // cluster's own network, where the control plane is: there all ports of
 // 127.0.0.1 are free but 6443.

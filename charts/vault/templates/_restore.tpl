@@ -5,10 +5,10 @@
 {{- if and .Values.server.restore.url (has (include "vault.mode" .) (list "ha" "standalone")) }}true{{ end -}}
 {{- end -}}
 
-{{/* The settings of the block, as JSON. */}}
+{{/* The settings of the block, as JSON. The first server restores only if "nodes" servers are empty. */}}
 {{- define "vault.restore.settings" -}}
 {{- $restore := .Values.server.restore -}}
-{{- $settings := dict "url" $restore.url -}}
+{{- $settings := dict "url" $restore.url "nodes" (max 1 (include "vault.replicas" .)) -}}
 {{- with $restore.at }}{{ $_ := set $settings "at" . }}{{ end -}}
 {{- with $restore.clusterId }}{{ $_ := set $settings "cluster_id" . }}{{ end -}}
 {{- toJson $settings -}}
@@ -17,7 +17,7 @@
 {{- define "vault.restore.hcl" -}}
 restore "aws-s3" {
   {{- range $key, $value := include "vault.restore.settings" . | fromJson }}
-  {{ $key }} = {{ quote $value }}
+  {{ $key }} = {{ kindIs "string" $value | ternary (quote $value) $value }}
   {{- end }}
 }
 {{- end -}}
