@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/test/s3test"
@@ -30,6 +32,9 @@ func TestContract(t *testing.T) {
 			t.Run("probe", func(t *testing.T) { testProbe(t, access, name == "SeaweedFS") })
 			t.Run("snapshots", func(t *testing.T) { testSnapshots(t, access) })
 			t.Run("abort", func(t *testing.T) { testAbort(t, access) })
+			if name == "MinIO" {
+				t.Run("least permissions", func(t *testing.T) { testLeastPermissions(t, access) })
+			}
 		})
 	}
 }
@@ -68,6 +73,27 @@ func testProbe(t *testing.T, access s3test.Access, seaweed bool) {
 		}
 		if !errors.Is(err, test.want) || len(warnings) > 0 || err != nil && strings.Contains(err.Error(), config.AccessKeyID) {
 			t.Errorf("%s: got %v and %q, want %v", name, err, warnings, test.want)
+		}
+	}
+}
+
+// testLeastPermissions uses temporary credentials with the policy that the manual recommends.
+func testLeastPermissions(t *testing.T, access s3test.Access) {
+	for actions, wantWarnings := range map[string]int{`"s3:PutObject","s3:GetObject","s3:DeleteObject"`: 0, `"s3:PutObject","s3:GetObject"`: 1} {
+		policy := `{"Version":"2012-10-17","Statement":[
+{"Effect":"Allow","Action":["s3:ListBucket"],"Resource":["arn:aws:s3:::backups"],"Condition":{"StringLike":{"s3:prefix":["narrow/*"]}}},
+{"Effect":"Allow","Action":[` + actions + `],"Resource":["arn:aws:s3:::backups/narrow/*"]}]}`
+		key := must(must(credentials.NewSTSAssumeRole(access.Endpoint, credentials.STSAssumeRoleOptions{
+			AccessKey: access.AccessKeyID, SecretKey: access.SecretAccessKey, Location: access.Region, Policy: policy,
+		})).GetWithContext(nil))
+		config := access.Config("narrow")
+		config.AccessKeyID, config.SecretAccessKey, config.SessionToken = key.AccessKeyID, key.SecretAccessKey, key.SessionToken
+		if warnings, err := must(bucket.Open(config)).Probe(t.Context()); err != nil || len(warnings) != wantWarnings {
+			t.Errorf("%s: got %q, %v", actions, warnings, err)
+		}
+		config.Prefix = "elsewhere"
+		if _, err := must(bucket.Open(config)).Probe(t.Context()); !errors.Is(err, bucket.ErrPermission) {
+			t.Errorf("another prefix: %v", err)
 		}
 	}
 }
