@@ -26,6 +26,7 @@ const login = "auth/userpass/login/ada"
 type person struct {
 	t      testing.TB
 	s      *activetest.Server
+	store  *activetest.Counting
 	entity string
 	method string
 	secret string // of her app
@@ -35,9 +36,9 @@ type person struct {
 func inBubble(t *testing.T, f func(t *testing.T, p *person)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := activetest.StartMethods(t)
+		s, store := activetest.StartMethods(t)
 		defer func() { s.Session.Close() }()
-		p := &person{t: t, s: s, entity: s.Must("", engine.Update, login, `{"password":"right"}`).Auth.EntityID}
+		p := &person{t: t, s: s, store: store, entity: s.Must("", engine.Update, login, `{"password":"right"}`).Auth.EntityID}
 		p.method = activetest.Data(t, s.Must(s.Root, engine.Update, "identity/mfa/method/totp", `{"issuer":"Strongroom","method_name":"app"}`))["method_id"].(string)
 		p.enrol()
 		p.enforce(`"auth_method_types":"userpass"`)
@@ -304,8 +305,12 @@ func TestSelfEnrolment(t *testing.T) {
 			}
 			p.secret = u.Query().Get("secret")
 		}
+		routine := p.store.Routine.Load()
 		if resp, err := p.validate(id, p.method, p.code(0)); err != nil || resp.Auth == nil {
 			t.Fatalf("%+v, %v", resp, err)
+		}
+		if routine == 0 || p.store.Routine.Load() != routine {
+			t.Error("logins are routine, but one that enrols a factor must cause a snapshot")
 		}
 		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, path, body(p.begin()))
 	})

@@ -13,6 +13,7 @@ type Counting struct {
 	storage.Store
 	Gets, Keyed atomic.Int64 // values, and keys of listings
 	Batches     atomic.Int64 // written: each is one entry of the log
+	Routine     atomic.Int64 // batches that are marked as routine
 }
 
 // Get implements storage.Store.
@@ -24,6 +25,9 @@ func (c *Counting) Get(ctx context.Context, key string) (storage.Entry, error) {
 // Apply implements storage.Store.
 func (c *Counting) Apply(ctx context.Context, b storage.Batch) error {
 	c.Batches.Add(1)
+	if b.Routine {
+		c.Routine.Add(1)
+	}
 	return c.Store.Apply(ctx, b)
 }
 
