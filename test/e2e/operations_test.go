@@ -315,12 +315,7 @@ func operationsExpected() []seen {
 		{"Snapshots", "vault write sys/storage/raft/snapshot-auto/config/daily storage_type=local path_prefix=/var/backups/strongroom interval=24h retain=7", []string{`^Success! `}, nil},
 		{"Snapshots", "vault read sys/storage/raft/snapshot-auto/status/daily", []string{`^consecutive_errors +0$`, `^last_snapshot_url +\S*/vault-snapshot\S+$`}, nil},
 		{restore, "vault operator raft snapshot restore backup.snap", []string{nothing}, types("vault kv get secret/canary", `^sings +yes$`)},
-		{restore, "vault operator init -address=https://new-0.example.com:8200 -key-shares=1 -key-threshold=1", []string{`^Unseal Key 1: `},
-			func(t *testing.T, o *operations, output string) {
-				one("TEMPORARY_UNSEAL_KEY", `^Unseal Key 1: (\S+)$`)(t, o, output)
-				one("TEMPORARY_ROOT_TOKEN", `^Initial Root Token: (\S+)$`)(t, o, output)
-			}},
-		{restore, new0 + "<TEMPORARY_UNSEAL_KEY>", []string{`the server is sealed now`}, nil},
+		{restore, "vault operator raft snapshot restore -address=https://new-0.example.com:8200 backup.snap", []string{`the server is sealed now`}, nil},
 		{restore, new0 + "<UNSEAL_KEY_1>", []string{unsealed}, nil},
 		{restore, "vault kv get -address=https://new-0.example.com:8200 secret/canary", []string{`^sings +yes$`}, nil},
 		{lost, "ssh vault-1 sudo systemctl stop strongroom", []string{nothing}, nil},
