@@ -176,7 +176,12 @@ func TestLoseTheServer(t *testing.T) {
 	for _, key := range slices.Backward(keys.Shares[2:]) {
 		s.ok("operator unseal " + key)
 	}
-	hasValue(s.with("VAULT_TOKEN="+keys.Root), "last")
+	s = s.with("VAULT_TOKEN=" + keys.Root)
+	hasValue(s, "last")
+	s.ok(snapshot + "save restored.snap") // it also has the records that a restore adds
+	s.piping(keys.Shares...).ok(snapshot+"verify restored.snap", `^Success!`)
+	s.exits(1, snapshot+"save "+url, `vault path-help sys/storage/raft/snapshot-auto/config/NAME`)
+	s.ok("path-help sys/storage/raft/snapshot-auto/config/NAME", `aws_s3_bucket`)
 }
 
 // The server refuses these uploads long before their end. The user must get its reason, and not a reset connection.
