@@ -15,10 +15,12 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
+// firstAddition starts the part of answers.txt that only 8b17094 has.
+const firstAddition = "## ssh authority\n"
+
 // 8b17094 stored all that e0fdd71 did, and also SSH, TOTP, ACME, an OIDC provider and a second factor.
 func TestRelease8b17094(t *testing.T) {
-	r := open(t, filepath.Join("testdata", "8b17094"), time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC))
-	const firstAddition = "## ssh authority\n"
+	r := open(t, filepath.Join("testdata", "8b17094"), stored8b17094)
 	common, added, _ := strings.Cut(r.read(t, "answers.txt"), firstAddition)
 	r.replay(t, common)
 

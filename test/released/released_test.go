@@ -2,6 +2,7 @@
 // those of the release. testdata has a directory for each release; format-1 is that of e0fdd71. Each contains:
 //
 //   - data.tgz: the Raft folder of one node
+//   - backup.snap: a snapshot that the release took of it
 //   - init.json: its unseal keys and root token
 //   - given.txt: tokens and ids that clients were given
 //   - answers.txt: commands, each after ##, and what they printed
@@ -33,7 +34,21 @@ type release struct {
 	stored time.Time // when the release wrote the data; the TTLs of its tokens count from then
 }
 
+var (
+	storedFormat1 = time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC)
+	stored8b17094 = time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC)
+)
+
+// open starts a node on the release's data directory.
 func open(t *testing.T, dir string, stored time.Time) *release {
+	t.Helper()
+	return openWith(t, dir, stored, func(_ *release, n *cluster.Node) error {
+		return errors.Join(n.Terminate(), os.RemoveAll(n.Data), unpack(filepath.Join(dir, "data.tgz"), n.Data), n.Restart(t.Context()))
+	})
+}
+
+// openWith starts an empty node, lets fill give it the release's data, and unseals it.
+func openWith(t *testing.T, dir string, stored time.Time, fill func(*release, *cluster.Node) error) *release {
 	t.Helper()
 	r := &release{dir: dir, given: map[string]string{}, stored: stored}
 	for line := range strings.Lines(r.read(t, "given.txt")) {
@@ -49,9 +64,7 @@ func open(t *testing.T, dir string, stored time.Time) *release {
 	}
 	r.root = keys.Root
 	r.c = cluster.NewWith(t, cluster.Options{Env: []string{"VAULT_RAFT_NODE_ID=n1"}})
-	n := r.c.Nodes[0]
-	err := errors.Join(n.Terminate(), os.RemoveAll(n.Data), unpack(filepath.Join(dir, "data.tgz"), n.Data), n.Restart(t.Context()))
-	if err != nil {
+	if err := fill(r, r.c.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
 	for _, share := range keys.Shares {
@@ -128,7 +141,7 @@ func (r *release) awaitActive(t *testing.T) {
 }
 
 func TestFormat1(t *testing.T) {
-	r := open(t, filepath.Join("testdata", "format-1"), time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC))
+	r := open(t, filepath.Join("testdata", "format-1"), storedFormat1)
 	r.replay(t, r.read(t, "answers.txt"))
 }
 
