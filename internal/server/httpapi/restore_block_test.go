@@ -76,6 +76,7 @@ func (p *peer) wantWaiting(reason string) {
 		p.t.Errorf("the public status is %s", status)
 	}
 	p.want(400, "remove the restore block", "PUT", "sys/init", "", oneShare)
+	p.want(400, "waits for the restore", "PUT", "sys/unseal", "", `{"key":"abcd"}`)
 	p.restore(400, "remove the restore block", "snapshot-force", "", nil)
 }
 

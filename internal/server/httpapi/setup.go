@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
 
@@ -93,6 +94,9 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 		return
 	case s.node.Membership.Departure.Removed(): // it would collect keys for nothing
 		writeErrors(w, http.StatusBadRequest, removedText)
+		return
+	case restored != nil && restored.State == restore.Waiting && !s.node.Joiner.Invited(r.Context()) && s.node.Member() == nil: // do not suggest init
+		writeErrors(w, http.StatusBadRequest, "Vault is not initialized. "+restored.Text)
 		return
 	case req.Reset:
 		s.node.Unsealer.Reset(giver(r))
