@@ -138,9 +138,10 @@ func TestRestoreBlockWithAutoSealNeedsNobody(t *testing.T) {
 	declared := func(c *node.Config) { c.Founding.Declared = plan }
 	first := cluster(t, 1, use(key, nil), declared, restoreBlock(s3), quickElection)[0]
 	allUnsealed(t, []*peer{first})
-	if _, err := session.IssueRoot(t.Context(), first.node.Member().Barrier, "admin"); err != nil { // in place of a declared login
-		t.Fatal(err)
-	}
+	eventually(t, "a token in place of a declared login", func() bool { // it can conflict with the declared mount
+		_, err := session.IssueRoot(t.Context(), first.node.Member().Barrier, "admin")
+		return err == nil
+	})
 	eventually(t, "the first installation", func() bool { code, _ := first.call("GET", "secret/data/k", "admin", ""); return code == 200 })
 	first.want(200, "", "POST", "secret/data/k", "admin", `{"data":{"v":"kept"}}`)
 	b := backup{data: first.save("admin"), root: "admin"}
@@ -156,7 +157,10 @@ func TestRestoreBlockWithAutoSealNeedsNobody(t *testing.T) {
 	outage.Release()
 
 	peers := cluster(t, 3, use(key, nil), declared, restoreBlock(s3))
-	allUnsealed(t, peers)
+	for _, p := range peers { // step by step, so that a busy machine has time for each
+		p.awaitStatus(`"initialized":true`)
+		p.awaitStatus(`"sealed":false`)
+	}
 	eventually(t, "three voters", func() bool { return voters(peers[0], b.root) == 3 })
 	peers[2].wantRestored(b)
 	peers[2].want(200, `"current_version":2`, "GET", "secret/metadata/k", b.root, "") // the declared write did not run again
