@@ -40,7 +40,7 @@ func testDisaster(t *testing.T, old *pods) {
 	p.connectBucket(t, s3)
 	backupGuide(t, p, s3).follow(t, "Restore on Kubernetes", []expectation{
 		{prints: []string{`^STATUS: deployed$`, `^Empty servers restore a snapshot from s3://`}},
-		{prints: []string{`^Initialized +true$`}, before: awaitRestored},
+		{prints: []string{`^Snapshot Source +bucket$`}, sealed: true, before: awaitRestored},
 		{prints: []string{`(?s)^Sealed +false$.*^HA Mode +active$(.*^Sealed +false$.*^HA Mode +standby$){2}`}},
 	})
 	applyGuideManifests(t, p)

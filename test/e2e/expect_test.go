@@ -15,6 +15,7 @@ type expectation struct {
 	section   string   // the heading the block stands under
 	first     string   // its first line that is no comment
 	prints    []string // regular expressions ((?m) is set)
+	sealed    bool     // the command is `vault status`, and exits with 2
 	before    func(t *testing.T, g *guide)
 	meanwhile func(t *testing.T, g *guide) // for a command that goes on until it is interrupted
 	after     func(t *testing.T, g *guide, output string)

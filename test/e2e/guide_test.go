@@ -110,7 +110,7 @@ func (g *guide) run(t *testing.T, b *block, e expectation) {
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(500 * time.Millisecond) {
 		out, err := g.types(t, text, e.meanwhile)
 		output, wrong = out, ""
-		if err != nil {
+		if err != nil && !(e.sealed && strings.Contains(err.Error(), "[exit 2: ")) {
 			wrong = err.Error()
 		} else {
 			wrong = differs(output, b, e)
