@@ -174,6 +174,8 @@ func validateS3(s schedule.S3) error {
 		return engine.Invalidf("aws_s3_bucket is required")
 	case (s.AccessKeyID == "") != (s.SecretAccessKey == "") || s.AccessKeyID == "" && s.SessionToken != "":
 		return engine.Invalidf("give both aws_access_key_id and aws_secret_access_key, or no credentials to use the server's own")
+	case strings.Contains(s.CACertificate, "PRIVATE KEY"): // the certificate is read back
+		return engine.Invalidf("aws_s3_ca_certificate contains a private key: give only the certificates")
 	case s.EnableKMS && s.ServerSideEncryption:
 		return engine.Invalidf("aws_s3_enable_kms and aws_s3_server_side_encryption cannot be used together")
 	case s.KMSKey != "" && !s.EnableKMS:

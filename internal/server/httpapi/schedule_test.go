@@ -147,7 +147,7 @@ func TestBucketScheduleConfiguration(t *testing.T) {
 		"cannot be used together": {"aws_s3_enable_kms", true, "aws_s3_server_side_encryption", true}, "needs aws_s3_enable_kms": {"aws_s3_kms_key", "k"},
 		"autoload_enabled": {"autoload_enabled", true}, "retain_recent must be at least 10m": {"on_change", "10s", "retain_recent", 0},
 		"on_change must": {"on_change", "1ms"}, `azure-blob\" is not supported`: {"storage_type", "azure-blob"}, "needs storage_type=aws-s3": {"storage_type", "local"},
-		"segments": {"path_prefix", "a/../b"},
+		"segments": {"path_prefix", "a/../b"}, "contains a private key": {"aws_s3_ca_certificate", bucket.CACert + "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n"},
 	} {
 		s.want(400, text, "POST", autoPath+"config/r2", s.root, bucketSchedule(bucket.Access, more...))
 	}
@@ -383,6 +383,38 @@ func TestEveryRestoreChangesWriter(t *testing.T) {
 	s.awaitBackup()
 	if list := s.list(); writers[list[0].Writer] || list[1].Own {
 		t.Fatalf("after a restore of the volume: %+v", list)
+	}
+}
+
+// A schedule that is moved or created again has no status. It must still notice that the volume is older than the bucket.
+func TestRestoredVolumeKeepsLaterSnapshotsOfRecreatedSchedule(t *testing.T) {
+	t.Parallel()
+	s, bucket := aloneWithKV(t), s3test.New(t)
+	recreate := func() listedSnapshot {
+		t.Helper()
+		s.want(204, "", "DELETE", autoPath+"config/r2", s.root, "")
+		s.configure(bucketSchedule(bucket.Access))
+		s.awaitBackup()
+		return s.list()[0]
+	}
+	first, volume := recreate(), filepath.Join(t.TempDir(), "volume")
+	s.stop()
+	if err := os.CopyFS(volume, os.DirFS(s.config.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	s.start()
+	s.unsealActive()
+	s.write("only in the bucket")
+	later := recreate()
+	if later.Writer != first.Writer {
+		t.Fatalf("creating the schedule again changed the writer: %+v, then %+v", first, later)
+	}
+	s.stop()
+	s.config.Dir = volume
+	s.start()
+	s.unsealActive()
+	if got := recreate(); got.Writer == later.Writer || objectAt(bucket, later.URL) == nil {
+		t.Fatalf("the restored volume took over %s: %+v", later.URL, s.list())
 	}
 }
 

@@ -16,8 +16,6 @@ import (
 // history is what a plan remembers about its bucket. It is valid for one writer.
 type history struct {
 	Writer string `json:"writer"`
-	// Index is that of the last snapshot whose upload began. It is committed before the upload.
-	Index uint64 `json:"index,omitempty"`
 	// Seen is the time of the other writers' newest snapshot, when this writer began or was resumed. It is by their clocks, so
 	// the last snapshot of a dead original cannot pause a restored cluster whose clock is behind.
 	Seen   *time.Time `json:"seen,omitempty"`
@@ -57,7 +55,9 @@ func (a *bucketAttempt) store(ctx context.Context, h *history, announce func(url
 	if err != nil {
 		return 0, fmt.Errorf("write the snapshot to the data directory: %w", err)
 	}
-	h.Index = upload.Index
+	if err := recordUpload(ctx, a.Store, a.writer, upload.Index); err != nil {
+		return 0, err
+	}
 	if err := announce(a.catalog.URLFor(upload)); err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func (a *bucketAttempt) identify(ctx context.Context, h *history) error {
 		return err
 	}
 	own := a.listing.Own(w.forPlan(clusterID, a.name))
-	if h.Writer == w.ID && h.Index != 0 && slices.ContainsFunc(own, func(s offsite.Snapshot) bool { return s.Index > h.Index }) {
+	if slices.ContainsFunc(own, func(s offsite.Snapshot) bool { return s.Index > w.Uploads[a.name] }) {
 		a.Logger.Warn("the bucket has later snapshots than this cluster remembers, as after a restore of its volumes; they will not be deleted", "name", a.name)
 		if w, err = ensureWriter(ctx, a.Store, w.ID); err != nil {
 			return err

@@ -21,6 +21,9 @@ type writer struct {
 	ID       string    `json:"id"`
 	Parent   string    `json:"parent,omitempty"`  // the writer whose state was restored
 	Restored time.Time `json:"restored,omitzero"` // when the restored cluster first used a bucket
+	// Uploads has, by plan name, the Raft index of the last snapshot whose upload began.
+	// It is not in the status, because it must outlive a move or deletion of the plan.
+	Uploads map[string]uint64 `json:"uploads,omitempty"`
 }
 
 // forPlan is the identity under which the plan called name uploads.
@@ -76,10 +79,25 @@ func ensureWriter(ctx context.Context, store storage.Store, stale string) (w wri
 		if w.Parent != "" {
 			w.Restored = time.Now().UTC()
 		}
-		w.ID = offsite.NewWriterID()
+		w.ID, w.Uploads = offsite.NewWriterID(), nil
 		return storage.PutJSON(tx, writerKey, w)
 	})
 	return w, err
+}
+
+// recordUpload must commit before the upload begins. It does nothing if another plan has replaced the writer meanwhile.
+func recordUpload(ctx context.Context, store storage.Store, by offsite.Writer, index uint64) error {
+	return transact(ctx, store, func(tx *storage.Tx) error {
+		w, err := loadWriter(ctx, tx)
+		if err != nil || w.ID != by.ID {
+			return err
+		}
+		if w.Uploads == nil {
+			w.Uploads = map[string]uint64{}
+		}
+		w.Uploads[by.Schedule] = max(w.Uploads[by.Schedule], index)
+		return storage.PutJSON(tx, writerKey, w)
+	})
 }
 
 // transact runs do until its transaction commits without a conflict.
