@@ -60,6 +60,12 @@ func snapshotLoadCommand() *command {
 }
 
 func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *snapshotSelection) (*api.Secret, error) {
+	// The server would refuse only after the download, and amid the upload. A token that may not list gets that refusal.
+	if loaded, _ := client.Logical().ListWithContext(ctx, snapshotLoadPath); loaded != nil {
+		if ids, _ := loaded.Data["keys"].([]any); len(ids) > 0 {
+			return nil, fmt.Errorf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %v" first`, ids[0])
+		}
+	}
 	source, err := openSnapshot(ctx, c, selection)
 	if err != nil {
 		return nil, err

@@ -73,11 +73,35 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	case c.options.policy:
 		c.println(o.policy(source, target))
 		return nil
-	case o.recursive:
-		return o.recoverFolder(ctx, c, client, source, target)
-	case target.key == "" || strings.HasSuffix(c.args[0], "/"):
+	case !o.recursive && (target.key == "" || strings.HasSuffix(c.args[0], "/")):
 		return usagef("%s is a folder: add -recursive", c.args[0])
 	}
+	if err := o.checkServer(ctx, c, client); err != nil {
+		return err
+	}
+	if o.recursive {
+		return o.recoverFolder(ctx, c, client, source, target)
+	}
+	return o.recoverPath(ctx, c, client, source, target)
+}
+
+// checkServer fails unless the server knows snapshots. An older one ignores recover_snapshot_id, and would store the request's body as the secret.
+// The check names the snapshot on a path that needs no policy, where a server that knows snapshots refuses it.
+func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.Client) error {
+	if c.options.curl {
+		return nil
+	}
+	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", map[string][]string{"read_snapshot_id": {o.snapshotID}})
+	switch {
+	case err == nil:
+		return answerf("This server cannot recover from a snapshot, so nothing was written. Upgrade all its nodes first")
+	case isStatus(err, http.StatusBadRequest):
+		return nil
+	}
+	return apiError("Error reaching the server, so nothing was recovered", err)
+}
+
+func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	path := target.path("data")
 	secret, err := o.send(ctx, client, source, target)
 	if err != nil {
