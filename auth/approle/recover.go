@@ -15,6 +15,7 @@ func (m *Method) Recoveries() map[string]engine.Recovery {
 
 // recoverRole recovers a role's settings, and never a secret ID. A live role keeps its role ID and its secret IDs.
 // A deleted one gets its role ID back, and a new UID: its old secret IDs may still be stored, and must stay revoked.
+// Without bind_secret_id the role ID is the credential, so a deleted role of that kind gets a new one.
 func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	old, live, err := m.roles.LoadBoth(ctx, req, from)
 	if err != nil {
@@ -24,6 +25,8 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 	r.UID, r.OldKey = uuid.NewString(), ""
 	if live != nil {
 		r.UID, r.RoleID, r.OldKey, r.LocalSecretIDs = live.UID, live.RoleID, live.OldKey, live.LocalSecretIDs
+	} else if !r.BindSecretID {
+		r.RoleID = uuid.NewString()
 	}
 	result, err := from.Compare(live != nil, live, &r)
 	if err != nil || !result.Writes() {
@@ -31,6 +34,8 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 	}
 	if live == nil && r.BindSecretID {
 		result.Warnings = []string{"The role has its old role ID, but no secret IDs: generate new ones."}
+	} else if live == nil {
+		result.Warnings = []string{"The role has a new role ID, because it needs no secret ID to log in. Read it at " + req.Mount.Path + req.Path + "/role-id."}
 	}
 	_, err = m.saveRole(ctx, req, live, &r)
 	return result, err

@@ -61,8 +61,13 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	}
 	current, has := s.version(s.current)
 	pinned := req.Data.Int("version") > 0
-	same, _ := s.version(n)
-	refill := pinned && !from.Copy && same.destroyed && same.created == oldVersion.created
+	same, kept := s.version(n)
+	inPlace := pinned && !from.Copy && kept && same.created == oldVersion.created
+	if inPlace && n != s.current && same.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
+		warning := fmt.Sprintf(`Version %d is readable in the live secret. To make it the current one, use "vault kv rollback".`, n)
+		return engine.Recovered{Outcome: engine.Unchanged, Version: n, Warnings: []string{warning}}, nil
+	}
+	refill := inPlace && same.destroyed
 	result, err := from.Compare(has && current.readable(time.Now().UnixNano()) && !refill, json.RawMessage(s.data), json.RawMessage(data))
 	if result.Version = s.current; err != nil || !result.Writes() {
 		return result, err

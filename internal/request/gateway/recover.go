@@ -21,6 +21,26 @@ func recoverFields() []engine.Field {
 	return []engine.Field{{Name: "dry_run", Type: engine.Bool}, {Name: "keep_existing", Type: engine.Bool}}
 }
 
+// refuseMistakenRecover returns an error for a write that was meant as a recover: its body has only the options of one,
+// and its snapshot ID is empty or in the body. As a write, it would replace the live value with those options.
+func refuseMistakenRecover(v *visit) error {
+	isID := func(name string) bool { return name == "recover_snapshot_id" || name == "read_snapshot_id" }
+	isValue := func(name string) bool {
+		return !isID(name) && !slices.ContainsFunc(recoverFields(), func(f engine.Field) bool { return f.Name == name })
+	}
+	switch {
+	case len(v.ignored) == 0 || slices.ContainsFunc(v.ignored, isValue):
+		return nil
+	case slices.ContainsFunc(v.ignored, isID):
+		if v.route.FreeForm { // on other routes, refuseUnsupported accepts an empty one
+			return engine.Invalidf("a snapshot ID is not supported in the body, and the live data was not touched: %s", snapshotAdvice)
+		}
+	case v.req.Query["recover_snapshot_id"] != nil || v.req.Header["X-Vault-Recover-Snapshot-Id"] != nil:
+		return engine.Invalidf("recover_snapshot_id is empty, and the live data was not touched: give the ID of a loaded snapshot")
+	}
+	return nil
+}
+
 // checkAccess returns an error unless the caller's policies grant the request.
 //
 // A read or list needs its own capability and recover. A recover in place needs only recover, as in Vault.
@@ -76,6 +96,12 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 // admitRecover checks the body and the source of a recover, and sets its handler.
 func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 	v.ignored = nil // checked below
+	// A write ignores its query, but a recover that ignored ?dry_run=true would replace the live value.
+	for name := range v.req.Query {
+		if name != "recover_snapshot_id" && name != "read_snapshot_id" {
+			return engine.Invalidf("a recover takes its options from the JSON body: remove %.40q from the query; the live data was not touched", name)
+		}
+	}
 	options, others, err := engine.Decode(recoverFields(), v.req.Body, nil, nil)
 	if err != nil {
 		return err

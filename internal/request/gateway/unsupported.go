@@ -41,9 +41,8 @@ func unsupportedParameters() []unsupportedParameter {
 
 // refuseUnsupported returns an error if the request sets one of unsupportedParameters on a route that does not declare it.
 func refuseUnsupported(v *visit) error {
-	// A secret may have keys of any name, but "vault write PATH recover_snapshot_id=ID" is not meant to replace it.
-	if v.route.FreeForm && len(v.ignored) == 1 && (v.ignored[0] == "recover_snapshot_id" || v.ignored[0] == "read_snapshot_id") {
-		return engine.Invalidf("%s is not supported in the body, and the live data was not touched: %s", v.ignored[0], snapshotAdvice)
+	if err := refuseMistakenRecover(v); err != nil {
+		return err
 	}
 	if v.route.FreeForm || len(v.ignored) == 0 && len(v.query()) == 0 {
 		return nil
