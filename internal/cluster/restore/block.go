@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/wait"
@@ -21,16 +22,22 @@ const (
 	peerPoll         = time.Second
 )
 
-// Run follows the restore block until the node belongs to a cluster, is invited to one, or stops.
+// Run follows the restore block until the node belongs to a cluster or stops.
 func (r *Restorer) Run(ctx context.Context) {
 	if r.config.Source == nil {
 		return
 	}
-	for retry := firstRetry; !r.hasCluster(); {
+	// When volumes are deleted one after another, the first empty node is invited by a cluster that is about to vanish.
+	var expiry sync.WaitGroup
+	defer expiry.Wait()
+	expiry.Go(func() { r.config.Joiner.ExpireInvitations(ctx) })
+	for retry := firstRetry; r.config.Node.Member() == nil; {
 		pause := idlePoll
-		if _, err := r.selectSnapshot(ctx); err == nil && r.config.Founder {
+		if r.hasCluster() {
+			pause = peerPoll
+		} else if _, err := r.selectSnapshot(ctx); err == nil && r.config.Founder {
 			if err = r.restoreFromBucket(ctx); err == nil {
-				return
+				continue
 			}
 			pause, retry = retry, min(2*retry, maxDownloadRetry)
 		} else if err != nil && !errors.Is(err, offsite.ErrEmpty) {
@@ -59,7 +66,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 	if errors.Is(err, offsite.ErrEmpty) && (!source.At.IsZero() || source.ClusterID != "") { // whoever sets these expects a snapshot
 		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
 	}
-	if r.ctx.Err() == nil && !r.hasCluster() {
+	if r.ctx.Err() == nil && r.config.Node.Member() == nil {
 		r.progress.selected(err)
 	}
 	return s, err

@@ -126,8 +126,11 @@ func (r *Restorer) Expected() bool {
 
 // AllowInit refuses to found a cluster unless the bucket of the restore block is known to have no snapshot.
 func (r *Restorer) AllowInit(ctx context.Context) error {
-	if r.config.Source == nil || r.hasCluster() { // the caller refuses the latter itself
+	if r.config.Source == nil || r.config.Node.Member() != nil { // the caller refuses the latter itself
 		return nil
+	}
+	if r.hasCluster() { // not left to the caller, as the invitation may expire before it checks
+		return engine.Invalidf("Vault is already initialized: this server has found a cluster to join; unseal it")
 	}
 	release, err := r.progress.selecting.Acquire(ctx)
 	if err != nil {
@@ -141,7 +144,7 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 			return r.ctx.Err()
 		}
 	}
-	if empty, reason, _ := r.progress.get(); !empty && !r.hasCluster() {
+	if empty, reason, _ := r.progress.get(); !empty && r.config.Node.Member() == nil {
 		return engine.Invalidf("%s To initialize an empty cluster or upload a snapshot instead, remove the restore block and restart the servers", waitingText(reason))
 	}
 	return nil

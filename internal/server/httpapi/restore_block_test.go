@@ -122,6 +122,27 @@ func TestRestoreBlockWaitsForEveryPeer(t *testing.T) {
 	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 }
 
+// Each empty node is first invited by the nodes that still have their volumes.
+func TestRestoreBlockAfterVolumesAreLostOneByOne(t *testing.T) {
+	t.Parallel()
+	s3 := s3test.New(t)
+	peers, keys, root := three(t, restoreBlock(s3))
+	peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":"kept"}}`)
+	b := backup{peers[0].save(root), keys, root}
+	store(t, s3, b.data)
+	peers[0].wipe()
+	peers[0].awaitStatus(`"initialized":true`)
+	peers[0].want(400, "already initialized", "PUT", "sys/init", "", oneShare)
+	peers[1].wipe()
+	peers[2].wipe()
+
+	peers[0].awaitStatus(`"source":"bucket"`)
+	for _, p := range peers {
+		p.unseal(keys)
+		p.wantRestored(b)
+	}
+}
+
 func TestRestoreBlockWithAutoSealNeedsNobody(t *testing.T) {
 	t.Parallel()
 	s3 := s3test.New(t)

@@ -1,0 +1,37 @@
+package join
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+)
+
+// An invitation expires after this many polls in a row that no node has renewed it.
+const (
+	renewalPoll   = 2 * time.Second
+	renewalMisses = 3
+)
+
+// ExpireInvitations drops the invitation of a cluster that no longer responds, until this node is a member.
+// The node is then as it would be after a restart: empty, and looking for a cluster.
+func (j *Joiner) ExpireInvitations(ctx context.Context) {
+	for misses := 0; j.node.Member() == nil && wait.Pause(ctx, renewalPoll, nil); {
+		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster that somebody has named may be outside retry_join
+			continue
+		}
+		release, err := j.lock.Acquire(ctx) // Enter needs its invitation to stay
+		if err != nil {
+			return
+		}
+		if j.node.Member() != nil || j.Look(ctx) || ctx.Err() != nil {
+			misses = 0
+		} else if misses++; misses == renewalMisses {
+			misses = 0
+			j.pending.Store(nil)
+			j.config.Logger.Warn("the cluster to join no longer responds; looking for it again")
+			j.node.Go(j.Seek)
+		}
+		release()
+	}
+}
