@@ -63,8 +63,11 @@ func parseRestoreTime(text string) (time.Time, error) {
 	return at, nil
 }
 
-// warnOfRestore reports at every start what would block a restore on the day that it is needed.
+// warnOfRestore reports at every start what would block a restore, or select an old snapshot, on the day that it is needed.
 func (d *decoder) warnOfRestore(c *Config) {
+	if s := c.Restore; s != nil && (!s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")) {
+		d.Warnf("the restore block ignores newer snapshots, because it sets at or its url names one snapshot. After the restore, remove at and set url to the prefix")
+	}
 	joins := c.Storage.RetryJoin
 	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
 	switch {

@@ -67,3 +67,13 @@ func TestRestoreBlockWarnsOfPeersThatItCannotAsk(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreBlockWarnsThatItIgnoresNewerSnapshots(t *testing.T) {
+	for _, source := range []restore.Source{{URL: "s3://backups/p/one.snap"}, {URL: "s3://backups/p", At: time.Unix(1, 0)}} {
+		d := new(decoder)
+		d.warnOfRestore(&Config{Restore: &source})
+		if len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "ignores newer snapshots") {
+			t.Errorf("%+v: %q", source, d.Warnings)
+		}
+	}
+}

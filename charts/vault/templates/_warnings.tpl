@@ -7,6 +7,9 @@
 {{- if and (include "vault.restore.on" .) .Values.server.restore.at }}
 server.restore.at: remove it after the restore. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
+{{- if and (include "vault.restore.on" .) (regexMatch "\\.snap/*$" (toString .Values.server.restore.url)) }}
+server.restore.url: names one snapshot. Set it to the prefix after the restore. Otherwise the next restore ignores all newer snapshots
+{{- end -}}
 {{- if and (include "vault.injector.offByDefault" .) (include "vault.externalAddr" .) (not (include "vault.csi.on" .)) (not .Values.csi.driver.enabled) }}
 injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set true to get one, or false
 {{- end -}}
