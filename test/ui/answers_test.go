@@ -51,6 +51,9 @@ func checkAnswers(t *testing.T, file string) (described int) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if u.Query().Has("recover_snapshot_id") {
+				continue // the document describes a route's write, not its recover (engine.Recovered)
+			}
 			asked := u.Path[len("/v1/"):]
 			if u.RawQuery != "" {
 				asked += "?" + u.RawQuery

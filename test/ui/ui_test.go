@@ -56,26 +56,27 @@ func TestUI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s3 := newBuckets(t)
 	env := append(tools.env, "CHROMIUM="+tools.chromium, "SHELL_OF_CHROMIUM="+tools.shell, "VAULT_BIN="+filepath.Join(binDir, "vault"),
-		"SHOTS="+os.Getenv("STRONGROOM_UI_SHOTS"), "ONLY="+os.Getenv("STRONGROOM_UI_ONLY"), "SETTING="+setting(t, modules(t, filepath.Join(binDir, "strongroom"))))
-	// These are set up by steps of their own: one whose shares are encrypted, one that joins it, and one that unseals itself.
-	for name, config := range map[string]string{"PGP_NODE": "", "JOINING_NODE": "", "AUTO_NODE": staticSeal()} {
+		"SHOTS="+os.Getenv("STRONGROOM_UI_SHOTS"), "ONLY="+os.Getenv("STRONGROOM_UI_ONLY"), "SETTING="+setting(t, s3, modules(t, filepath.Join(binDir, "strongroom"))))
+	// These are set up by steps of their own: one whose shares are encrypted, one that joins it, one that unseals itself, and one that is restored.
+	for name, config := range map[string]string{"PGP_NODE": "", "JOINING_NODE": "", "EMPTY_NODE": "", "AUTO_NODE": staticSeal()} {
 		one := cluster.NewWith(t, cluster.Options{Config: "ui = true\n" + config, Env: []string{"VAULT_RAFT_NODE_ID=" + name}})
 		env = append(env, name+"="+one.Nodes[0].Addr)
 	}
 	for _, part := range []string{"secrets", "administration"} {
 		t.Run(part, func(t *testing.T) {
 			t.Parallel()
-			browse(t, filepath.Join(root, "test", "ui", "browser", "main.mjs"), tools.node, append(slices.Clip(env), "PART="+part))
+			browse(t, filepath.Join(root, "test", "ui", "browser", "main.mjs"), tools.node, append(slices.Clip(env), "PART="+part), s3.Good.Environ())
 		})
 	}
 }
 
 // browse runs a part's steps on three new servers.
-func browse(t *testing.T, program, node string, env []string) {
+func browse(t *testing.T, program, node string, env, serverEnv []string) {
 	// One file for all three: each node appends whole lines, and the page on any of them then finds what any of them was asked.
 	audit := fmt.Sprintf("audit \"file\" \"main\" {\n  file_path = %q\n}", filepath.Join(t.TempDir(), "audit.log"))
-	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, Config: "ui = true\n" + audit, Env: []string{"GOMAXPROCS=1"}}) // the browser has use for the other core
+	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, Config: "ui = true\n" + audit, Env: append(serverEnv, "GOMAXPROCS=1")}) // the browser has use for the other core
 	ctx := t.Context()
 	if end, ok := t.Deadline(); ok { // in time to say which step it was that took so long
 		var cancel context.CancelFunc
@@ -113,7 +114,7 @@ func browse(t *testing.T, program, node string, env []string) {
 }
 
 // setting starts what sign-ins and engines ask besides the server, and describes it in JSON.
-func setting(t *testing.T, modules map[string]string) string {
+func setting(t *testing.T, s3 buckets, modules map[string]string) string {
 	provider := oidctest.Start(t)
 	review, err := tokenreview.Start()
 	if err != nil {
@@ -133,6 +134,7 @@ func setting(t *testing.T, modules map[string]string) string {
 		"database": map[string]string{"url": pg.URL("postgres", ""), "password": pg.Password},
 		"ldap": map[string]any{"url": directory.Secure, "ca": directory.CA, "people": ldaptest.People, "groups": ldaptest.Groups, "reader": ldaptest.Reader,
 			"password": map[string]string{"ada": ldaptest.Password("ada"), "reader": ldaptest.Password("reader")}},
+		"buckets":    s3,
 		"owners":     newOwners(t, 5),
 		"reporter":   reporter(t, tokens[1]),
 		"jwt":        signedToken(t),

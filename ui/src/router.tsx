@@ -81,6 +81,12 @@ const pages = [
   page('/namespaces', () => import('./pages/namespaces/Namespaces')),
   page('/quotas', () => import('./pages/quotas/Quotas')),
   page('/cluster', () => import('./pages/cluster/Cluster')),
+  page('/cluster/snapshots', () => import('./pages/cluster/Cluster').then((m) => ({ default: m.ClusterSnapshots }))),
+  page('/cluster/bucket', () => import('./pages/snapshots/Bucket')),
+  page('/cluster/bucket/$name', () => import('./pages/snapshots/Bucket')),
+  page('/recover', () => import('./pages/recover/Recover')),
+  page('/recover/$mount/list/$', () => import('./pages/recover/Folder')),
+  page('/recover/$mount/show/$', () => import('./pages/recover/Item')),
   page('/kubernetes', () => import('./pages/kubernetes/Kubernetes')),
   page('/audit', () => import('./pages/audit/Audit')),
 ] as const

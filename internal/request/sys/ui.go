@@ -77,7 +77,7 @@ type resultantACL struct {
 }
 
 type grantedHere struct {
-	Capabilities []string `json:"capabilities" enum:"create,read,update,patch,delete,list,scan,sudo,deny,root"`
+	Capabilities []string `json:"capabilities" enum:"create,read,update,patch,delete,list,scan,recover,sudo,deny,root"`
 }
 
 // listUIMounts lists the mounts in which the caller's policies grant something. Mounts tuned to listing_visibility=unauth are

@@ -45,7 +45,7 @@ function writeDown(response) {
   const asked = response.request(), url = new URL(response.url())
   if (!url.pathname.startsWith('/v1/') || asked.headers()['x-vault-namespace']) return
   const line = response.text().then((Body) => appendFileSync(process.env.ANSWERS, JSON.stringify({
-    Method: asked.method(), URL: decodeURI(url.pathname) + url.search, Status: response.status(), Type: response.headers()['content-type'] ?? '', Body,
+    Method: asked.method(), URL: url.pathname + url.search, Status: response.status(), Type: response.headers()['content-type'] ?? '', Body,
   }) + '\n'), () => {}) // the page has gone
   reading.add(line)
   void line.finally(() => reading.delete(line))
@@ -172,6 +172,13 @@ export async function api(method, path, body, token = keys.root, node = nodes[0]
   const text = await answer.text()
   if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${text}`)
   return text ? JSON.parse(text) : null
+}
+
+/** A token with one policy: capabilities by path. */
+export async function tokenWith(rules, name = 'creator') {
+  const policy = Object.entries(rules).map(([path, capabilities]) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }`).join('\n')
+  await api('POST', `sys/policies/acl/${name}`, { policy })
+  return (await api('POST', 'auth/token/create', { policies: [name] })).auth.client_token
 }
 
 export async function vault(...args) {

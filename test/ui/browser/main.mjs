@@ -1,6 +1,7 @@
 // Runs the steps in order, and says of each on a line of JSON how it went. One that fails does not end the others, but for the first.
 import { browser, closePages, endAnswers, seen, takeComplaints } from './lib.mjs'
 import * as access from './access.mjs'
+import * as backup from './backup.mjs'
 import * as database from './database.mjs'
 import * as destroy from './destroy.mjs'
 import * as dotenv from './dotenv.mjs'
@@ -14,6 +15,7 @@ import * as methods from './methods.mjs'
 import * as operate from './operate.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as pki from './pki.mjs'
+import * as recover from './recover.mjs'
 import * as signin from './signin.mjs'
 import * as search from './search.mjs'
 import * as secrets from './secrets.mjs'
@@ -127,6 +129,11 @@ const parts = {
     ['licences of the parts', operate.licences],
     ['seal', operate.seal],
     ['snapshots', operate.snapshots],
+    ['backup: set up a bucket', backup.setUp],
+    ['backup: who is warned', backup.whoIsWarned],
+    ['backup: a restored node', backup.restoredNode],
+    ['recover a destroyed secret', recover.destroyed],
+    ['recover from an uploaded file', recover.uploaded],
     ['Kubernetes', kubernetes.consumers],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', operate.smallOperate],

@@ -1,6 +1,6 @@
 // "Create" never overwrites what has that name.
 import { confirm, watchWrites } from './destroy.mjs'
-import { api, both, check, enter, equal, keys } from './lib.mjs'
+import { api, both, check, enter, equal, keys, tokenWith } from './lib.mjs'
 import { each, field, openForm, submit, withRecords } from './records.mjs'
 import { save } from './secrets.mjs'
 
@@ -21,12 +21,6 @@ export const everyForm = () => withRecords(async (all) => {
     if (/userpass|transit/.test(path)) await both(page, `name-taken-${path.split('/').at(-2)}`)
   })
 })
-
-async function tokenWith(rules) {
-  const policy = Object.entries(rules).map(([path, capabilities]) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }`).join('\n')
-  await api('POST', 'sys/policies/acl/creator', { policy })
-  return (await api('POST', 'auth/token/create', { policies: ['creator'] })).auth.client_token
-}
 
 /** A token that may not read users cannot overwrite one by mistake, and can still create one. */
 export async function narrowTokens() {

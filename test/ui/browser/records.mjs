@@ -43,7 +43,7 @@ const records = ({ accessor, method }) => [
   { path: 'sys/quotas/lease-count/one', body: { path: 'r-ssh/', max_leases: 5 }, fill: { 'Max leases': '9' },
     create: ['/quotas', 'tab Lease limits', 'button Add a lease limit'], edit: ['/quotas', 'tab Lease limits', 'button one'], change: ['Max leases', '6', { max_leases: 6 }] },
   { path: 'sys/storage/raft/snapshot-auto/config/one', body: { storage_type: 'local', path_prefix: process.env.HOME + '/one', interval: '90h', retain: 3 }, fill: { 'Path prefix': process.env.HOME + '/other' },
-    create: ['/cluster', 'tab Snapshots', 'button Add a schedule'], edit: ['/cluster', 'tab Snapshots', 'button one'], change: ['Retain', '4', { retain: 4 }] },
+    create: ['/cluster', 'tab Snapshots', 'button Add a local schedule'], edit: ['/cluster', 'tab Snapshots', 'button Edit one'], change: ['Retain', '4', { retain: 4 }] },
   { path: 'sys/config/cors', body: { allowed_origins: ['https://a.example'], allowed_headers: ['X-Custom'] },
     edit: ['/cluster', 'tab Browsers'], change: ['Allowed origins', 'https://b.example', { allowed_origins: ['https://b.example'] }] },
   { path: 'sys/config/ui/headers/X-One', body: { values: ['a'] }, typed: 'x-one', label: 'Header', fill: { Values: 'b' }, create: ['/cluster', 'tab Browsers', 'button Add a header'] },

@@ -10,6 +10,7 @@ export async function enable() {
   await both(page, 'enable-engine')
   await page.getByRole('button', { name: 'Enable', exact: true }).click()
   await page.getByText('No secrets here yet').waitFor()
+  equal(await page.getByRole('heading', { level: 1 }).innerText(), 'secret/', 'the heading of a mount')
   await both(page, 'empty-engine')
   const { data } = await api('GET', 'sys/mounts/secret')
   equal([data.type, data.options.version, data.description], ['kv', '2', 'what the tests keep'], 'the mount')

@@ -2309,7 +2309,7 @@ export interface components {
             password: string;
         };
         SysGrantedHere: {
-            capabilities: ("create" | "read" | "update" | "patch" | "delete" | "list" | "scan" | "sudo" | "deny" | "root")[];
+            capabilities: ("create" | "read" | "update" | "patch" | "delete" | "list" | "scan" | "recover" | "sudo" | "deny" | "root")[];
         };
         SysGroupAlias: {
             canonical_id?: string;

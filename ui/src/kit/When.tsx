@@ -26,8 +26,10 @@ export function When({ at }: { at: string | number }) {
   )
 }
 
+export const exactTime = (at: string) => exact.format(Date.parse(at))
+
 /** A moment as it stands in a calendar. */
-export const Moment = ({ at }: { at: string }) => <time dateTime={at}>{exact.format(Date.parse(at))}</time>
+export const Moment = ({ at }: { at: string }) => <time dateTime={at}>{exactTime(at)}</time>
 
 /** How far the end of what is good from `begin` until `end` is, in days: `at` and they are milliseconds since 1970. It warns when a tenth of that time or less is left. */
 export function ending(begin: number, end: number, at: number): { text: string; kind?: 'warn' | 'bad' } {

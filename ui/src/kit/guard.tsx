@@ -11,6 +11,8 @@ export interface Question {
   action: string
   /** A word that the user must type first. */
   typed?: string
+  /** The look of the button; 'danger' by default. */
+  look?: 'primary' | 'danger'
 }
 
 /** Issues the permits that a form needs for its write (see api/permits). If the user cancels a dialog, the call throws Cancelled. */
@@ -35,6 +37,7 @@ export function useGuard(): [Guard, ReactNode] {
       title={open.title}
       action={open.action}
       typed={open.typed}
+      look={open.look}
       run={async (confirmed) => open.resolve(confirmed)}
       onClose={() => {
         open.reject(new Cancelled()) // no effect after resolve

@@ -55,6 +55,7 @@ const capabilities: [string, string][] = [
   ['patch', 'change parts of existing data'],
   ['delete', 'delete'],
   ['list', 'list names'],
+  ['recover', 'read a loaded snapshot, and recover from it'],
   ['sudo', 'use paths that need root protection'],
   ['deny', 'no access, even if another rule allows it'],
   ['subscribe', 'receive events of these paths'],

@@ -1,6 +1,6 @@
 import './parts.css'
 import { Link, type LinkProps, useBlocker } from '@tanstack/react-router'
-import { Activity, type FormEvent, type ReactNode, useRef, useState } from 'react'
+import { Activity, type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
 import { Tabs as AriaTabs, Tab, TabList, TabPanel } from 'react-aria-components'
 import { isForbidden } from '../api/errors'
 import { Button, Confirm, CopyButton, Icon, Loading, Problem } from '.'
@@ -167,12 +167,17 @@ export function ActForm({
   const act = useAct()
   const [guard, dialog] = useGuard()
   const wrong = wrongField(act.problem, fields)
+  const form = useRef<HTMLFormElement>(null)
+  useEffect(() => {
+    // In a long form, the error may be far from where the user submitted it.
+    if (act.problem !== undefined) form.current?.querySelector('[role="alert"]')?.scrollIntoView({ block: 'nearest' })
+  }, [act.problem])
   const submit = (e: FormEvent) => {
     e.preventDefault()
     void act.run(() => onSubmit(guard))
   }
   return (
-    <form className="stack" onSubmit={submit} aria-label={label ?? action} noValidate={fields.length > 0}>
+    <form ref={form} className="stack" onSubmit={submit} aria-label={label ?? action} noValidate={fields.length > 0}>
       <Wrong value={wrong}>{children}</Wrong>
       {act.problem !== undefined && !wrong && <Problem error={act.problem} />}
       <div className="row">

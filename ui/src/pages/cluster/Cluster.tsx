@@ -1,15 +1,19 @@
+import { useState } from 'react'
 import { useMay } from '../../api/queries'
 import { PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
+import { Snapshots } from '../snapshots/Snapshots'
 import { About } from './About'
 import { Browsers } from './Browsers'
 import { Metrics } from './Metrics'
 import { Nodes } from './Nodes'
 import { Seal } from './Seal'
-import { Snapshots } from './Snapshots'
+
+export const ClusterSnapshots = () => <Cluster first="snapshots" />
 
 /** The servers themselves. */
-export default function Cluster() {
+export default function Cluster({ first }: { first?: string } = {}) {
+  const [tab, setTab] = useState(first)
   const mayNodes = useMay('sys/storage/raft/configuration', 'read')
   const maySnapshot = useMay('sys/storage/raft/snapshot', 'read')
   const mayPlan = useMay('sys/storage/raft/snapshot-auto/config', 'list', 'sudo')
@@ -20,6 +24,8 @@ export default function Cluster() {
       <PageHead title="Cluster" about="Nodes, health, snapshots and the seal of this cluster." />
       <Tabs
         label="About the cluster"
+        at={tab}
+        onAt={setTab}
         tabs={[
           mayNodes && { id: 'nodes', label: 'Nodes', show: () => <Nodes /> },
           (maySnapshot || mayPlan) && { id: 'snapshots', label: 'Snapshots', show: () => <Snapshots mayTake={maySnapshot} mayPlan={mayPlan} /> },

@@ -1,7 +1,7 @@
 import { Button, Check, Note, TextField } from '../../kit'
 import { addRule, type Rule, removeRule, rules, setCapabilities, setPath } from './rules'
 
-const known = ['create', 'read', 'update', 'patch', 'delete', 'list', 'sudo', 'deny']
+const known = ['create', 'read', 'update', 'patch', 'delete', 'list', 'recover', 'sudo', 'deny']
 
 /** The rules of a policy as a form, beside its text, which it changes and follows. */
 export function Builder({ text, onChange, paths }: { text: string; onChange: (text: string) => void; paths: { path: string }[] }) {

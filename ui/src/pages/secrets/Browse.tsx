@@ -7,7 +7,7 @@ import { Button, Empty, Icon, Loading, Menu, PageHead, Problem, SearchField, Seg
 import { Below } from './Below'
 import { Crumbs } from './Crumbs'
 import { KeyList } from './KeyList'
-import { at, holds, type Kv, names as namesOf, useAddress } from './kv'
+import { asFolder, at, holds, type Kv, names as namesOf, useAddress } from './kv'
 import { OpenPath } from './OpenPath'
 import { OtherEngine } from './OtherEngine'
 import { TransferFolder } from './TransferFolder'
@@ -19,7 +19,7 @@ export default function Browse() {
   if (error) return <Problem error={error} />
   if (kv === undefined) return <Loading />
   if (kv === null) return <OtherEngine mount={mount} />
-  return <Folder key={path} kv={kv} folder={path?.replace(/\/*$/, '/')} />
+  return <Folder key={path} kv={kv} folder={asFolder(path)} />
 }
 
 function Folder({ kv, folder }: { kv: Kv; folder: string }) {

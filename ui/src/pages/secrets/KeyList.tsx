@@ -6,7 +6,19 @@ import { Icon } from '../../kit'
 const rowHeight = 38
 
 /** Names as links, of which only those in sight exist: tens of thousands scroll as ten do. The arrow keys go from one to the next. */
-export function KeyList({ mount, folder, names, onLeave }: { mount: string; folder: string; names: string[]; onLeave: () => void }) {
+export function KeyList({
+  under = '/secrets',
+  mount,
+  folder,
+  names,
+  onLeave,
+}: {
+  under?: '/secrets' | '/recover'
+  mount: string
+  folder: string
+  names: string[]
+  onLeave: () => void
+}) {
   const box = useRef<HTMLDivElement>(null)
   const rows = useVirtualizer({ count: names.length, getScrollElement: () => box.current, estimateSize: () => rowHeight, overscan: 12 })
   const focus = (index: number) => {
@@ -37,7 +49,7 @@ export function KeyList({ mount, folder, names, onLeave }: { mount: string; fold
               aria-posinset={row.index + 1}
               style={{ transform: `translateY(${row.start}px)`, height: rowHeight }}
             >
-              <Link to={isFolder ? '/secrets/$mount/list/$' : '/secrets/$mount/show/$'} params={{ mount, _splat: folder + name }} preload={false}>
+              <Link to={`${under}/$mount/${isFolder ? 'list' : 'show'}/$`} params={{ mount, _splat: folder + name }} preload={false}>
                 <Icon name={isFolder ? 'folder' : 'key'} />
                 <span>{name}</span>
               </Link>

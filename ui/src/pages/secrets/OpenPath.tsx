@@ -3,12 +3,12 @@ import { type FormEvent, useState } from 'react'
 import { Button, TextField } from '../../kit'
 
 /** For those who may read a secret but not list its folder. */
-export function OpenPath({ mount, folder }: { mount: string; folder: string }) {
+export function OpenPath({ under = '/secrets', mount, folder }: { under?: '/secrets' | '/recover'; mount: string; folder: string }) {
   const [path, setPath] = useState(folder)
   const navigate = useNavigate()
   const go = (e: FormEvent) => {
     e.preventDefault()
-    if (path.trim()) void navigate({ to: path.endsWith('/') ? '/secrets/$mount/list/$' : '/secrets/$mount/show/$', params: { mount, _splat: path.trim() } })
+    if (path.trim()) void navigate({ to: `${under}/$mount/${path.endsWith('/') ? 'list' : 'show'}/$`, params: { mount, _splat: path.trim() } })
   }
   return (
     <form className="row-top open-path" onSubmit={go}>

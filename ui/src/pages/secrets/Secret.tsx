@@ -8,6 +8,7 @@ import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { consumersOf } from '../kubernetes/consumers'
 import { ReadBy } from '../kubernetes/ReadBy'
+import { RecoverLink } from '../recover/RecoverLink'
 import { Crumbs } from './Crumbs'
 import { at, type Kv, metadata as metadataOf, removeAll, removeLatest, removeVersion, secret as secretOf, undelete, useAddress } from './kv'
 import { MetadataTab } from './MetadataTab'
@@ -109,6 +110,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                 Create it
               </Link>
             )}
+            <RecoverLink kv={kv} path={path} />
           </Empty>
         </div>
       ) : error && !data && !isForbidden(error) ? (
@@ -138,9 +140,10 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                     <div className="card">
                       <Empty icon="trash" title={data.destroyed ? 'This version was destroyed' : 'This version was deleted'}>
                         <p>
-                          {data.destroyed ? 'Its data cannot be restored.' : 'Its data is kept until it is destroyed.'}{' '}
+                          {data.destroyed ? 'Only a snapshot can bring its data back.' : 'Its data is kept until it is destroyed.'}{' '}
                           <Badge kind={data.destroyed ? 'bad' : 'warn'}>{data.destroyed ? 'destroyed' : 'deleted'}</Badge>
                         </p>
+                        {data.destroyed && <RecoverLink kv={kv} path={path} />}
                         {!data.destroyed && may(paths.undelete, 'update') && (
                           <Button
                             icon="undo"

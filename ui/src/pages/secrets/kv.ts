@@ -37,6 +37,9 @@ export const at = {
   action: (kv: Kv, action: 'delete' | 'undelete' | 'destroy', path: string) => `${kv.mount}${action}/${path}`,
 }
 
+/** A path as a folder: it ends in a slash, but the top of a mount is ''. */
+export const asFolder = (path: string) => (path === '' ? '' : path.replace(/\/*$/, '/'))
+
 /** The engine and the path that the page's address names. kv is undefined until the mounts are known, null when it is none. */
 export function useAddress(): { kv: Kv | null | undefined; mount: string; path: string; error: unknown } {
   const { mount: name = '', _splat: path = '' } = useParams({ strict: false }) as { mount?: string; _splat?: string }
@@ -97,11 +100,12 @@ export const secret = (kv: Kv, path: string, version?: number) =>
     staleTime: version ? 60_000 : 0,
   })
 
-/** Reads a secret. A deleted version is an answer, not an error; a path with nothing at it is ApiError 404. */
-export async function readSecret(kv: Kv, path: string, version?: number, signal?: AbortSignal): Promise<Secret> {
-  if (!kv.v2) return { data: (await readIn('kv', kv.mount, path, { signal, exact: true })).data, version: 0 }
+/** Reads a secret, live or in the loaded snapshot with that ID. A deleted version is a result, not an error; a missing secret is ApiError 404. */
+export async function readSecret(kv: Kv, path: string, version?: number, signal?: AbortSignal, snapshot?: string): Promise<Secret> {
+  const query = { read_snapshot_id: snapshot }
+  if (!kv.v2) return { data: (await readIn('kv', kv.mount, path, { signal, query, exact: true })).data, version: 0 }
   try {
-    const { data } = await readIn('kv-v2', kv.mount, `data/${path}`, { signal, query: { version }, exact: true })
+    const { data } = await readIn('kv-v2', kv.mount, `data/${path}`, { signal, query: { ...query, version }, exact: true })
     return { data: data.data, version: data.metadata.version, created: data.metadata.created_time }
   } catch (e) {
     const gone = e instanceof ApiError && e.status === 404 ? (e.data as KvSecret | undefined)?.metadata : undefined

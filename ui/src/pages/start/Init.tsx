@@ -8,6 +8,7 @@ import { Button, Check, Problem, TextArea, TextField } from '../../kit'
 import { PgpKeys, pgpBody, pgpHint } from '../../kit/PgpKeys'
 import Join from './Join'
 import { type Founded, Keep } from './Keep'
+import { RestoreInstead, Restoring } from './Restoring'
 
 /** Founds a cluster: asks how the key is shared, shows the shares once, and goes on when they are kept. */
 export default function Init({ onFounding }: { onFounding: (on: boolean) => void }) {
@@ -91,6 +92,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
           )}
         </p>
       </div>
+      {status && <Restoring status={status} />}
       <div className="columns narrow">
         <TextField
           label={auto ? 'Recovery key shares' : 'Key shares'}
@@ -127,6 +129,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
       <Button look="quiet" onPress={() => setJoining(true)}>
         Join an existing cluster
       </Button>
+      {status?.restore?.state !== 'waiting' && <RestoreInstead />}
     </form>
   )
 }

@@ -6,6 +6,7 @@ import { Badge, Icon, PageHead } from '../../kit'
 import { Card } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { recent } from '../secrets/recent'
+import { BackupWarning } from '../snapshots/BackupWarning'
 import { expiring } from './expiring'
 
 /** Where one begins: what a new cluster still needs, what was looked at last, and what needs attention. */
@@ -14,6 +15,7 @@ export default function Start() {
     <div>
       <PageHead title="Start" about="Next steps, recent secrets, and what needs attention." />
       <div className="stack">
+        <BackupWarning />
         <Steps />
         <Recently />
         <Health />

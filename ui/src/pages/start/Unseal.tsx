@@ -4,6 +4,7 @@ import { request } from '../../api/client'
 import type { SysSealStatus } from '../../api/generated'
 import { sealStatus } from '../../api/queries'
 import { Button, Note, Problem, Progress, SecretField } from '../../kit'
+import { Restoring } from './Restoring'
 
 /** Takes the shares of the unseal key, one at a time, from one person or several. */
 export default function Unseal({ status }: { status: SysSealStatus }) {
@@ -46,13 +47,14 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
     <form className="front-card stack" onSubmit={submit} aria-labelledby="unseal">
       <div className="stack-s">
         <h1 id="unseal">{status.migration ? 'Move this node to its new seal' : auto ? 'This node is sealed' : 'Unseal this node'}</h1>
+        <Restoring status={status} />
         {status.migration && (
           <Note kind="warn">
             Its configuration names a different seal than the cluster uses (<b>{status.type}</b>). Enter the current {auto ? 'recovery' : 'unseal'} key shares
             to migrate. Do this on every standby first, then step down the active node: the seal of the cluster changes when a migrated node takes over.
           </Note>
         )}
-        {auto && !status.migration && (
+        {auto && !status.migration && !status.restore && (
           <>
             <Note kind="warn">
               It unseals automatically with its <b>{status.type}</b> seal, unless someone sealed it manually. If it stays sealed after a start, check the server

@@ -1,0 +1,195 @@
+import '../secrets/secrets.css'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
+import { ApiError, isForbidden, isMissing } from '../../api/errors'
+import { stringify } from '../../api/json'
+import { allows, capabilities } from '../../api/queries'
+import { Button, Check, Empty, Note, PageHead, Problem, Select, warn } from '../../kit'
+import { useGuard } from '../../kit/guard'
+import { Card, Loaded, Snippet } from '../../kit/parts'
+import { useAct } from '../../kit/useAct'
+import { Moment } from '../../kit/When'
+import { Diff } from '../secrets/Diff'
+import { at, type Data, type Secret } from '../secrets/kv'
+import { Values } from '../secrets/Values'
+import { Above, Denied, InSnapshot, type Place } from './Frame'
+import { preview, type Result, recover } from './recovery'
+import { recordIn, type Source, versionsIn } from './sources'
+
+/** A secret, policy or role in the loaded snapshot. */
+export default function Item() {
+  return <InSnapshot>{(place) => <Shown {...place} />}</InSnapshot>
+}
+
+function Shown(place: Place) {
+  const { snapshot, source, path } = place
+  const [version, setVersion] = useState<number>()
+  const paths = { data: at.data(source, path), metadata: at.metadata(source, path) }
+  const { data: granted } = useQuery(capabilities(Object.values(paths)))
+  const may = (p: string) => allows(granted?.[p], 'read', 'recover')
+  const found = useQuery({ ...recordIn(snapshot.snapshot_id, source, path, version), enabled: may(paths.data) })
+  const { data: metadata } = useQuery({ ...versionsIn(snapshot.snapshot_id, source, path), enabled: source.v2 && may(paths.metadata) })
+  const versions = Object.keys(metadata?.versions ?? {}).reverse()
+  const name = path.split('/').at(-1) ?? path
+  return (
+    <>
+      <PageHead above={<Above mount={source.mount} path={path} />} title={`${name} in the snapshot`}>
+        {metadata && versions.length > 1 && (
+          <Select
+            label="Version in the snapshot"
+            hideLabel
+            value={String(version ?? metadata.current_version)}
+            onChange={(v) => setVersion(Number(v) === metadata.current_version ? undefined : Number(v))}
+            options={versions.map((v) => ({ value: v, label: `Version ${v}` }))}
+          />
+        )}
+      </PageHead>
+      {(granted && !may(paths.data)) || isForbidden(found.error) ? (
+        <Denied path={paths.data} what="read" />
+      ) : isMissing(found.error) ? (
+        <NoValue place={place} title={`This ${source.kind} is not in the snapshot`} />
+      ) : (
+        <Loaded of={found}>
+          {({ data }) =>
+            data ? (
+              <div className="stack" key={version}>
+                <RecoverItem {...place} data={data} version={version} />
+                <Content source={source} name={name} data={data} />
+              </div>
+            ) : (
+              <NoValue place={place} title="This version was already deleted or destroyed" />
+            )
+          }
+        </Loaded>
+      )}
+    </>
+  )
+}
+
+function NoValue({ place: { source, path }, title }: { place: Place; title: string }) {
+  return (
+    <div className="card">
+      <Empty icon="camera" title={title}>
+        <p>
+          Unload this snapshot, and{' '}
+          <Link to="/recover" search={{ mount: source.mount, path }}>
+            load one of another time
+          </Link>
+          .
+        </p>
+      </Empty>
+    </div>
+  )
+}
+
+function Content({ source, name, data }: { source: Source; name: string; data: Data }) {
+  if (source.kind === 'secret') return <Values data={data} name={name} />
+  const title = source.kind === 'policy' ? 'Policy' : 'Role'
+  return (
+    <Card title={title}>
+      <Snippet title={title} text={source.kind === 'policy' ? String(data.policy) : stringify(data, 2)} plain />
+    </Card>
+  )
+}
+
+function RecoverItem({ snapshot, source, path, data, version }: Place & { data: Data; version?: number }) {
+  const client = useQueryClient()
+  const act = useAct()
+  const [guard, dialog] = useGuard()
+  const [done, setDone] = useState<Result>()
+  const run = async () => {
+    const target = { id: snapshot.snapshot_id, source, path }
+    setDone(undefined)
+    const { live, conditions, result, warnings } = await preview(target, version)
+    if (!changed(result)) return setDone(result)
+    const confirmed = await guard.confirm({
+      title: `Recover ${source.mount}${path}?`,
+      action: 'Recover',
+      look: live?.data && !source.v2 ? 'danger' : 'primary',
+      text: <Effect {...{ source, data, version, live, result }} takenAt={snapshot.taken_at ?? ''} warnings={warnings ?? []} />,
+    })
+    const response = await recover(target, conditions, confirmed).catch((e) => {
+      throw e instanceof ApiError && e.conflict ? new Error('Somebody changed the live secret meanwhile, so nothing was recovered. Try again.') : e
+    })
+    warn(response.warnings)
+    setDone(response.data)
+    await client.invalidateQueries({ predicate: ({ queryKey: [name] }) => name !== 'in-snapshot', refetchType: 'none' })
+  }
+  return (
+    <>
+      <div>
+        <Button look="primary" icon="undo" busy={act.busy && !dialog} onPress={() => void act.run(run)}>
+          Recover this {source.kind}…
+        </Button>
+      </div>
+      {act.problem !== undefined && <Problem error={act.problem} />}
+      {done && (
+        <div role="status">
+          <Note kind={changed(done) ? 'good' : 'info'}>
+            {outcomeText(done, source)}{' '}
+            {source.kind === 'secret' && (
+              <Link to="/secrets/$mount/show/$" params={{ mount: source.mount, _splat: path }}>
+                Open the live secret
+              </Link>
+            )}
+          </Note>
+        </div>
+      )}
+      {dialog}
+    </>
+  )
+}
+
+const changed = ({ outcome }: Result) => outcome === 'created' || outcome === 'updated'
+
+function outcomeText({ outcome, version }: Result, { kind }: Source) {
+  if (outcome === 'skipped') return `Nothing was changed: somebody created this ${kind} meanwhile.`
+  if (outcome === 'unchanged') return `Nothing to recover: the live ${kind} is already the same.`
+  return version ? `Recovered as version ${version}.` : 'Recovered.'
+}
+
+/** What a recovery will change, by its dry run. */
+function Effect(props: { source: Source; data: Data; version?: number; live?: Secret; result: Result; takenAt: string; warnings: string[] }) {
+  const { source, data, version, live, result, takenAt, warnings } = props
+  const [reveal, setReveal] = useState(source.kind !== 'secret')
+  const inPlace = source.v2 && !!live && (result.version ?? 0) <= live.version
+  const time = <Moment at={takenAt} />
+  return (
+    <div className="stack-s">
+      {!live ? (
+        <p>
+          This {source.kind} does not exist now. It is created as it was on {time}
+          {source.v2 && !version && ', with its versions and metadata'}.
+        </p>
+      ) : inPlace ? (
+        <p>
+          Version {result.version} gets back its data of {time}. No other version changes.
+        </p>
+      ) : source.v2 ? (
+        <p>
+          The value from the snapshot of {time} becomes version {result.version}, the current version. Programs that read this secret get that value.
+        </p>
+      ) : (
+        <p>
+          The live {source.kind} is replaced with that of {time}. Its current content is lost.
+        </p>
+      )}
+      {live?.data && !inPlace && (
+        <>
+          <Diff from={live.data} to={data} fromName="Live" toName="After recovery" reveal={reveal} />
+          {source.kind === 'secret' && (
+            <Check checked={reveal} onChange={setReveal}>
+              Show values
+            </Check>
+          )}
+        </>
+      )}
+      {warnings.map((text) => (
+        <Note key={text} kind="warn">
+          {text}
+        </Note>
+      ))}
+    </div>
+  )
+}

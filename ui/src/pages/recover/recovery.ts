@@ -1,0 +1,101 @@
+import { type Envelope, request } from '../../api/client'
+import { ApiError, explain, isMissing } from '../../api/errors'
+import type { Confirmed } from '../../api/permits'
+import { at, readSecret, type Secret } from '../secrets/kv'
+import { listIn, type Source } from './sources'
+
+/** A record in a loaded snapshot. */
+export interface Target {
+  id: string
+  source: Source
+  path: string
+}
+
+// The OpenAPI document does not describe these two: any route that can be recovered takes and returns them.
+export interface Conditions {
+  version?: number
+  keep_existing?: boolean
+  options?: { cas: number }
+}
+export interface Result {
+  outcome: 'created' | 'updated' | 'unchanged' | 'skipped'
+  version?: number
+}
+
+const send = ({ id, source, path }: Target, body: Conditions & { dry_run?: true }) =>
+  request<Envelope<Result>>('POST', at.data(source, path), { body, query: { recover_snapshot_id: id } })
+
+export const recover = (target: Target, conditions: Conditions, _: Confirmed) => send(target, conditions)
+
+async function readLive({ source, path }: Target): Promise<Secret | undefined> {
+  try {
+    return await readSecret(source, path)
+  } catch (e) {
+    if (isMissing(e)) return undefined
+    throw e
+  }
+}
+
+/** What recovering a record would do, and the conditions under which the server does no more than that. */
+export async function preview(target: Target, version?: number) {
+  const live = await readLive(target)
+  const conditions: Conditions = { version, ...(target.source.v2 && live ? { options: { cas: live.version } } : { keep_existing: !live }) }
+  const { data: result, warnings } = await send(target, { ...conditions, dry_run: true })
+  return { live, conditions, result, warnings }
+}
+
+export interface Progress {
+  signal: AbortSignal
+  report: (text: string) => void
+}
+
+export interface Tally {
+  recovered: string[]
+  /** Secrets that have a live value. */
+  kept: number
+  /** Secrets that were deleted or destroyed in the snapshot too. */
+  empty: number
+  /** Errors and warnings, each with its path. */
+  failures: string[]
+  warnings: string[]
+}
+
+/** The paths of all secrets below a folder of the snapshot. */
+export async function listBelow(folder: Target, progress: Progress, found: string[] = []): Promise<string[]> {
+  for (const name of await listIn(folder.id, folder.source, folder.path, progress.signal)) {
+    if (name.endsWith('/')) await listBelow({ ...folder, path: folder.path + name }, progress, found)
+    else found.push(folder.path + name)
+  }
+  progress.report(`Found ${found.length} in the snapshot`)
+  return found
+}
+
+/** Recovers those of `paths` that have no live value. Without a permit it is a dry run. If it is aborted, it returns what it has done. */
+export async function recoverMissing(folder: Target, paths: string[], { signal, report }: Progress, confirmed?: Confirmed): Promise<Tally> {
+  const tally: Tally = { recovered: [], kept: 0, empty: 0, failures: [], warnings: [] }
+  for (const [i, path] of paths.entries()) {
+    if (signal.aborted) break
+    report(`${confirmed ? 'Recovering' : 'Checking'} ${i + 1} of ${paths.length}`)
+    try {
+      const { data, warnings } = await sendIfMissing({ ...folder, path }, confirmed ? undefined : true)
+      if (data.outcome === 'created' || data.outcome === 'updated') tally.recovered.push(path)
+      else tally.kept++
+      tally.warnings.push(...(warnings ?? []).map((text) => `${path}: ${text}`))
+    } catch (e) {
+      if (!(e instanceof ApiError) || (e.status !== 400 && e.status !== 403)) throw e
+      if (e.message.includes('nothing to recover')) tally.empty++
+      else tally.failures.push(`${path}: ${explain(e).what}`)
+    }
+  }
+  return tally
+}
+
+/** A secret with cas_required needs its live version, even if that version is deleted. */
+async function sendIfMissing(target: Target, dry_run?: true) {
+  try {
+    return await send(target, { keep_existing: true, dry_run })
+  } catch (e) {
+    if (!(e instanceof ApiError && e.message.includes('check-and-set'))) throw e
+    return send(target, { keep_existing: true, dry_run, options: { cas: (await readLive(target))?.version ?? 0 } })
+  }
+}

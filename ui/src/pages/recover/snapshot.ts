@@ -1,0 +1,57 @@
+import { queryOptions, useQuery } from '@tanstack/react-query'
+import { useSearch } from '@tanstack/react-router'
+import { list, read, write } from '../../api/client'
+import { isMissing } from '../../api/errors'
+import { allows, type Capability, capabilities, useNamespace, useSession } from '../../api/queries'
+
+export type { LoadedStatus as LoadedSnapshot } from '../../api/generated'
+
+export const loadPath = 'sys/storage/raft/snapshot-load'
+
+/** Snapshots are loaded in the root namespace, whichever namespace is recovered from them. */
+export const inRoot = { namespace: '' }
+
+/** The loaded snapshot, or null. The server has at most one. */
+export const loadedSnapshot = queryOptions({
+  queryKey: ['loaded-snapshot'],
+  queryFn: async ({ signal }) => {
+    const [id] = await list(loadPath, { ...inRoot, signal })
+    if (!id) return null
+    try {
+      return (await read(`${loadPath}/${id}`, { ...inRoot, signal })).data
+    } catch (e) {
+      if (isMissing(e)) return null
+      throw e
+    }
+  },
+  refetchInterval: ({ state }) => (state.data?.status === 'loading' ? 1000 : 10_000),
+})
+
+/** Like useMay, for a path of the root namespace. It is undefined until the server has responded. */
+export function useMayInRoot(path: string, ...what: Capability[]): boolean | undefined {
+  const session = useSession()
+  const elsewhere = useNamespace() !== ''
+  const foreign = session.kind === 'out' || session.who.home !== ''
+  const here = useQuery({ ...capabilities([path]), enabled: !foreign && !elsewhere })
+  const root = useQuery({
+    queryKey: ['root-capabilities', path],
+    queryFn: async () => (await write('sys/capabilities-self', { paths: [path] }, inRoot)).data as Record<string, Capability[]>,
+    enabled: !foreign && elsewhere,
+    staleTime: 60_000,
+  })
+  const { data, error } = elsewhere ? root : here
+  return foreign || (error && !data) ? false : data && allows(data[path], ...what)
+}
+
+/** Whether the token may find out which snapshot is loaded. */
+export function useMaySeeSnapshot() {
+  const mayList = useMayInRoot(loadPath, 'list')
+  const mayRead = useMayInRoot(`${loadPath}/id`, 'read')
+  return mayList && mayRead
+}
+
+/** The secret that the user came to recover. The router parses query values as JSON, so a path such as 42 may be a number. */
+export function useWanted(): { mount: string; path: string } | undefined {
+  const { mount, path } = useSearch({ strict: false }) as { mount?: unknown; path?: unknown }
+  return mount && path !== undefined ? { mount: String(mount), path: String(path) } : undefined
+}

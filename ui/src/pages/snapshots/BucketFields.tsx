@@ -1,0 +1,134 @@
+import { use } from 'react'
+import { Check, SecretField, Select, TextArea, TextField } from '../../kit'
+import { Card } from '../../kit/parts'
+import { Wrong } from '../../kit/wrong'
+import type { Draft } from './draft'
+import type { Plan } from './plans'
+import { defaultsOf, type Provider, type ProviderName, providers, splitBucketURL } from './providers'
+
+interface Props {
+  draft: Draft
+  set: (changes: Partial<Draft>) => void
+  /** The stored schedule, unless this is a new one. */
+  plan?: Plan
+}
+
+export function BucketFields(props: Props) {
+  return (
+    <>
+      <Where {...props} />
+      <Credentials {...props} />
+      <Timing {...props} />
+    </>
+  )
+}
+
+type TextKey = { [K in keyof Draft]: string extends Draft[K] ? K : never }[keyof Draft]
+
+/** Returns a function that connects a text field to the draft and to its error. */
+function useField({ draft, set }: Props) {
+  const wrong = use(Wrong)
+  return (key: TextKey) => ({
+    value: draft[key],
+    onChange: (value: string) => set({ [key]: value }),
+    problem: wrong?.field === key ? wrong.message : undefined,
+    code: true,
+  })
+}
+
+function Where(props: Props) {
+  const { draft, set } = props
+  const field = useField(props)
+  const provider: Provider = providers[draft.provider]
+  return (
+    <Card title="Bucket">
+      <div className="form-grid">
+        <Select
+          label="Provider"
+          value={draft.provider}
+          onChange={(name) => set(defaultsOf(name as ProviderName))}
+          options={Object.entries(providers).map(([value, { label }]) => ({ value, label }))}
+        />
+        {provider.endpoint && (
+          <TextField {...field('endpoint')} {...provider.endpoint} onChange={(endpoint) => set(splitBucketURL(endpoint) ?? { endpoint })} required />
+        )}
+        {provider.regionHint && <TextField {...field('region')} label="Region" hint={provider.regionHint} />}
+        <TextField {...field('bucket')} label="Bucket name" hint="Create the bucket first, and keep it private." required />
+        <TextField {...field('prefix')} label="Prefix" hint="The folder in the bucket. Use a different one for each cluster." />
+      </div>
+      {draft.provider === 'other' && (
+        <Check checked={draft.pathStyle} onChange={(pathStyle) => set({ pathStyle })}>
+          Put the bucket’s name in the path, not in the host name
+        </Check>
+      )}
+      {(draft.provider === 'minio' || draft.provider === 'other' || draft.ca !== '') && (
+        <TextArea {...field('ca')} label="CA certificate" hint="Only if a private CA signed the endpoint’s certificate. In PEM." rows={2} />
+      )}
+    </Card>
+  )
+}
+
+function Credentials(props: Props) {
+  const { draft, set, plan } = props
+  const field = useField(props)
+  const hints = {
+    keep: plan?.credentials_source === 'environment' ? 'They come from the server’s environment.' : 'The schedule has an access key, which is never shown.',
+    keys: 'The server stores the key encrypted, and never shows it again.',
+    environment: 'Every node needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a pod identity.',
+  }
+  return (
+    <Card title="Credentials">
+      <div className="form-grid">
+        <Select
+          label="Source"
+          hint={hints[draft.credentials]}
+          value={draft.credentials}
+          onChange={(credentials) => set({ credentials: credentials as Draft['credentials'] })}
+          options={[
+            ...(plan ? [{ value: 'keep', label: 'Keep the current credentials' }] : []),
+            { value: 'keys', label: 'Enter an access key' },
+            { value: 'environment', label: 'Use the server’s environment' },
+          ]}
+        />
+      </div>
+      {draft.credentials === 'keys' && (
+        <div className="form-grid">
+          <TextField {...field('keyID')} label="Access key ID" hint={providers[draft.provider].keyHint} required />
+          <SecretField {...field('secretKey')} code={undefined} label="Secret access key" required />
+        </div>
+      )}
+    </Card>
+  )
+}
+
+function Timing(props: Props) {
+  const { draft, set, plan } = props
+  const field = useField(props)
+  return (
+    <Card title="Schedule">
+      <div className="form-grid">
+        {!plan && <TextField {...field('name')} label="Name" required />}
+        <TextField {...field('interval')} label="Interval" hint="Time between two snapshots, such as 30m or 24h." required />
+        <TextField
+          {...field('retain')}
+          label="Snapshots to keep"
+          hint={draft.onChange ? 'Hourly, daily and weekly snapshots are kept in addition.' : undefined}
+          inputMode="numeric"
+          required
+        />
+      </div>
+      <Check checked={draft.onChange} onChange={(onChange) => set({ onChange })}>
+        Also after each change
+        <span className="muted small">
+          <br />
+          Of secrets, keys, policies, roles or mounts. Logins and renewals do not trigger a snapshot.
+        </span>
+      </Check>
+      {draft.onChange && (
+        <div className="form-grid">
+          <TextField {...field('delay')} label="Delay after a change" hint="A large or busy cluster waits longer." required />
+        </div>
+      )}
+    </Card>
+  )
+}

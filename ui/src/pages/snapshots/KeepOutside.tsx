@@ -1,0 +1,60 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useEffect, useRef } from 'react'
+import { read } from '../../api/client'
+import { sealStatus, useMay } from '../../api/queries'
+import { Note } from '../../kit'
+import { Card, Facts } from '../../kit/parts'
+import { auto, locationOf } from './plans'
+
+/** Follows the setup of a bucket: what a restore needs, and what would be lost with the cluster. */
+export function KeepOutside({ name, warnings }: { name: string; warnings: string[] }) {
+  const { data: seal } = useQuery(sealStatus)
+  const { data: plan } = useQuery({
+    queryKey: ['snapshots', 'saved', name],
+    queryFn: async ({ signal }) => (await read(`${auto}/config/${name}`, { signal })).data,
+    enabled: useMay(`${auto}/config/${name}`, 'read', 'sudo'),
+    gcTime: 0,
+  })
+  const top = useRef<HTMLDivElement>(null)
+  useEffect(() => top.current?.focus(), [])
+  return (
+    <div className="stack">
+      <div ref={top} tabIndex={-1}>
+        <Note kind="good">The bucket passed the test, and the schedule {name} is saved.</Note>
+      </div>
+      {warnings.map((text) => (
+        <Note key={text} kind="warn">
+          {text}
+        </Note>
+      ))}
+      <Card title="Keep these outside the cluster" about="A restore needs all three. Store them in a password manager or on paper, not only in this server.">
+        <Facts
+          of={[
+            [
+              'The bucket’s address',
+              plan ? (
+                <span className="break">
+                  <code>{locationOf(plan)}</code>
+                  {plan.aws_s3_endpoint && ` at ${plan.aws_s3_endpoint}`}
+                  {plan.aws_s3_region && `, region ${plan.aws_s3_region}`}
+                </span>
+              ) : (
+                'Its name, prefix, endpoint and region.'
+              ),
+            ],
+            ['The bucket’s credentials', 'The access key ID and the secret access key. This server never shows them again.'],
+            seal?.recovery_seal
+              ? ['The seal’s key', `The key of the ${seal.type} seal, and the recovery keys. Recovery keys alone cannot decrypt a snapshot.`]
+              : ['The unseal keys', `At least ${seal?.t} of the ${seal?.n} shares. Without them, nobody can decrypt a snapshot.`],
+          ]}
+        />
+      </Card>
+      <div>
+        <Link className="button primary" to="/cluster/snapshots">
+          Show the schedules
+        </Link>
+      </div>
+    </div>
+  )
+}

@@ -1,0 +1,105 @@
+import './snapshots.css'
+import { useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
+import { raw, writeFile } from '../../api/client'
+import { useMay } from '../../api/queries'
+import { Button, Check, Confirm, Problem, toast } from '../../kit'
+import { bytes, Card } from '../../kit/parts'
+import { useAct } from '../../kit/useAct'
+import { RootOnly } from './RootOnly'
+import { Schedules } from './Schedules'
+
+const path = 'sys/storage/raft/snapshot'
+
+/** Copies of everything: encrypted as it is stored, so that only the unseal keys open one. */
+export function Snapshots({ mayTake, mayPlan }: { mayTake: boolean; mayPlan: boolean }) {
+  const mayRestore = useMay(path, 'update')
+  return (
+    <RootOnly>
+      <div className="stack">
+        {mayPlan && <Schedules />}
+        {mayTake && <Take />}
+        {mayRestore && <Restore />}
+      </div>
+    </RootOnly>
+  )
+}
+
+function Take() {
+  const act = useAct()
+  const take = () =>
+    act.run(async () => {
+      const blob = await (await raw('GET', path)).blob()
+      const url = URL.createObjectURL(blob)
+      const a = document.createElement('a')
+      a.href = url
+      a.download = `strongroom-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}.snap`
+      a.click()
+      URL.revokeObjectURL(url)
+      toast(`Snapshot taken: ${bytes(blob.size)}.`)
+    })
+  return (
+    <Card
+      title="Take a snapshot now"
+      actions={
+        <Button look="primary" icon="download" busy={act.busy} onPress={() => void take()}>
+          Take a snapshot
+        </Button>
+      }
+    >
+      <p className="muted">A snapshot contains all data, encrypted. Restoring it requires the unseal keys: store them in a different place.</p>
+      {act.problem !== undefined && <Problem error={act.problem} />}
+    </Card>
+  )
+}
+
+function Restore() {
+  const client = useQueryClient()
+  const [file, setFile] = useState<File>()
+  const [force, setForce] = useState(false)
+  const [sure, setSure] = useState(false)
+  const mayForce = useMay(`${path}-force`, 'update')
+  return (
+    <Card title="Restore a snapshot">
+      <p className="muted">
+        All changes since the snapshot are lost, including tokens and leases. The nodes may seal, and you may have to sign in again. To get back one secret,{' '}
+        <Link to="/recover">recover it</Link> instead.
+      </p>
+      <div className="field">
+        <label htmlFor="snapshot-file">Snapshot file</label>
+        <input id="snapshot-file" type="file" className="input" onChange={(e) => setFile(e.target.files?.[0])} />
+      </div>
+      {mayForce && (
+        <Check checked={force} onChange={setForce}>
+          It is from another cluster
+          <span className="muted small">
+            <br />
+            After that, this cluster needs the unseal keys of the other one.
+          </span>
+        </Check>
+      )}
+      <div>
+        <Button look="danger" isDisabled={!file} onPress={() => setSure(true)}>
+          Restore…
+        </Button>
+      </div>
+      {sure && file && (
+        <Confirm
+          title={`Restore ${file.name}?`}
+          action="Restore"
+          typed="restore"
+          onClose={() => setSure(false)}
+          run={async (confirmed) => {
+            await writeFile(force ? `${path}-force` : path, file, confirmed)
+            toast('Restored.')
+            setFile(undefined)
+            void client.invalidateQueries()
+          }}
+        >
+          All data of this cluster is replaced with {bytes(file.size)} of that file. Take a snapshot of the current data first.
+        </Confirm>
+      )}
+    </Card>
+  )
+}
