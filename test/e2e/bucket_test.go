@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,19 @@ func (p *pods) connectBucket(t *testing.T, s3 s3test.Access) {
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
 	p.pipe(t, fmt.Sprintf(bucketService, p.cluster.HostAddress(), listener.Addr().(*net.TCPAddr).Port), "create", "-f", "-")
+}
+
+// awaitBucket waits until every server reaches the bucket. A new Service takes a moment on each node.
+func (p *pods) awaitBucket(t *testing.T) {
+	t.Helper()
+	for name := range p.servers(t, "vault") {
+		eventually(t, 2*time.Minute, func() string {
+			if out, err := p.inPod(t, "vault", name, "timeout", "5", "wget", "-q", "-O", "/dev/null", bucketEndpoint); err != nil && !strings.Contains(out, " HTTP/1.1 4") {
+				return fmt.Sprintf("%s does not reach the bucket: %v\n%s", name, err, out)
+			}
+			return ""
+		})
+	}
 }
 
 // awaitBackup waits until a schedule's bucket has every change.

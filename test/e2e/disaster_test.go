@@ -21,6 +21,7 @@ func testDisaster(t *testing.T, old *pods) {
 	}
 	s3 := s3test.SeaweedFS(t)
 	old.connectBucket(t, s3)
+	old.awaitBucket(t)
 	old.kubectl(t, "delete", "pod", "writer", "-n", daysSpace, "--ignore-not-found") // so that the bucket can catch up
 	backupGuide(t, old, s3).follow(t, "Back up to Cloudflare R2", []expectation{
 		{prints: []string{loggedIn}},

@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -82,6 +83,7 @@ func TestGitOps(t *testing.T) {
 func testSelfRestore(t *testing.T, p *pods, token string) {
 	s3 := s3test.SeaweedFS(t)
 	p.connectBucket(t, s3)
+	p.awaitBucket(t)
 	p.callServer(t, token, http.MethodPost, "sys/storage/raft/snapshot-auto/config/r2", fmt.Sprintf(`{"storage_type": "aws-s3", "interval": "1h", "on_change": "1s",
 		"aws_s3_endpoint": %q, "aws_s3_bucket": %q, "path_prefix": "gitops", "aws_access_key_id": %q, "aws_secret_access_key": %q}`,
 		bucketEndpoint, s3.Bucket, s3.AccessKeyID, s3.SecretAccessKey), nil)
@@ -129,7 +131,8 @@ func (p *pods) callServer(t *testing.T, token, method, path, body string, into a
 	}
 	defer response.Body.Close()
 	if response.StatusCode >= http.StatusMultipleChoices {
-		t.Fatalf("%s %s: %s", method, path, response.Status)
+		text, _ := io.ReadAll(response.Body)
+		t.Fatalf("%s %s: %s: %s", method, path, response.Status, text)
 	}
 	if into != nil {
 		if err := json.NewDecoder(response.Body).Decode(into); err != nil {
