@@ -160,19 +160,20 @@ func uploadError(err error, complete bool) error {
 	if errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
+	var advice string
 	switch {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
-		err = fmt.Errorf("%w\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward.", err)
+		advice = "\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
-		err = fmt.Errorf("%w\n\nThis server has data already: see \"vault status\". To replace that data, unseal it first and restore with a token.\n"+
-			"Or restore on a server with an empty data directory, which needs neither.", err)
+		advice = "\n\nThis server has data already: see \"vault status\". To replace that data, unseal it first and restore with a token.\n"+
+			"Or restore on a server with an empty data directory, which needs neither."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
-		err = fmt.Errorf("%w\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again.", err)
+		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again."
 	default:
-		err = fmt.Errorf("%w\n\nThe server did not get the whole snapshot, so nothing was changed.", err)
+		advice = "\n\nThe server did not get the whole snapshot, so nothing was changed."
 	}
-	return apiError("Error installing the snapshot", err)
+	return apiError("Error installing the snapshot", fmt.Errorf("%w%s", err, advice))
 }
 
 // uploadBody reports the progress of a request's body. The client library buffers a body in memory unless it can seek.
