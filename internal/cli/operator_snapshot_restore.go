@@ -165,7 +165,7 @@ func uploadError(err error, complete bool) error {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
 		advice = "\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
-		advice = "\n\nThis server has data already: see \"vault status\". To replace that data, unseal it first and restore with a token.\n"+
+		advice = "\n\nThis server has data already: see \"vault status\". To replace that data, unseal it first and restore with a token.\n" +
 			"Or restore on a server with an empty data directory, which needs neither."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
