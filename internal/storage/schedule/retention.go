@@ -33,8 +33,11 @@ func (p Plan) expired(all []Snapshot, newest time.Time) []Snapshot {
 	keepLast := max(p.Retain, 1)
 	rules := []periodRule{{length: time.Hour, left: p.Thinning.Hourly}, {length: 24 * time.Hour, left: p.Thinning.Daily}, {length: 7 * 24 * time.Hour, left: p.Thinning.Weekly}}
 	if p.OnChange > 0 {
-		// Without on_change, Retain snapshots reach back that many intervals. Snapshots after changes must not shorten that.
-		keepLast, rules = max(keepLast, minKeptOnChange), append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
+		keepLast = max(keepLast, minKeptOnChange)
+	}
+	if p.OnChange > 0 || p.Thinning != (Thinning{}) {
+		// Retain snapshots reach back that many intervals. Snapshots after changes must not shorten that, even once on_change is off.
+		rules = append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
 	}
 	var expired []Snapshot
 	for i, s := range all {

@@ -72,6 +72,16 @@ func TestRetainReachesBackWithOnChange(t *testing.T) {
 	}
 }
 
+func TestTurningOnChangeOffKeepsHistory(t *testing.T) {
+	s := shelf{plan: Plan{Interval: day, Retain: 30, OnChange: time.Second, Thinning: Thinning{Recent: time.Hour, Hourly: 24}}}
+	last := s.fill(monday, time.Hour, 40*24)
+	s.plan.OnChange = 0
+	s.add(last.Add(time.Hour))
+	if age := last.Sub(s.all[0].Created); age < 28*day {
+		t.Errorf("the oldest is %v old", age)
+	}
+}
+
 func TestClockJumpKeepsHistory(t *testing.T) {
 	for _, jump := range []time.Duration{3650 * day, -3650 * day} {
 		s := shelf{}
