@@ -140,6 +140,12 @@ async function recoverOne(page, kind, effect) {
 
 async function others(page) {
   await go(page, 'flat/', 'show/one')
+  await click(page, 'button', 'Recover this secret…')
+  await page.getByRole('alertdialog').waitFor()
+  await api('POST', 'flat/one', { a: 'written-meanwhile' })
+  await confirm(page, 'Recover')
+  await page.getByRole('alert').filter({ hasText: 'changed the live secret meanwhile' }).waitFor()
+  equal((await api('GET', 'flat/one')).data, { a: 'written-meanwhile' }, 'a KV 1 value that the confirmation did not show')
   await recoverOne(page, 'secret', 'Its current content is lost')
   equal((await api('GET', 'flat/one')).data, { a: 'old' }, 'the KV 1 secret')
   for (const [kind, mount, want] of [['policy', 'sys/policies/acl/', 'path \\"lost\\"'], ['role', 'auth/robots/role/', '"token_ttl":77']]) {

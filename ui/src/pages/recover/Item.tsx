@@ -14,7 +14,7 @@ import { Diff } from '../secrets/Diff'
 import { at, type Data, type Secret } from '../secrets/kv'
 import { Values } from '../secrets/Values'
 import { Above, Denied, InSnapshot, type Place } from './Frame'
-import { preview, type Result, recover } from './recovery'
+import { assertUnchanged, preview, type Result, recover } from './recovery'
 import { recordIn, type Source, versionsIn } from './sources'
 
 /** A secret, policy or role in the loaded snapshot. */
@@ -97,18 +97,19 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
   const client = useQueryClient()
   const act = useAct()
   const [guard, dialog] = useGuard()
-  const [done, setDone] = useState<Result>()
+  const [done, setDone] = useState<Result & { reason?: string }>()
   const run = async () => {
     const target = { id: snapshot.snapshot_id, source, path }
     setDone(undefined)
     const { live, conditions, result, warnings } = await preview(target, version)
-    if (!changed(result)) return setDone(result)
+    if (!changed(result)) return setDone({ ...result, reason: warnings?.join(' ') })
     const confirmed = await guard.confirm({
       title: `Recover ${source.mount}${path}?`,
       action: 'Recover',
       look: live?.data && !source.v2 ? 'danger' : 'primary',
       text: <Effect {...{ source, data, version, live, result }} takenAt={snapshot.taken_at ?? ''} warnings={warnings ?? []} />,
     })
+    await assertUnchanged(target, live)
     const response = await recover(target, conditions, confirmed).catch((e) => {
       throw e instanceof ApiError && e.conflict ? new Error('Somebody changed the live secret meanwhile, so nothing was recovered. Try again.') : e
     })
@@ -127,7 +128,7 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
       {done && (
         <div role="status">
           <Note kind={changed(done) ? 'good' : 'info'}>
-            {outcomeText(done, source)}{' '}
+            {done.reason || outcomeText(done, source)}{' '}
             {source.kind === 'secret' && (
               <Link to="/secrets/$mount/show/$" params={{ mount: source.mount, _splat: path }}>
                 Open the live secret
@@ -160,7 +161,8 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
       {!live ? (
         <p>
           This {source.kind} does not exist now. It is created as it was on {time}
-          {source.v2 && !version && ', with its versions and metadata'}.
+          {source.v2 && !version && ', with its versions and metadata'}
+          {source.v2 && !!version && `, with only the value of version ${version}. To get all versions back, recover the newest instead`}.
         </p>
       ) : inPlace ? (
         <p>
@@ -168,7 +170,7 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
         </p>
       ) : source.v2 ? (
         <p>
-          The value from the snapshot of {time} becomes version {result.version}, the current version. Programs that read this secret get that value.
+          The value from the snapshot of {time} becomes version {result.version}, the current version. Clients that read this secret get that value.
         </p>
       ) : (
         <p>

@@ -1,5 +1,6 @@
 import { type Envelope, request } from '../../api/client'
 import { ApiError, explain, isMissing } from '../../api/errors'
+import { stringify } from '../../api/json'
 import type { Confirmed } from '../../api/permits'
 import { at, readSecret, type Secret } from '../secrets/kv'
 import { listIn, type Source } from './sources'
@@ -42,6 +43,15 @@ export async function preview(target: Target, version?: number) {
   const conditions: Conditions = { version, ...(target.source.v2 && live ? { options: { cas: live.version } } : { keep_existing: !live }) }
   const { data: result, warnings } = await send(target, { ...conditions, dry_run: true })
   return { live, conditions, result, warnings }
+}
+
+/** Throws if a record without check-and-set has changed since `seen` was read for the confirmation. */
+export async function assertUnchanged(target: Target, seen?: Secret) {
+  if (target.source.v2 || !seen) return
+  const live = await readLive(target)
+  if (stringify(live?.data ?? null) !== stringify(seen.data ?? null)) {
+    throw new Error(`Somebody changed the live ${target.source.kind} meanwhile, so nothing was recovered. Try again.`)
+  }
 }
 
 export interface Progress {

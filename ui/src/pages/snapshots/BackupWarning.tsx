@@ -13,12 +13,13 @@ export function BackupWarning() {
   const enabled = useMay(applies ? `${auto}/summary` : '', 'read')
   const maySetUp = useMay(applies ? `${auto}/config/offsite` : '', 'update', 'sudo')
   const mayList = useMay(applies ? `${auto}/config` : '', 'list', 'sudo')
-  const { data } = useQuery({
+  const { data, isError } = useQuery({
     queryKey: ['snapshots', 'summary'],
     queryFn: async ({ signal }) => (await read(`${auto}/summary`, { signal })).data,
     enabled,
     refetchInterval: ({ state }) => (state.data?.healthy ? 60_000 : 5000),
   })
+  if (enabled && isError) return <Note kind="warn">The off-site backup could not be checked.</Note>
   if (!enabled || !data || data.healthy) return null
   return (
     <section aria-label="Off-site backup">

@@ -60,7 +60,7 @@ const isSet = (time: string) => !!time && !time.startsWith('0001')
 
 function Health({ status }: { status: Status }) {
   if (status.paused) return <Badge kind="warn">paused</Badge>
-  if (status.last_snapshot_error) return <Badge kind="bad">failed</Badge>
+  if (status.consecutive_errors > 0) return <Badge kind="bad">failed</Badge>
   return isSet(status.last_snapshot_end) ? <Badge kind="good">working</Badge> : <Badge>no snapshot yet</Badge>
 }
 
