@@ -227,8 +227,7 @@ func TestFailedUploadsNeverCount(t *testing.T) {
 			}
 			s.want(200, `"healthy":false,"problem":"The last snapshot of the schedule \"r2\" failed`, "GET", autoPath+"summary", s.root, "")
 			injected.Release()
-			s.configure(`{"interval":"24h"}`)
-			s.awaitBackup()
+			s.await("a good snapshot", func(st scheduleStatus) bool { return st.LastURL != good && st.Errors == 0 && st.Behind == 0 })
 			eventually(t, "one snapshot and its receipt", func() bool { return len(bucket.Keys()) == 2 && objectAt(bucket, good) == nil })
 		})
 	}
