@@ -18,8 +18,8 @@ func onChange(p *Plan) {
 func (f *fakeCluster) wantAfter(t *testing.T, sleep time.Duration, taken int, behind time.Duration) {
 	t.Helper()
 	time.Sleep(sleep)
-	if r := f.report(t); f.taken != taken || r.Behind != behind {
-		t.Fatalf("%d snapshots, %v behind; want %d and %v: %+v", f.taken, r.Behind, taken, behind, r)
+	if r := f.report(t); f.count() != taken || r.Behind != behind {
+		t.Fatalf("%d snapshots, %v behind; want %d and %v: %+v", f.count(), r.Behind, taken, behind, r)
 	}
 }
 
@@ -84,8 +84,8 @@ func TestBusyStoreBacksOff(t *testing.T) {
 				c.scheduler.recordChange(0)
 				time.Sleep(time.Second)
 			}
-			if c.report(t); c.taken > most+1 || c.taken < most-2 {
-				t.Errorf("%d snapshots of %v each in half an hour, want about %d", c.taken, takes, most)
+			if c.report(t); c.count() > most+1 || c.count() < most-2 {
+				t.Errorf("%d snapshots of %v each in half an hour, want about %d", c.count(), takes, most)
 			}
 		})
 	}

@@ -256,3 +256,10 @@ func TestNext(t *testing.T) {
 		}
 	}
 }
+
+// count returns how many snapshots were begun.
+func (f *fakeCluster) count() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.taken
+}
