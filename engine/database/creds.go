@@ -65,7 +65,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if !c.allows(r.name) {
 		return nil, c.notAllowed(r.name)
 	}
-	user, err := c.username(req.Caller.DisplayName, r.name)
+	user, err := c.username(b.kinds[c.Plugin], req.Caller.DisplayName, r.name)
 	if err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
@@ -165,8 +165,11 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 		return lease, err
 	}
 	statements := r.Renewal
-	if len(statements) == 0 {
-		statements = []string{b.kinds[c.Plugin].renewal}
+	if k, known := b.kinds[c.Plugin]; known && len(statements) == 0 {
+		if k.renewal == "" {
+			return lease, nil // the user has no expiry in the database
+		}
+		statements = []string{k.renewal}
 	}
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()

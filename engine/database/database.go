@@ -46,8 +46,12 @@ type server interface {
 // kind is one kind of database.
 type kind struct {
 	open func(dbms.Settings) (server, error) // does no I/O; its errors are for the caller
-	// The statements where roles and connections have none of their own.
+	// The default statements. renewal is "" for a database whose users do not expire.
 	rotation, renewal string
+	// template is the default username_template; "": PostgreSQL's.
+	template string
+	// maxName is the longest username in bytes; 0: PostgreSQL's.
+	maxName int
 }
 
 // kinds are the databases there are, by the plugin_name that Vault has for them.

@@ -206,20 +206,20 @@ func TestLessonNamesEndNoQuote(t *testing.T) {
 		"{{ truncate_sha256 10 (random 40) }}":                        `^[0-9A-Za-z]{2}[0-9a-f]{8}$`,
 	} {
 		c := &connection{Template: template}
-		if got, err := c.username("root or so", "my-role"); err != nil || !regexp.MustCompile(want).MatchString(got) {
+		if got, err := c.username(kind{}, "root or so", "my-role"); err != nil || !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("%s: %q, %v", template, got, err)
 		}
 	}
 	for _, bad := range []string{
 		"{{range 9223372036854775807}}{{end}}", "{{if true}}x{{end}}", "{{.Password}}", "{{random 0}}", "{{random 257}}", `a"b`, "a'b", "a;b", `{{"a\\b"}}`, "a$b", "{{.RoleName | truncate 0}}", "{{", `{{printf "%300s" "a"}}`, `{{""}}`,
 	} {
-		if got, err := (&connection{Template: bad}).username("a", "b"); err == nil {
+		if got, err := (&connection{Template: bad}).username(kind{}, "a", "b"); err == nil {
 			t.Errorf("%s: %q", bad, got)
 		}
 	}
 	seen := map[string]bool{}
 	for range 100 {
-		name, err := (&connection{}).username(`x"; DROP TABLE users; --`, `'; $$ \`)
+		name, err := (&connection{}).username(kind{}, `x"; DROP TABLE users; --`, `'; $$ \`)
 		if err != nil || unquotable(name) || seen[name] {
 			t.Fatalf("%q, %v", name, err)
 		}

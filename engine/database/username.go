@@ -43,9 +43,10 @@ func parseTemplate(text string) (*template.Template, error) {
 	return t, nil
 }
 
-// username makes a name by the template of c for a caller and a role.
-func (c *connection) username(displayName, role string) (string, error) {
-	t, err := parseTemplate(c.Template)
+// username generates a name for a caller and a role, by the template of c or else that of its kind.
+func (c *connection) username(k kind, displayName, role string) (string, error) {
+	limit := cmp.Or(k.maxName, maxName)
+	t, err := parseTemplate(cmp.Or(c.Template, k.template))
 	if err != nil {
 		return "", fmt.Errorf("username_template: %w", err)
 	}
@@ -55,8 +56,8 @@ func (c *connection) username(displayName, role string) (string, error) {
 	switch {
 	case err != nil:
 		return "", errors.New("username_template cannot be carried out")
-	case name == "" || len(name) > maxName:
-		return "", fmt.Errorf("username_template makes a name of %d bytes: 1 to %d are needed; shorten it with | truncate 63", len(name), maxName)
+	case name == "" || len(name) > limit:
+		return "", fmt.Errorf("username_template makes a name of %d bytes: 1 to %d are needed; shorten it with | truncate %[2]d", len(name), limit)
 	case unquotable(name):
 		return "", errors.New("username_template: " + quotable)
 	}
