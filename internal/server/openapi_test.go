@@ -77,7 +77,8 @@ func whole(t *testing.T) []byte {
 	t.Helper()
 	ask := session(t, &Config{})
 	ask(engine.Update, "sys/mounts/kv-v2", `{"type":"kv-v2"}`)
-	for name, kind := range builtin() {
+	for key, kind := range builtin() {
+		name := mount.TypeName(key)
 		at := map[bool]string{true: "sys/auth/", false: "sys/mounts/"}[kind.Auth]
 		ask(engine.Update, at+name, fmt.Sprintf(`{"type":%q}`, name))
 	}

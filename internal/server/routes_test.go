@@ -49,7 +49,8 @@ func startFullServer(t *testing.T) *fullServer {
 		t.Fatal(err)
 	}
 	s.write("sys/mounts/secret", map[string]any{"type": "kv-v2"})
-	for name, kind := range builtin() {
+	for key, kind := range builtin() {
+		name := mount.TypeName(key)
 		s.write(map[bool]string{true: "sys/auth/", false: "sys/mounts/"}[kind.Auth]+name, map[string]any{"type": name})
 	}
 	return s

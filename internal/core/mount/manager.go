@@ -53,7 +53,7 @@ var ErrNoNamespace = errors.New("mount: the namespace has no mount table")
 // Limits are the server's lease times, for mounts without their own.
 type Limits struct{ Default, Max time.Duration }
 
-// NewManager makes a manager of the engine types given by name.
+// NewManager makes a manager of the given types, by their names or by SecretsKey.
 func NewManager(types map[string]Type, ttl Limits, logger hclog.Logger) *Manager {
 	return &Manager{types: types, ttl: ttl, logger: logger, cache: storage.NewCache[*Routing](routings), gone: storage.NewCache[*Mounted](16), live: map[string]*Routing{}, system: map[string]*Mounted{}, retired: map[string]*Mounted{}}
 }
@@ -61,13 +61,10 @@ func NewManager(types map[string]Type, ttl Limits, logger hclog.Logger) *Manager
 // Limits are the server's lease times.
 func (m *Manager) Limits() Limits { return m.ttl }
 
-// Type returns the engine type of that name.
-func (m *Manager) Type(name string) (Type, bool) {
-	t, ok := m.types[name]
-	return t, ok
-}
+// Type returns the type of that name. auth selects between an auth method and a secrets engine that share it.
+func (m *Manager) Type(name string, auth bool) (Type, bool) { return findType(m.types, name, auth) }
 
-// Types yields the names of all types.
+// Types returns all types by their keys; see TypeName.
 func (m *Manager) Types() map[string]Type { return maps.Clone(m.types) }
 
 // Mounted is a mount with the engine that serves it.
@@ -196,7 +193,7 @@ func (m *Manager) engine(ns string, e Entry, last *Routing) (*Mounted, error) {
 			return &kept, nil
 		}
 	}
-	if t := m.types[e.Type]; !t.System {
+	if t, _ := m.Type(e.Type, e.Auth()); !t.System {
 		return m.make(ns, e)
 	}
 	first := m.system[e.Type]
@@ -215,7 +212,7 @@ func (m *Manager) engine(ns string, e Entry, last *Routing) (*Mounted, error) {
 // make makes the engine of e.
 func (m *Manager) make(ns string, e Entry) (*Mounted, error) {
 	want := m.describe(e)
-	t, ok := m.types[e.Type]
+	t, ok := m.Type(e.Type, e.Auth())
 	if !ok {
 		return nil, fmt.Errorf("this server has no engine of type %q", e.Type)
 	}
@@ -257,7 +254,7 @@ func (m *Manager) describe(e Entry) engine.Mount {
 
 // Check makes an engine of e and drops it: whether this entry could be mounted.
 func (m *Manager) Check(e Entry) error {
-	t, ok := m.types[e.Type]
+	t, ok := m.Type(e.Type, e.Auth())
 	if !ok || t.System || t.Personal {
 		return engine.Invalidf("plugin not found in the catalog: %s", e.Type)
 	}

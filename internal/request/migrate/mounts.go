@@ -24,7 +24,7 @@ func (r *run) place(ctx context.Context, in *realm, m *oldMount) error {
 		return err
 	}
 	report := r.report.Lose
-	switch t, ok := r.Mounts.Type(e.Type); {
+	switch t, ok := r.Mounts.Type(e.Type, e.Auth()); {
 	case m.Tainted:
 		m.lost, report = "not imported: the old server was disabling this mount", r.report.Note
 	case !ok || t.System || t.Personal || t.Auth != e.Auth() || t.Auth != (m.Table == "auth"):

@@ -23,8 +23,8 @@ func tuneLockout(e *mount.Entry, raw json.RawMessage) error {
 	if raw == nil {
 		return nil
 	}
-	if e.Type != "approle" && e.Type != "ldap" && e.Type != "userpass" {
-		return engine.Invalidf("leave user_lockout_config out for a mount of type %q: only approle, ldap and userpass count failed logins", e.Type)
+	if !e.Auth() || e.Type != "approle" && e.Type != "ldap" && e.Type != "userpass" {
+		return engine.Invalidf("leave user_lockout_config out for a mount of type %q: only the auth methods approle, ldap and userpass count failed logins", e.Type)
 	}
 	data, _, err := engine.Decode(param.Fields[mount.UserLockout](), raw, nil, nil)
 	if err != nil {

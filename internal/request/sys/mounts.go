@@ -298,7 +298,7 @@ func (r mountRoutes) enable(table *mount.Table, path string, req *engine.Request
 	if err := configure(&e, in.Tuning); err != nil {
 		return err
 	}
-	if t, ok := r.mounts.Type(kind); ok && t.Auth != e.Auth() {
+	if t, ok := r.mounts.Type(kind, e.Auth()); ok && t.Auth != e.Auth() {
 		return engine.Invalidf("plugin not found in the catalog: %s (it is %s)", kind, map[bool]string{true: "an auth method: use auth enable", false: "a secrets engine: use secrets enable"}[t.Auth])
 	}
 	if err := r.mounts.Check(e); err != nil {

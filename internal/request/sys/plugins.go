@@ -109,9 +109,9 @@ type plugin struct {
 // pluginNames are the names of the types that can be enabled, sorted.
 func (r pluginRoutes) pluginNames(auth bool) []string {
 	names := []string{}
-	for name, t := range r.mounts.Types() {
+	for key, t := range r.mounts.Types() {
 		if !t.System && t.Auth == auth {
-			names = append(names, name)
+			names = append(names, mount.TypeName(key))
 		}
 	}
 	slices.Sort(names)
@@ -149,7 +149,7 @@ func (r pluginRoutes) listPluginsOf(_ context.Context, req *engine.Request) (*en
 
 func (r pluginRoutes) readPlugin(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	kind, name := req.Data.String("type"), req.Data.String("name")
-	if t, ok := r.mounts.Type(name); !ok || t.System || kind != map[bool]string{true: "auth", false: "secret"}[t.Auth] {
+	if t, ok := r.mounts.Type(name, kind == "auth"); !ok || t.System || kind != map[bool]string{true: "auth", false: "secret"}[t.Auth] {
 		return nil, engine.ErrNotFound
 	}
 	data := describePlugin(kind, name)

@@ -1,0 +1,29 @@
+package mount
+
+import "strings"
+
+const secretsPrefix = "secret/"
+
+// SecretsKey is the key, in a table of types, of a secrets engine that has the name of an auth method, such as ldap.
+// Every other type's key is its name.
+func SecretsKey(name string) string { return secretsPrefix + name }
+
+// TypeName is the name by which users enable the type with that key.
+func TypeName(key string) string { return strings.TrimPrefix(key, secretsPrefix) }
+
+// findType returns the auth method or secrets engine of that name. If only the other of the two exists, it returns
+// that one, so that the caller can name the mistake.
+func findType(types map[string]Type, name string, auth bool) (Type, bool) {
+	if TypeName(name) != name {
+		return Type{}, false
+	}
+	first, second := SecretsKey(name), name
+	if auth {
+		first, second = second, first
+	}
+	if t, ok := types[first]; ok {
+		return t, true
+	}
+	t, ok := types[second]
+	return t, ok
+}
