@@ -21,16 +21,17 @@ type Connection struct {
 
 // Details are the settings of a connection that depend on the kind of the database. No password or key is among them.
 type Details struct {
-	URL            string `json:"connection_url" help:"A password that stands in it is hidden."`
+	URL            string `json:"connection_url,omitempty" help:"A password in it is masked."`
 	Username       string `json:"username,omitempty"`
-	MaxOpen        int    `json:"max_open_connections"`
-	MaxIdle        int    `json:"max_idle_connections"`
-	MaxLifetime    string `json:"max_connection_lifetime"`
-	Escaped        bool   `json:"disable_escaping"`
-	Authentication string `json:"password_authentication" enum:"password,scram-sha-256"`
+	MaxOpen        *int   `json:"max_open_connections,omitempty"`
+	MaxIdle        *int   `json:"max_idle_connections,omitempty"`
+	MaxLifetime    string `json:"max_connection_lifetime,omitempty"`
+	Escaped        *bool  `json:"disable_escaping,omitempty"`
+	Authentication string `json:"password_authentication,omitempty" enum:"password,scram-sha-256"`
 	Template       string `json:"username_template,omitempty"`
 	CA             string `json:"tls_ca,omitempty"`
 	Certificate    string `json:"tls_certificate,omitempty"`
+	RedisDetails
 }
 
 // Reloaded are the connections whose pools were closed.

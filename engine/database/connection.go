@@ -1,10 +1,8 @@
 package database
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -38,11 +36,10 @@ type connection struct {
 	Key            string   `json:"key,omitempty"`
 	Escaped        bool     `json:"escaped,omitempty"` // disable_escaping
 	Hash           bool     `json:"hash,omitempty"`    // password_authentication is scram-sha-256
-	MaxOpen        int      `json:"max_open"`
-	MaxIdle        int      `json:"max_idle"`
-	MaxLifetime    int64    `json:"max_lifetime,omitempty"` // seconds
-	Verify         bool     `json:"verify"`
-	Root           root     `json:"root,omitzero"`
+	poolLimits
+	kindParams
+	Verify bool `json:"verify"`
+	Root   root `json:"root,omitzero"`
 }
 
 // root is a rotation of the connection's own password that is under way.
@@ -54,29 +51,7 @@ type root struct {
 
 func (b *backend) connectionRoutes() []engine.Route {
 	named := name("Name of the connection.")
-	statements := "Statements that change the password of the connection's user, with {{username}} and {{password}}."
-	fields := []engine.Field{named,
-		{Name: "plugin_name", Help: "Kind of the database: postgresql-database-plugin."},
-		{Name: "plugin_version", Help: "Only the one that is built in, which is empty."},
-		{Name: "connection_url", Help: "Where the database is, with {{username}} and {{password}} in their places."},
-		{Name: "username", Help: "User that makes the others."},
-		{Name: "password", Help: "Its password; it is never shown."},
-		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Connect before the settings are stored."},
-		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * stands for any text."},
-		{Name: "root_rotation_statements", Type: engine.Any, Help: statements},
-		{Name: "password_policy", Help: "Password policy of the passwords that are made."},
-		{Name: "username_template", Help: "Template of the names that are made."},
-		{Name: "max_open_connections", Type: engine.Int, Help: "Most connections at a time; 0: 4, under 0: unlimited."},
-		{Name: "max_idle_connections", Type: engine.Int, Help: "Most unused connections; 0: as many as are open, under 0: none."},
-		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Longest life of a connection; 0: no limit."},
-		{Name: "disable_escaping", Type: engine.Bool, Help: "Username and password are given as they stand in a URL."},
-		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "password, or scram-sha-256 to send passwords hashed."},
-		{Name: "tls_ca", Help: "Authority of the database's certificate, in PEM."},
-		{Name: "tls_certificate", Help: "Certificate to show to the database, in PEM."},
-		{Name: "private_key", Help: "Key of that certificate, in PEM; it is never shown."},
-		{Name: "auth_type", Help: "Not supported."},
-		{Name: "service_account_json", Help: "Not supported."},
-	}
+	fields := slices.Concat([]engine.Field{named}, commonFields(), sqlFields(), kindFields())
 	return []engine.Route{
 		{Path: "config", Help: "The names of all connections.", Fields: listFields(), Answers: lists(), List: list(connectionPrefix)},
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(Connection{}), Exists: exists(connectionPrefix), External: true,
@@ -137,12 +112,14 @@ func matches(pattern, text string) bool {
 	return false
 }
 
-// settings are what its pool is made of, with that password.
+// settings returns the settings of the pool of c, with that password.
 func (c *connection) settings(password string) dbms.Settings {
-	return dbms.Settings{
+	s := dbms.Settings{
 		URL: c.URL, Username: c.Username, Password: dbms.Secret(password), CA: dbms.Secret(c.CA), Certificate: dbms.Secret(c.Certificate), Key: dbms.Secret(c.Key),
 		Escaped: c.Escaped, Hash: c.Hash, MaxOpen: c.open(), MaxIdle: c.idle(), MaxLifetime: time.Duration(c.MaxLifetime) * time.Second,
 	}
+	c.params().apply(c, &s)
+	return s
 }
 
 // server is the pool of c. While the password of c is being changed, it is that of
@@ -177,21 +154,11 @@ func (b *backend) readConnection(ctx context.Context, req *engine.Request) (*eng
 	if c == nil {
 		return nil, engine.ErrNotFound
 	}
+	details := Details{Username: c.Username, Template: c.Template}
+	c.params().show(c, &details)
 	return &engine.Response{Data: Connection{
-		Plugin: c.Plugin, AllowedRoles: texts(c.AllowedRoles), PasswordPolicy: c.PasswordPolicy, Rotation: texts(c.Rotation), Verify: c.Verify,
-		Details: Details{
-			URL: mask(c.URL), Username: c.Username, MaxOpen: c.MaxOpen, MaxIdle: c.MaxIdle, MaxLifetime: (time.Duration(c.MaxLifetime) * time.Second).String(),
-			Escaped: c.Escaped, Authentication: c.authentication(), Template: c.Template, CA: c.CA, Certificate: c.Certificate,
-		},
+		Plugin: c.Plugin, AllowedRoles: texts(c.AllowedRoles), PasswordPolicy: c.PasswordPolicy, Rotation: texts(c.Rotation), Verify: c.Verify, Details: details,
 	}}, nil
-}
-
-// authentication is password_authentication as it was written.
-func (c *connection) authentication() string {
-	if c.Hash {
-		return "scram-sha-256"
-	}
-	return "password"
 }
 
 func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -201,18 +168,19 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 		return nil, err
 	}
 	if c == nil {
-		c = &connection{name: d.String("name"), MaxOpen: defaultOpen, Verify: true, AllowedRoles: []string{}}
+		c = &connection{name: d.String("name"), poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}
 	}
-	if err := c.take(d); err != nil {
+	k, err := b.takeKind(c, d)
+	if err != nil {
+		return nil, err
+	}
+	warnings, err := c.take(d)
+	if err != nil {
 		return nil, err
 	}
 	if d.Has("password") && c.Root.Pending != "" { // the word of who gives a password counts
 		req.Work.Remove(c.Root.Next, rootWork+c.name)
 		c.Root = root{}
-	}
-	k, ok := b.kinds[c.Plugin]
-	if !ok {
-		return nil, engine.Invalidf("plugin_name %q: this server knows %s only", c.Plugin, strings.Join(slices.Sorted(maps.Keys(b.kinds)), ", "))
 	}
 	if _, err := parseTemplate(c.Template); err != nil {
 		return nil, engine.Invalidf("username_template: %v", err)
@@ -228,7 +196,15 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 		}
 	}
 	b.servers.close(c.name)
-	return nil, c.save(req.Storage)
+	return warn(warnings), c.save(req.Storage)
+}
+
+// warn returns a response that has only the warnings, or nil if there are none.
+func warn(warnings []string) *engine.Response {
+	if len(warnings) == 0 {
+		return nil
+	}
+	return &engine.Response{Warnings: warnings}
 }
 
 // verify connects by the settings of c.
@@ -243,100 +219,6 @@ func (b *backend) verify(ctx context.Context, srv server, c *connection) error {
 		return engine.Invalidf("error creating database object: error verifying connection: %v; verify_connection=false stores it all the same", err)
 	}
 	return nil
-}
-
-// take takes over what d gives; what it does not give stays.
-func (c *connection) take(d engine.Data) error {
-	had := c.URL
-	for name, text := range map[string]*string{
-		"plugin_name": &c.Plugin, "connection_url": &c.URL, "username": &c.Username, "password": &c.Password, "password_policy": &c.PasswordPolicy,
-		"username_template": &c.Template, "tls_ca": &c.CA, "tls_certificate": &c.Certificate, "private_key": &c.Key,
-	} {
-		if d.Has(name) {
-			*text = d.String(name)
-		}
-	}
-	if c.URL == mask(had) {
-		c.URL = had // what a read showed, given back
-	}
-	if d.Has("allowed_roles") {
-		c.AllowedRoles = d.Strings("allowed_roles")
-	}
-	var err error
-	if c.Rotation, err = statements(d, "root_rotation_statements", c.Rotation); err != nil {
-		return err
-	}
-	if d.Has("max_open_connections") {
-		c.MaxOpen = bounded(d.Int("max_open_connections"))
-	}
-	if d.Has("max_idle_connections") {
-		c.MaxIdle = bounded(d.Int("max_idle_connections"))
-	}
-	if d.Has("max_connection_lifetime") {
-		c.MaxLifetime = int64(d.Duration("max_connection_lifetime").Seconds())
-	}
-	if d.Has("disable_escaping") {
-		c.Escaped = d.Bool("disable_escaping")
-	}
-	if d.Has("verify_connection") {
-		c.Verify = d.Bool("verify_connection")
-	}
-	if d.Has("password_authentication") {
-		c.Hash = d.String("password_authentication") == "scram-sha-256"
-		if c.authentication() != cmp.Or(d.String("password_authentication"), "password") {
-			return engine.Invalidf("password_authentication must be password or scram-sha-256")
-		}
-	}
-	switch {
-	case c.Plugin == "":
-		return engine.Invalidf("plugin_name is missing: give postgresql-database-plugin")
-	case d.String("plugin_version") != "":
-		return engine.Invalidf("plugin_version must be empty: the kinds of databases are part of this server")
-	case d.String("auth_type") != "" || d.String("service_account_json") != "":
-		return engine.Invalidf("auth_type and service_account_json are not supported: give username and password, or tls_certificate and private_key")
-	case c.URL == "":
-		return engine.Invalidf("connection_url is missing: give one such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
-	case unquotable(c.Username):
-		return engine.Invalidf("username: %s", quotable)
-	}
-	return nil
-}
-
-// open is how many connections there may be: 0 stands for the default, and is read back as it was written.
-func (c *connection) open() int { return cmp.Or(c.MaxOpen, defaultOpen) }
-
-// idle is how many unused connections are kept: 0 stands for as many as are open, and is read back as it was written.
-func (c *connection) idle() int {
-	if c.MaxIdle == 0 || c.open() > 0 && c.MaxIdle > c.open() {
-		return max(c.open(), 0)
-	}
-	return c.MaxIdle
-}
-
-// bounded is n as a number of connections.
-func bounded(n int64) int { return int(min(max(n, -1), 10_000)) }
-
-// mask is url without what stands in the place of a password.
-func mask(url string) string {
-	if strings.Contains(url, "://") {
-		scheme, rest, _ := strings.Cut(url, "://")
-		authority := rest[:max(strings.IndexAny(rest, "/?"), 0)]
-		if authority == "" && !strings.ContainsAny(rest, "/?") {
-			authority = rest
-		}
-		if at := strings.LastIndexByte(authority, '@'); at >= 0 {
-			if user, password, ok := strings.Cut(authority[:at], ":"); ok && password != "{{password}}" {
-				url = scheme + "://" + user + ":*****" + rest[at:]
-			}
-		}
-	}
-	return hidden.ReplaceAllStringFunc(url, func(found string) string {
-		name, value, _ := strings.Cut(found, "=")
-		if strings.Trim(strings.TrimSpace(value), "'") == "{{password}}" {
-			return found
-		}
-		return name + "=*****"
-	})
 }
 
 func (b *backend) deleteConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -28,6 +28,18 @@ type Settings struct {
 	MaxOpen     int // connections; under 0: unlimited
 	MaxIdle     int // of these, unused; under 0: none
 	MaxLifetime time.Duration
+	Redis       Redis
+}
+
+// Redis holds the settings that only Redis and Valkey have.
+type Redis struct {
+	Host             string
+	Port             int
+	TLS, InsecureTLS bool
+	// Persistence is persistence_mode: how the server is made to save its users.
+	Persistence string
+	// SingleNode accepts a server that has replicas or is part of a cluster.
+	SingleNode bool
 }
 
 // Values are what statements name.

@@ -1,0 +1,160 @@
+package database
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// params handles the connection parameters that depend on the kind of database. A kind with parameters of its own
+// implements it in one file, and adds a line to each of kindParams, kindFields, paramsOf and Details.
+type params interface {
+	// names lists the parameters of sqlFields and kindFields that the kind takes.
+	names() []string
+	// take copies those that d has into c, and validates the result. It does no I/O.
+	take(c *connection, d engine.Data) error
+	// apply adds the kind's own settings to s.
+	apply(c *connection, s *dbms.Settings)
+	// show fills in what a read returns. It includes no password or key.
+	show(c *connection, d *Details)
+}
+
+// kindParams holds the stored parameters that only one kind has.
+type kindParams struct {
+	Redis redisConfig `json:"redis,omitzero"`
+}
+
+// kindFields are the parameters that only one kind has.
+func kindFields() []engine.Field {
+	return slices.Concat(
+		redisFields(),
+	)
+}
+
+// paramsOf returns the params of a plugin_name.
+func paramsOf(plugin string) params {
+	switch plugin {
+	case redisPlugin, valkeyPlugin:
+		return redisParams{}
+	}
+	return postgresParams{}
+}
+
+func (c *connection) params() params { return paramsOf(c.Plugin) }
+
+// commonFields are the parameters that every kind has.
+func commonFields() []engine.Field {
+	return []engine.Field{
+		{Name: "plugin_name", Help: "Kind of the database: " + pluginNames(kinds()) + "."},
+		{Name: "plugin_version", Help: "Only the one that is built in, which is empty."},
+		{Name: "username", Help: "Database user that creates the other users."},
+		{Name: "password", Help: "Its password; it is never shown."},
+		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Connect before the settings are stored."},
+		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},
+		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user, with {{username}} and {{password}}."},
+		{Name: "password_policy", Help: "Password policy for generated passwords."},
+		{Name: "username_template", Help: "Template for generated user names."},
+		{Name: "auth_type", Help: "Not supported."},
+		{Name: "service_account_json", Help: "Not supported."},
+	}
+}
+
+func pluginNames(kinds map[string]kind) string {
+	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
+}
+
+// takeKind stores plugin_name in c and returns its kind. A connection keeps its type of database,
+// because its stored TLS settings and its leases would mean nothing to another.
+func (b *backend) takeKind(c *connection, d engine.Data) (kind, error) {
+	before := c.Plugin
+	takeStrings(d, map[string]*string{"plugin_name": &c.Plugin})
+	k, ok := b.kinds[c.Plugin]
+	switch {
+	case c.Plugin == "":
+		return k, engine.Invalidf("plugin_name is missing: give one of %s", pluginNames(b.kinds))
+	case !ok:
+		return k, engine.Invalidf("plugin_name %q: this server knows %s only", c.Plugin, pluginNames(b.kinds))
+	case before != "" && paramsOf(before) != c.params():
+		return k, engine.Invalidf("the connection %q uses %s: delete it first, or choose another name", c.name, before)
+	}
+	return k, nil
+}
+
+// take copies the parameters that d has into c, and keeps the others.
+func (c *connection) take(d engine.Data) (warnings []string, err error) {
+	takeStrings(d, map[string]*string{"username": &c.Username, "password": &c.Password, "password_policy": &c.PasswordPolicy, "username_template": &c.Template})
+	if d.Has("allowed_roles") {
+		c.AllowedRoles = d.Strings("allowed_roles")
+	}
+	if c.Rotation, err = statements(d, "root_rotation_statements", c.Rotation); err != nil {
+		return nil, err
+	}
+	if d.Has("verify_connection") {
+		c.Verify = d.Bool("verify_connection")
+	}
+	switch {
+	case d.String("plugin_version") != "":
+		return nil, engine.Invalidf("plugin_version must be empty: the kinds of databases are part of this server")
+	case d.String("auth_type") != "" || d.String("service_account_json") != "":
+		return nil, engine.Invalidf("auth_type and service_account_json are not supported: give username and password, or a client certificate")
+	case unquotable(c.Username):
+		return nil, engine.Invalidf("username: %s", quotable)
+	}
+	if warnings, err = c.checkForeign(d); err != nil {
+		return nil, err
+	}
+	return warnings, c.params().take(c, d)
+}
+
+// checkForeign handles parameters that belong to another kind of database. It refuses those that would secure the
+// connection, and warns of the others. Clients send zero values for every parameter, so those pass.
+func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) {
+	own := c.params().names()
+	for _, f := range slices.Concat(sqlFields(), kindFields()) {
+		if slices.Contains(own, f.Name) || !isSet(d, f) {
+			continue
+		}
+		if strings.HasPrefix(f.Name, "tls") || f.Name == "ca_cert" || f.Name == "private_key" {
+			return nil, engine.Invalidf("%s does not take %s: its own parameters are %s", c.Plugin, f.Name, strings.Join(own, ", "))
+		}
+		warnings = append(warnings, fmt.Sprintf("%s is ignored, because %s does not take it", f.Name, c.Plugin))
+	}
+	return warnings, nil
+}
+
+// isSet reports whether d has a value other than zero for f.
+func isSet(d engine.Data, f engine.Field) bool {
+	switch f.Type {
+	case engine.Bool:
+		return d.Bool(f.Name)
+	case engine.Int:
+		return d.Int(f.Name) != 0
+	case engine.Duration:
+		return d.Duration(f.Name) != 0
+	case engine.String:
+		return d.String(f.Name) != ""
+	}
+	return d.Has(f.Name)
+}
+
+// takeStrings copies each parameter that d has to its destination.
+func takeStrings(d engine.Data, into map[string]*string) {
+	for name, value := range into {
+		if d.Has(name) {
+			*value = d.String(name)
+		}
+	}
+}
+
+// takeBools is takeStrings for booleans.
+func takeBools(d engine.Data, into map[string]*bool) {
+	for name, value := range into {
+		if d.Has(name) {
+			*value = d.Bool(name)
+		}
+	}
+}

@@ -1,0 +1,144 @@
+package database
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// poolLimits are the limits of a SQL connection's pool.
+type poolLimits struct {
+	MaxOpen     int   `json:"max_open"`
+	MaxIdle     int   `json:"max_idle"`
+	MaxLifetime int64 `json:"max_lifetime,omitempty"` // seconds
+}
+
+func sqlFields() []engine.Field {
+	return []engine.Field{
+		{Name: "connection_url", Help: "Where the database is, with {{username}} and {{password}} in their places."},
+		{Name: "max_open_connections", Type: engine.Int, Help: "Most connections at a time; 0: 4, under 0: unlimited."},
+		{Name: "max_idle_connections", Type: engine.Int, Help: "Most unused connections; 0: as many as are open, under 0: none."},
+		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Longest life of a connection; 0: no limit."},
+		{Name: "disable_escaping", Type: engine.Bool, Help: "Username and password are given as they stand in a URL."},
+		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "password, or scram-sha-256 to send passwords hashed."},
+		{Name: "tls_ca", Help: "CA of the database's certificate, in PEM."},
+		{Name: "tls_certificate", Help: "Client certificate, in PEM."},
+		{Name: "private_key", Help: "Key of the client certificate, in PEM; it is never shown."},
+	}
+}
+
+// sqlParams implements the part of params that all SQL databases share.
+type sqlParams struct{}
+
+func (sqlParams) names() []string {
+	return []string{"connection_url", "max_open_connections", "max_idle_connections", "max_connection_lifetime", "disable_escaping", "tls_ca"}
+}
+
+func (sqlParams) take(c *connection, d engine.Data) error {
+	c.takeURL(d)
+	takeStrings(d, map[string]*string{"tls_ca": &c.CA})
+	if d.Has("max_open_connections") {
+		c.MaxOpen = bounded(d.Int("max_open_connections"))
+	}
+	if d.Has("max_idle_connections") {
+		c.MaxIdle = bounded(d.Int("max_idle_connections"))
+	}
+	if d.Has("max_connection_lifetime") {
+		c.MaxLifetime = int64(d.Duration("max_connection_lifetime").Seconds())
+	}
+	if d.Has("disable_escaping") {
+		c.Escaped = d.Bool("disable_escaping")
+	}
+	return nil
+}
+
+// takeURL stores connection_url, unless it is the masked one that a read returned.
+func (c *connection) takeURL(d engine.Data) {
+	if d.Has("connection_url") && d.String("connection_url") != mask(c.URL) {
+		c.URL = d.String("connection_url")
+	}
+}
+
+func (sqlParams) apply(*connection, *dbms.Settings) {}
+
+func (sqlParams) show(c *connection, d *Details) {
+	d.URL, d.CA = mask(c.URL), c.CA
+	d.MaxOpen, d.MaxIdle, d.MaxLifetime, d.Escaped = &c.MaxOpen, &c.MaxIdle, (time.Duration(c.MaxLifetime) * time.Second).String(), &c.Escaped
+}
+
+// postgresParams are the parameters of PostgreSQL.
+type postgresParams struct{ sqlParams }
+
+func (p postgresParams) names() []string {
+	return append(p.sqlParams.names(), "password_authentication", "tls_certificate", "private_key")
+}
+
+func (p postgresParams) take(c *connection, d engine.Data) error {
+	if err := p.sqlParams.take(c, d); err != nil {
+		return err
+	}
+	takeStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
+	if d.Has("password_authentication") {
+		c.Hash = d.String("password_authentication") == "scram-sha-256"
+		if c.authentication() != cmp.Or(d.String("password_authentication"), "password") {
+			return engine.Invalidf("password_authentication must be password or scram-sha-256")
+		}
+	}
+	if c.URL == "" {
+		return engine.Invalidf("connection_url is missing: give one such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
+	}
+	return nil
+}
+
+func (p postgresParams) show(c *connection, d *Details) {
+	p.sqlParams.show(c, d)
+	d.Authentication, d.Certificate = c.authentication(), c.Certificate
+}
+
+// authentication is password_authentication as it was written.
+func (c *connection) authentication() string {
+	if c.Hash {
+		return "scram-sha-256"
+	}
+	return "password"
+}
+
+// open is how many connections there may be: 0 stands for the default, and is read back as it was written.
+func (c *connection) open() int { return cmp.Or(c.MaxOpen, defaultOpen) }
+
+// idle is how many unused connections are kept: 0 stands for as many as are open, and is read back as it was written.
+func (c *connection) idle() int {
+	if c.MaxIdle == 0 || c.open() > 0 && c.MaxIdle > c.open() {
+		return max(c.open(), 0)
+	}
+	return c.MaxIdle
+}
+
+// bounded is n as a number of connections.
+func bounded(n int64) int { return int(min(max(n, -1), 10_000)) }
+
+// mask is url without what stands in the place of a password.
+func mask(url string) string {
+	if strings.Contains(url, "://") {
+		scheme, rest, _ := strings.Cut(url, "://")
+		authority := rest[:max(strings.IndexAny(rest, "/?"), 0)]
+		if authority == "" && !strings.ContainsAny(rest, "/?") {
+			authority = rest
+		}
+		if at := strings.LastIndexByte(authority, '@'); at >= 0 {
+			if user, password, ok := strings.Cut(authority[:at], ":"); ok && password != "{{password}}" {
+				url = scheme + "://" + user + ":*****" + rest[at:]
+			}
+		}
+	}
+	return hidden.ReplaceAllStringFunc(url, func(found string) string {
+		name, value, _ := strings.Cut(found, "=")
+		if strings.Trim(strings.TrimSpace(value), "'") == "{{password}}" {
+			return found
+		}
+		return name + "=*****"
+	})
+}
