@@ -85,6 +85,11 @@ func (c *connection) save(v storage.View) error {
 	return storage.PutJSON(v, connectionPrefix+c.name, c)
 }
 
+// sameLogin reports whether c and other log in to the same server as the same user.
+func (c *connection) sameLogin(other *connection) bool {
+	return c.URL == other.URL && c.Username == other.Username && c.Redis.Host == other.Redis.Host && c.Redis.Port == other.Redis.Port
+}
+
 // allows says whether the role may use the connection.
 func (c *connection) allows(role string) bool {
 	return slices.ContainsFunc(c.AllowedRoles, func(pattern string) bool { return matches(pattern, role) })
@@ -191,9 +196,11 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	}
 	defer srv.Close()
 	if c.Verify {
-		if err := b.verify(ctx, srv, c); err != nil {
+		risks, err := b.verify(ctx, srv, c)
+		if err != nil {
 			return nil, err
 		}
+		warnings = append(warnings, risks...)
 	}
 	b.servers.close(c.name)
 	return warn(warnings), c.save(req.Storage)
@@ -207,18 +214,22 @@ func warn(warnings []string) *engine.Response {
 	return &engine.Response{Warnings: warnings}
 }
 
-// verify connects by the settings of c.
-func (b *backend) verify(ctx context.Context, srv server, c *connection) error {
+// verify connects with the settings of c, and returns warnings about the database.
+func (b *backend) verify(ctx context.Context, srv server, c *connection) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	err := srv.Run(ctx, nil, dbms.Values{})
 	if err != nil && c.Root.Pending != "" {
-		_, _, err = b.server(ctx, c)
+		srv, _, err = b.server(ctx, c)
+	}
+	var durability dbms.Durability
+	if v, ok := srv.(volatileServer); ok && err == nil {
+		durability, err = v.Check(ctx)
 	}
 	if err != nil {
-		return engine.Invalidf("error creating database object: error verifying connection: %v; verify_connection=false stores it all the same", err)
+		return nil, engine.Invalidf("error creating database object: error verifying connection: %v; verify_connection=false stores it all the same", err)
 	}
-	return nil
+	return durability.Warnings, nil
 }
 
 func (b *backend) deleteConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -61,6 +61,7 @@ func kinds() map[string]kind {
 			open:     func(s dbms.Settings) (server, error) { return postgres.Open(s) },
 			rotation: postgres.Rotation, renewal: postgres.Renewal,
 		},
+		redisPlugin: redisKind(), valkeyPlugin: redisKind(),
 	}
 }
 

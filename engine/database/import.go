@@ -56,6 +56,9 @@ func importConnection(ctx context.Context, into takeover.Target, name string, r 
 	if strings.Contains(r.Text("plugin_version"), "+builtin") {
 		r.Drop("plugin_version")
 	}
+	if paramsOf(r.Text("plugin_name")) == (redisParams{}) {
+		importRedis(r)
+	}
 	var seconds json.Number
 	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // as the client sent it, so not in nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())

@@ -41,7 +41,7 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 		const advice = ": read its credentials on the old server before the switch"
 		at, c := "static-roles/"+name, refused[r.Text("db_name")]
 		switch {
-		case c != nil && (c.Plugin != "postgresql-database-plugin" || !c.allows(name)):
+		case c != nil && (kinds()[c.Plugin].open == nil || !c.allows(name)):
 			into.Lost(at, "not imported, because its connection is not"+advice)
 			return nil
 		case !old.Blank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":

@@ -1,8 +1,16 @@
 package database
 
 import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/database/redis"
+	"github.com/strongroom/strongroom/engine/takeover"
 )
 
 // The plugin names of Vault and OpenBao. Either works with Redis and with Valkey.
@@ -10,6 +18,13 @@ const (
 	redisPlugin  = "redis-database-plugin"
 	valkeyPlugin = "valkey-database-plugin"
 )
+
+func redisKind() kind {
+	return kind{
+		open:     func(s dbms.Settings) (server, error) { return redis.Open(s) },
+		rotation: redis.Rotation, renewal: redis.Renewal, template: redis.Template, maxName: redis.MaxName,
+	}
+}
 
 // redisConfig is the stored form of the parameters that only Redis has. ca_cert is stored as the connection's CA.
 type redisConfig struct {
@@ -59,7 +74,86 @@ func (redisParams) take(c *connection, d engine.Data) error {
 	if d.Has("port") {
 		r.Port = int(min(max(d.Int("port"), -1), 1<<16))
 	}
+	if d.String("connection_url") != "" {
+		if d.String("host") != "" {
+			return engine.Invalidf("give either connection_url, or host and port")
+		}
+		if err := takeRedisURL(c, d.String("connection_url")); err != nil {
+			return err
+		}
+	}
+	return checkRandomNames(c)
+}
+
+// takeRedisURL stores the parts of a connection_url as separate parameters, so that the password can be rotated.
+// It never turns TLS off.
+func takeRedisURL(c *connection, raw string) error {
+	u, err := url.Parse(strings.Replace(raw, "{{username}}:{{password}}@", "", 1))
+	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != "" {
+		return engine.Invalidf("connection_url must look like valkey://user:password@host:6379, with valkeys or rediss for TLS, and without options")
+	}
+	c.Redis.Host = u.Hostname()
+	c.Redis.Port, _ = strconv.Atoi(cmp.Or(u.Port(), "6379")) // it has only digits, and redis.Open checks the range
+	c.Redis.TLS = c.Redis.TLS || u.Scheme == "rediss" || u.Scheme == "valkeys"
+	if password, ok := u.User.Password(); ok {
+		c.Username, c.Password = cmp.Or(u.User.Username(), "default"), password
+	} else {
+		c.Username = cmp.Or(u.User.Username(), c.Username)
+	}
+	if unquotable(c.Username) {
+		return engine.Invalidf("connection_url: %s", quotable)
+	}
 	return nil
+}
+
+// checkRandomNames refuses a username_template whose names could be somebody else's. Redis cannot create a user only
+// if it is new, and a lease whose creation was interrupted deletes whichever user has its name.
+func checkRandomNames(c *connection) error {
+	const samples, minRandom = 16, 10
+	for _, input := range []string{"a", strings.Repeat("a", 64)} { // a long name can push the random part out of a truncate
+		var first string
+		varies := map[int]bool{}
+		for range samples {
+			name, err := c.username(redisKind(), input, input)
+			if err != nil {
+				return engine.Invalidf("%v", err)
+			}
+			first = cmp.Or(first, name)
+			for i := range min(len(first), len(name)) {
+				if name[i] != first[i] {
+					varies[i] = true
+				}
+			}
+		}
+		if len(varies) < minRandom || strings.Contains(first, " ") {
+			return engine.Invalidf("username_template must generate names without spaces and with at least %d random characters, also for long role names: use {{random 20}}", minRandom)
+		}
+	}
+	return nil
+}
+
+// checkRedisRole validates the ACL rules of a role, and warns of statements that have no effect.
+func checkRedisRole(r *role) (warnings []string, err error) {
+	if _, err := redis.ParseRules(r.Creation); err != nil {
+		return nil, engine.Invalidf("%v", err)
+	}
+	if len(r.Revocation)+len(r.Rollback)+len(r.Renewal) > 0 {
+		warnings = append(warnings, "Redis and Valkey use only creation_statements: a revocation always deletes the user")
+	}
+	return warnings, nil
+}
+
+// importRedis adapts the parameters of an imported connection, so that it keeps doing what it did.
+func importRedis(r takeover.Record) {
+	r.Set("single_node", true)                                              // the old server never checked for other nodes
+	r.Drop("username_template", "tls_ca", "tls_certificate", "private_key") // it stored these, and ignored them
+	if r.Blank("host") {
+		return
+	}
+	r.Drop("connection_url")
+	if tls, _ := strconv.ParseBool(strings.Trim(string(r["tls"]), `"`)); !tls {
+		r.Drop("ca_cert")
+	}
 }
 
 func (redisParams) apply(c *connection, s *dbms.Settings) { s.Redis = dbms.Redis(c.Redis) }

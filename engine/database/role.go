@@ -119,15 +119,26 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 			*seconds = int64(d.Duration(name).Seconds())
 		}
 	}
+	c, err := loadConnection(ctx, req.Storage, r.Connection)
+	if err != nil {
+		return nil, err
+	}
+	var warnings []string
+	usesRules := c != nil && c.params() == redisParams{}
+	if usesRules {
+		if warnings, err = checkRedisRole(r); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case r.Connection == "":
 		return nil, engine.Invalidf("database name (db_name) is missing: name a connection")
-	case len(r.Creation) == 0:
+	case len(r.Creation) == 0 && !usesRules:
 		return nil, engine.Invalidf("creation_statements are missing: give statements such as CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'")
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:
 		return nil, engine.Invalidf("default_ttl cannot be greater than max_ttl")
 	}
-	return nil, storage.PutJSON(req.Storage, rolePrefix+r.name, r)
+	return warn(warnings), storage.PutJSON(req.Storage, rolePrefix+r.name, r)
 }
 
 func deleteRole(_ context.Context, req *engine.Request) (*engine.Response, error) {

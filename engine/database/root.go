@@ -25,6 +25,17 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	defer release()
+	c, err := currentConnection(ctx, req.Committer, name)
+	if err != nil {
+		return nil, err
+	}
+	durability, err := b.checkDurability(ctx, c)
+	if err != nil {
+		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
+	}
+	if durability.RootRisk != "" {
+		return nil, engine.Invalidf("unable to rotate root credentials: %s", durability.RootRisk)
+	}
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
 		switch {
@@ -32,7 +43,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 			return err
 		case c.Username == "" || c.Password == "":
 			return engine.Invalidf("unable to rotate root credentials: the connection %q has no username and password of its own", name)
-		case !strings.Contains(c.URL, "{{password}}"):
+		case c.URL != "" && !strings.Contains(c.URL, "{{password}}"):
 			return engine.Invalidf("unable to rotate root credentials: connection_url of %q must name {{username}} and {{password}}, not the password itself", name)
 		}
 		if c.Root.Pending == "" {
@@ -45,7 +56,19 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, err
 	}
-	return nil, b.setRoot(ctx, req.Committer, name)
+	if err := b.setRoot(ctx, req.Committer, name); err != nil {
+		return nil, err
+	}
+	return warn(durability.Warnings), nil
+}
+
+// currentConnection is loadConnection in a transaction of its own.
+func currentConnection(ctx context.Context, committer engine.Committer, name string) (c *connection, err error) {
+	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		c, err = loadConnection(ctx, req.Storage, name)
+		return err
+	})
+	return c, err
 }
 
 // later stores c, with its rotation to go on at the time at.
@@ -78,11 +101,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer, na
 // setRoot sets the password that the connection intends, finds out which one works,
 // and stores that. The lock is held.
 func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name string) error {
-	var c *connection
-	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
-		c, err = loadConnection(ctx, req.Storage, name)
-		return err
-	})
+	c, err := currentConnection(ctx, committer, name)
 	if err != nil || c == nil || c.Root.Pending == "" {
 		return err
 	}
@@ -97,7 +116,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	}
 	serr := settled(committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		now, err := loadConnection(ctx, req.Storage, name)
-		if err != nil || now == nil || now.URL != c.URL || now.Username != c.Username {
+		if err != nil || now == nil || !now.sameLogin(c) {
 			return err // deleted meanwhile, or of another database
 		}
 		if set { // whatever is stored by now: a login has just shown what works
@@ -131,12 +150,15 @@ func postpone(ctx context.Context, committer engine.Committer, c *connection) er
 // trySetRoot sets the password that c intends, and says whether it is set. Of that it
 // is sure only if a login has shown which of the two works.
 func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
-	_, already, err := b.server(ctx, c)
+	srv, already, err := b.server(ctx, c)
 	if err != nil {
 		return false, false, err
 	}
 	if already { // by an attempt of which no answer came, or that a crash followed
-		return true, true, nil
+		if v, ok := srv.(volatileServer); ok {
+			err = v.Save(ctx) // until then a restart brings the old password back, so both must stay stored
+		}
+		return err == nil, err == nil, err
 	}
 	statements := c.Rotation
 	if len(statements) == 0 {

@@ -163,7 +163,8 @@ func rotated(name string) engine.Event {
 	}
 }
 
-// works says whether user logs in where c does, with that password.
+// works reports whether user can log in to the database of c with that password. It is false for a connection
+// without a URL: with Redis, a login does not show that the password is saved.
 func (b *backend) works(ctx context.Context, c *connection, user, password string) bool {
 	if !strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}") {
 		return false
@@ -211,6 +212,7 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	defer release()
+	var c *connection
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, name)
 		if err != nil {
@@ -219,10 +221,16 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		if s == nil {
 			return engine.Invalidf("no static role found for role name %q", name)
 		}
+		if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
+			return err
+		}
 		return s.start(ctx, req)
 	})
+	if err == nil {
+		err = b.rotate(ctx, req.Committer, name)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return nil, b.rotate(ctx, req.Committer, name)
+	return b.warnOfDurability(ctx, c), nil
 }

@@ -126,6 +126,7 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 	}
 	defer release()
 	made := false
+	var c *connection
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, d.String("name"))
 		if err != nil {
@@ -138,6 +139,9 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 			return err
 		}
 		if made {
+			if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
+				return err
+			}
 			return s.intend(ctx, req)
 		}
 		if s.Pending != "" { // the rotation that is under way goes on, and ends with the new schedule
@@ -150,12 +154,32 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		return nil, err
 	}
 	if err := b.rotate(ctx, req.Committer, d.String("name")); err != nil {
-		if derr := forget(ctx, req.Committer, d.String("name")); derr != nil {
-			b.logger.Warn("a static role whose password could not be set stays, and will be tried again", "role", d.String("name"), "error", derr)
-		}
-		return nil, err
+		return nil, b.abandon(ctx, req.Committer, d.String("name"), err)
 	}
-	return nil, nil
+	return b.warnOfDurability(ctx, c), nil
+}
+
+// abandon deletes a new static role whose first rotation failed with cause, and returns the error for the client.
+// The role stays if the database may have its password, which would otherwise be lost.
+func (b *backend) abandon(ctx context.Context, committer engine.Committer, name string, cause error) error {
+	stays := false
+	err := committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
+		s, err := loadStatic(ctx, req.Storage, name)
+		if err != nil || s == nil {
+			return err
+		}
+		if stays = s.Doubt > 0 || s.Password != ""; !stays {
+			s.erase(req)
+		}
+		return nil
+	})
+	if err != nil {
+		b.logger.Warn("a static role whose password could not be set stays, and will be tried again", "role", name, "error", err)
+	}
+	if stays && engine.KindOf(cause) == engine.Upstream {
+		return engine.Errorf(engine.Upstream, "%v. The database may have the new password, so the role is kept and the rotation is retried", cause)
+	}
+	return cause
 }
 
 // since is what the time of the next rotation counts from.

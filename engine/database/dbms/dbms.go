@@ -42,6 +42,13 @@ type Redis struct {
 	SingleNode bool
 }
 
+// Durability is what a restart or failover of the database would lose.
+type Durability struct {
+	Warnings []string
+	// RootRisk is why the connection's own password must not be rotated; "": it may be.
+	RootRisk string
+}
+
 // Values are what statements name.
 type Values struct {
 	Name       string // {{name}} and {{username}}

@@ -1,0 +1,39 @@
+package database
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// volatileServer is a server that does not save its users by itself.
+type volatileServer interface {
+	// Check reports what a restart or failover would lose. It fails if users cannot be managed as the settings say.
+	Check(ctx context.Context) (dbms.Durability, error)
+	// Save saves the users, if the server can.
+	Save(ctx context.Context) error
+}
+
+// checkDurability checks the database of c, if that is a volatileServer. c may be nil.
+func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Durability, error) {
+	if c == nil || c.params() != (redisParams{}) {
+		return dbms.Durability{}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, operation)
+	defer cancel()
+	srv, _, err := b.server(ctx, c)
+	if v, ok := srv.(volatileServer); ok && err == nil {
+		return v.Check(ctx)
+	}
+	return dbms.Durability{}, err
+}
+
+// warnOfDurability returns the response to a rotation that has succeeded: warnings, or nil.
+func (b *backend) warnOfDurability(ctx context.Context, c *connection) *engine.Response {
+	durability, err := b.checkDurability(ctx, c)
+	if err != nil { // the rotation is stored, so this is no error for the client
+		b.logger.Warn("could not check whether the database saves its users", "connection", c.name, "error", err)
+	}
+	return warn(durability.Warnings)
+}

@@ -1,0 +1,173 @@
+package redis
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/usertext"
+)
+
+const (
+	maxSessions = 8
+	dialTimeout = 10 * time.Second
+)
+
+var hostName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,253}$`)
+
+// Server is one Redis or Valkey. Each operation logs in on a connection of its own, so none acts on a stale login
+// or on a node that a failover has replaced. Safe for concurrent use.
+type Server struct {
+	settings dbms.Settings
+	tls      *tls.Config // nil: plain TCP
+	slots    chan struct{}
+}
+
+// Open validates the settings. It does no I/O.
+func Open(s dbms.Settings) (*Server, error) {
+	r := s.Redis
+	_, notIP := netip.ParseAddr(r.Host)
+	switch {
+	case r.Host == "":
+		return nil, errors.New("host cannot be empty: give the server's host name or IP address")
+	case notIP != nil && !hostName.MatchString(r.Host):
+		return nil, errors.New("host must be a host name or an IP address, without scheme or port")
+	case r.Port < 1 || r.Port > 65535:
+		return nil, errors.New("port must be between 1 and 65535; the usual one is 6379")
+	case s.Username == "":
+		return nil, errors.New("username cannot be empty: give a user that may run the commands of @admin")
+	case s.Password == "":
+		return nil, errors.New("password cannot be empty")
+	case !slices.Contains([]string{"", PersistAuto, PersistACLFile, PersistRewrite, PersistNone}, r.Persistence):
+		return nil, errors.New("persistence_mode must be auto, aclfile, rewrite or none")
+	}
+	config, err := tlsConfig(s)
+	if err != nil {
+		return nil, err
+	}
+	return &Server{settings: s, tls: config, slots: make(chan struct{}, maxSessions)}, nil
+}
+
+func tlsConfig(s dbms.Settings) (config *tls.Config, err error) {
+	if !s.Redis.TLS {
+		if s.CA != "" || s.Certificate != "" || s.Key != "" {
+			return nil, errors.New("ca_cert, tls_certificate and private_key need tls=true")
+		}
+		return nil, nil
+	}
+	config = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.Redis.Host, InsecureSkipVerify: s.Redis.InsecureTLS}
+	if s.CA != "" && !s.Redis.InsecureTLS { // Vault demands a ca_cert even with insecure_tls, so it may be a placeholder
+		if config.RootCAs, err = usertext.CertPool(string(s.CA), usertext.Servers); err != nil {
+			return nil, fmt.Errorf("ca_cert: %w", err)
+		}
+	}
+	if s.Certificate != "" || s.Key != "" {
+		pair, err := usertext.ParseKeyPair(string(s.Certificate), string(s.Key))
+		if err != nil {
+			return nil, fmt.Errorf("tls_certificate and private_key must be a matching pair in PEM: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// Close does nothing, because no connection outlives its operation.
+func (*Server) Close() {}
+
+// session is one logged-in connection.
+type session struct {
+	conn     redis.Conn
+	settings dbms.Redis
+	deadline time.Time // zero: none
+	hello    any       // the reply to HELLO
+}
+
+// connect logs in under a client name, and calls use. The connection is closed when ctx is done.
+func (s *Server) connect(ctx context.Context, client string, use func(*session) error) error {
+	select {
+	case s.slots <- struct{}{}:
+		defer func() { <-s.slots }()
+	case <-ctx.Done():
+		return connectFailure(ctx.Err())
+	}
+	dial := (&net.Dialer{Timeout: dialTimeout}).DialContext
+	if s.tls != nil {
+		dial = (&tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: s.tls}).DialContext
+	}
+	socket, err := dial(ctx, "tcp", net.JoinHostPort(s.settings.Redis.Host, strconv.Itoa(s.settings.Redis.Port)))
+	if err != nil {
+		return connectFailure(err)
+	}
+	defer socket.Close()
+	defer context.AfterFunc(ctx, func() { socket.Close() })()
+	c := &session{conn: redis.NewConn(limitReplies(socket), 0, 0), settings: s.settings.Redis}
+	c.deadline, _ = ctx.Deadline()
+	// Unlike AUTH and CLIENT SETNAME, HELLO needs no permission and reports whether the server is in a cluster.
+	if c.hello, err = c.conn.Do("HELLO", 2, "AUTH", s.settings.Username, string(s.settings.Password), "SETNAME", client); err != nil {
+		return connectFailure(err)
+	}
+	return use(c)
+}
+
+// do runs a command, such as "ACL SAVE". Its errors are *dbms.Failure.
+func (c *session) do(command string, args ...string) (any, error) {
+	replies, err := c.doAfterSend(command, args...)
+	if err != nil {
+		return nil, err
+	}
+	return replies[0], nil
+}
+
+// doAfterSend runs a command after those that were queued with Send, and returns the replies to all.
+func (c *session) doAfterSend(command string, args ...string) ([]any, error) {
+	// A process that was frozen may get here before the timer of its context fires.
+	if !c.deadline.IsZero() && time.Now().After(c.deadline) {
+		return nil, commandFailure(command, context.DeadlineExceeded)
+	}
+	words := strings.Fields(command)
+	if err := c.conn.Send(words[0], redis.Args{}.AddFlat(words[1:]).AddFlat(args)...); err != nil {
+		return nil, commandFailure(command, err)
+	}
+	replies, err := redis.Values(c.conn.Do(""))
+	if err != nil {
+		return nil, commandFailure(command, err)
+	}
+	if refusal, ok := replies[len(replies)-1].(redis.Error); ok {
+		return nil, commandFailure(command, refusal)
+	}
+	return replies, nil
+}
+
+// field returns the value for key in a reply of alternating keys and values, or nil.
+func field(reply any, key string) any {
+	list, _ := reply.([]any)
+	for i := 0; i+1 < len(list); i += 2 {
+		if stringOf(list[i]) == key {
+			return list[i+1]
+		}
+	}
+	return nil
+}
+
+// stringOf returns a reply that is a string, or "".
+func stringOf(reply any) string {
+	s, _ := redis.String(reply, nil)
+	return s
+}
+
+// stringList returns a reply that is a list of strings, or nil.
+func stringList(reply any) []string {
+	list, _ := redis.Strings(reply, nil)
+	return list
+}

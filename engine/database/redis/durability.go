@@ -1,0 +1,101 @@
+package redis
+
+import (
+	"context"
+	"errors"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// The values of persistence_mode.
+const (
+	PersistAuto    = "auto"    // ACL SAVE if the server has an ACL file; the default
+	PersistACLFile = "aclfile" // ACL SAVE, which must succeed
+	PersistRewrite = "rewrite" // ACL SAVE if the server has an ACL file, and CONFIG REWRITE otherwise
+	PersistNone    = "none"
+)
+
+const (
+	unsavedWarning = "the server does not save its users: after a restart, dynamic users are gone and rotated passwords revert. " +
+		"Configure an aclfile on the server, or set persistence_mode=rewrite"
+	saveAdvice = "; let the server write its users to disk, or set persistence_mode=none to accept that a restart undoes every change"
+)
+
+// Check saves the server's users, and reports what a restart or a failover would lose.
+// It fails if the settings do not accept the server's topology, or if saving fails.
+func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
+	err = s.connect(ctx, defaultClient, func(c *session) error {
+		topology, err := c.checkTopology()
+		if err != nil {
+			return err
+		}
+		if topology != "" {
+			d.Warnings = append(d.Warnings, "the server "+topology+": users are created, changed and deleted on this node only")
+		}
+		if err := c.fence(""); err != nil { // a revocation needs this permission only now and then
+			return err
+		}
+		saved, err := c.save()
+		if !saved {
+			d.Warnings = append(d.Warnings, unsavedWarning)
+		}
+		if !saved && c.settings.Persistence != PersistNone {
+			d.RootRisk = "the server has no ACL file, so a restart would bring the old password back and lock this connection out. " +
+				"Configure an aclfile, set persistence_mode=rewrite, or accept the risk with persistence_mode=none"
+		}
+		return err
+	})
+	return d, err
+}
+
+// Save saves the server's users as persistence_mode says.
+func (s *Server) Save(ctx context.Context) error {
+	return s.connect(ctx, defaultClient, func(c *session) error {
+		_, err := c.save()
+		return err
+	})
+}
+
+// save reports whether it saved the users. A failure is in doubt, because the file may have been replaced nevertheless.
+func (c *session) save() (saved bool, err error) {
+	mode := c.settings.Persistence
+	if mode == PersistNone {
+		return false, nil
+	}
+	_, err = c.do("ACL SAVE")
+	if errors.Is(err, errNoACLFile) && mode != PersistACLFile {
+		if mode != PersistRewrite {
+			return false, nil
+		}
+		_, err = c.do("CONFIG REWRITE")
+	}
+	if f, ok := errors.AsType[*dbms.Failure](err); ok && !f.Doubt {
+		return false, &dbms.Failure{Text: f.Text + saveAdvice, Doubt: true}
+	}
+	return err == nil, err
+}
+
+// checkTopology describes how the server is part of a larger deployment; "": it is not. It fails for such a server
+// unless single_node accepts it, because the other nodes would not have the users.
+func (c *session) checkTopology() (string, error) {
+	reply, err := c.do("ROLE")
+	if err != nil {
+		return "", err
+	}
+	role, _ := reply.([]any) // of a primary: "master", the offset, the replicas
+	topology := ""
+	switch {
+	case stringOf(field(c.hello, "mode")) != "standalone":
+		topology = "runs in cluster or sentinel mode"
+	case len(role) != 3 || stringOf(role[0]) != "master":
+		topology = "is a replica"
+	default:
+		if replicas, _ := role[2].([]any); len(replicas) > 0 {
+			topology = "has replicas"
+		}
+	}
+	if topology != "" && !c.settings.SingleNode {
+		return "", &dbms.Failure{Text: "the server " + topology + ", and users are not replicated: set single_node=true to manage the users of this node only"}
+	}
+	return topology, nil
+}

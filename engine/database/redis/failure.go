@@ -1,0 +1,74 @@
+package redis
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"strings"
+	"syscall"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// errNoACLFile is the failure of ACL SAVE on a server without an ACL file.
+var errNoACLFile = &dbms.Failure{Text: "the server has no ACL file"}
+
+// hashes matches password hashes, also those that the server has cut short.
+var hashes = regexp.MustCompile(`[0-9a-f]{16,}|#[0-9a-f]+`)
+
+// connectFailure explains a failed connection or login. It never quotes the server, which may echo the password.
+func connectFailure(err error) error {
+	refusal, ok := errors.AsType[redis.Error](err)
+	switch {
+	case !ok:
+		return &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
+	case strings.HasPrefix(string(refusal), "WRONGPASS"):
+		return &dbms.Failure{Login: true, Text: "the server rejects the connection's username and password; if a restart or failover has reverted the password, write the earlier one to the connection"}
+	case strings.HasPrefix(string(refusal), "DENIED"):
+		return &dbms.Failure{Text: "the server runs in protected mode: give its default user a password"}
+	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
+		return &dbms.Failure{Text: "the server has reached maxclients"}
+	}
+	return &dbms.Failure{Text: "the server refuses the HELLO command: it must be Redis 6.2 or later, or Valkey, and not behind a proxy that blocks HELLO"}
+}
+
+// commandFailure explains a failed command. No command after the login contains a password.
+func commandFailure(command string, err error) error {
+	refusal, ok := errors.AsType[redis.Error](err)
+	switch {
+	case !ok:
+		return &dbms.Failure{Text: fmt.Sprintf("no response to %s: %s", command, cause(err)), Doubt: true}
+	case strings.Contains(string(refusal), "not configured to use an ACL file"):
+		return errNoACLFile
+	case strings.HasPrefix(string(refusal), "NOPERM"):
+		return &dbms.Failure{Text: fmt.Sprintf("the connection's user may not run %s: grant it +@admin", command)}
+	}
+	return &dbms.Failure{Text: fmt.Sprintf("the server refuses %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
+}
+
+// cause describes a network error without the address.
+func cause(err error) string {
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return "its TLS certificate is expired, for another host, or from an unknown CA: check host and ca_cert"
+	}
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return "its host name cannot be resolved"
+	}
+	timeout, _ := errors.AsType[net.Error](err)
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "connection refused"
+	case errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH):
+		return "its host is unreachable"
+	case errors.Is(err, net.ErrClosed) || errors.Is(err, context.Canceled) || timeout != nil && timeout.Timeout():
+		return "timed out"
+	case errors.Is(err, errReplyTooLarge):
+		return err.Error()
+	}
+	return "the connection broke: check port and tls, and whether the server requires a client certificate"
+}

@@ -1,0 +1,184 @@
+// Package redis manages the ACL users of Redis and Valkey for the database engine.
+//
+// The server neither saves nor replicates its users by itself. So every change is followed by a save, and a server
+// with replicas is refused unless the connection accepts that. Passwords are set as hashes, and no error contains one.
+//
+// https://developer.hashicorp.com/vault/api-docs/secret/databases/redis
+package redis
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// Rotation and Renewal name what Run does. Redis has no statements for either, so Run never reads them.
+const (
+	Rotation = "ACL SETUSER"
+	Renewal  = "ACL GETUSER"
+)
+
+// Template is the default username_template, and MaxName the longest name in bytes.
+const (
+	Template = `{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 32) (.RoleName | truncate 32) (random 20) (unix_time) | uppercase }}`
+	MaxName  = 256
+)
+
+// Run does what v asks for. With a password, it sets that password. With an expiration, it checks that the user
+// still exists, so that the lease of a user that a restart has removed is not renewed. Otherwise it only logs in.
+func (s *Server) Run(ctx context.Context, _ []string, v dbms.Values) error {
+	switch {
+	case v.Password != "":
+		return s.connect(ctx, clientName(v.Name), func(c *session) error { return c.setPassword(v) })
+	case !v.Expiration.IsZero():
+		return s.connect(ctx, defaultClient, func(c *session) error {
+			_, err := c.credentials(v.Name)
+			return err
+		})
+	}
+	return s.connect(ctx, defaultClient, func(*session) error { return nil })
+}
+
+// Create creates the user v.Name with the ACL rules in statements, unless it exists. It sends nothing after the deadline of ctx.
+func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values) error {
+	rules, err := ParseRules(statements)
+	if err != nil {
+		return &dbms.Failure{Text: err.Error()}
+	}
+	return s.connect(ctx, clientName(v.Name), func(c *session) error {
+		user, err := c.do("ACL GETUSER", v.Name)
+		if err != nil {
+			return err
+		}
+		if user != nil { // ACL SETUSER would merge the two
+			return &dbms.Failure{Text: "the server already has a user of this name: request credentials again", Taken: true}
+		}
+		if _, err := c.checkTopology(); err != nil {
+			return err
+		}
+		if _, err := c.do("ACL SETUSER", slices.Concat([]string{v.Name, "on"}, rules, onlyPassword(v.Password))...); err != nil {
+			return err
+		}
+		_, err = c.save()
+		return err
+	})
+}
+
+// Drop deletes the user, which also closes its connections. It saves even if the user is gone, because an earlier
+// attempt may have failed to.
+func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool, err error) {
+	err = s.connect(ctx, defaultClient, func(c *session) error {
+		deleted, err := c.do("ACL DELUSER", name)
+		if err == nil && deleted == int64(0) { // its creation may be in flight
+			if err = c.fence(name); err == nil {
+				deleted, err = c.do("ACL DELUSER", name)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		found = deleted != int64(0)
+		if _, err := c.save(); err != nil {
+			return &dbms.Failure{Text: "it is deleted, but would return after a restart: " + err.Error(), Doubt: true}
+		}
+		return nil
+	})
+	return found, err
+}
+
+// setPassword replaces all passwords of an existing user, and keeps its rules.
+func (c *session) setPassword(v dbms.Values) error {
+	if err := c.fence(v.Name); err != nil {
+		return err
+	}
+	if _, err := c.checkTopology(); err != nil {
+		return err
+	}
+	before, err := c.credentials(v.Name)
+	if err != nil {
+		return err
+	}
+	if _, err := c.save(); err != nil { // leave the password alone if the new one could not be saved
+		return err
+	}
+	// There is no command that changes a user only if it exists. The server runs these two back to back.
+	if err := c.conn.Send("ACL", "GETUSER", v.Name); err != nil {
+		return commandFailure("ACL GETUSER", err)
+	}
+	replies, err := c.doAfterSend("ACL SETUSER", append([]string{v.Name}, onlyPassword(v.Password)...)...)
+	if err != nil {
+		return err
+	}
+	if replies[0] == nil { // deleted since the check, so ACL SETUSER has created a disabled user
+		if _, err := c.do("ACL DELUSER", v.Name); err != nil {
+			return err
+		}
+		return missingUser(v.Name)
+	}
+	if _, err = c.save(); err != nil {
+		// Clients get the old password until a retry succeeds, so put it back. If that fails too, the retry repairs it.
+		_, _ = c.do("ACL SETUSER", append([]string{v.Name, "resetpass"}, before...)...)
+	}
+	return err
+}
+
+// credentials returns the ACL rules that describe the passwords of a user. It fails if the user does not exist.
+func (c *session) credentials(name string) ([]string, error) {
+	reply, err := c.do("ACL GETUSER", name)
+	if err != nil {
+		return nil, err
+	}
+	if reply == nil {
+		return nil, missingUser(name)
+	}
+	if slices.Contains(stringList(field(reply, "flags")), "nopass") {
+		return []string{"nopass"}, nil
+	}
+	var rules []string
+	for _, hash := range stringList(field(reply, "passwords")) {
+		rules = append(rules, "#"+hash)
+	}
+	return rules, nil
+}
+
+func missingUser(name string) error {
+	return &dbms.Failure{Text: fmt.Sprintf("the server has no user %q: it was never created, was deleted, or was lost in a restart or failover", name)}
+}
+
+// onlyPassword returns the ACL rules that make password a user's only one. They also clear nopass.
+func onlyPassword(password dbms.Secret) []string {
+	return []string{"resetpass", fmt.Sprintf("#%x", sha256.Sum256([]byte(password)))}
+}
+
+// defaultClient is the client name of connections that neither create a user nor set a password.
+const defaultClient = "strongroom"
+
+// clientName is the client name of a connection that creates the user or sets its password.
+func clientName(user string) string {
+	sum := sha256.Sum256([]byte(user))
+	return fmt.Sprintf("%s-%x", defaultClient, sum[:16])
+}
+
+// fence closes all other connections that write the user. A connection has its name before it sends a change,
+// so no change that was sent earlier can take effect after fence returns.
+func (c *session) fence(user string) error {
+	reply, err := c.do("CLIENT LIST", "TYPE", "normal")
+	if err != nil {
+		return err
+	}
+	name := " name=" + clientName(user) + " "
+	for line := range strings.Lines(stringOf(reply)) {
+		if !strings.Contains(line, name) {
+			continue
+		}
+		id, _, _ := strings.Cut(strings.TrimPrefix(line, "id="), " ")
+		if _, err := c.do("CLIENT KILL", "ID", id, "SKIPME", "yes"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
