@@ -228,7 +228,7 @@ type Grant struct {
 	BoundCIDRs      []string
 	Type            string // "", "default", "service" or "batch"
 	Role            string // for auth/token and audit
-	Proof           string // kept with the token for the method's Renewer; no secret
+	Proof           string // stored with the token for the method's Renewer; an export shows it, so encrypt a secret
 }
 
 // MetadataOfAlias is the metadata to store with the caller's alias.

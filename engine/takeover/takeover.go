@@ -52,6 +52,13 @@ type Target interface {
 	Note(path, text string)
 }
 
+// ProofImporter is implemented by an auth method whose renewals need something from the login.
+type ProofImporter interface {
+	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if it cannot be renewed. internal is what the other
+	// server stored about the login. req has the mount's imported Storage.
+	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
+}
+
 // Lender is implemented by an Importer whose leases end something elsewhere.
 type Lender interface {
 	// Lent is what a lease keeps here (engine.Lease.Revoke) of what the other server

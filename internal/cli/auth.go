@@ -201,6 +201,7 @@ func loginHelp(kind string) (text string, known bool) {
 	help := map[string]string{
 		"approle":    "role_id=ID secret_id=ID\n\n  Logs a machine in with its role id and, unless the role goes without, a secret id.",
 		"cert":       "[name=ROLE]\n\n  Logs in with the certificate of -client-cert and -client-key.\n\n  name=ROLE\n      The role to use; without it the first that the certificate fits.",
+		"github":     "[token=TOKEN] [mount=PATH]\n\n  Logs in with a GitHub personal access token that has the scope read:org. Without token=,\n  it is read from VAULT_AUTH_GITHUB_TOKEN, or at a prompt. mount= overrides -path.",
 		"jwt":        "role=ROLE jwt=TOKEN\n\n  Logs in with a signed token; jwt=@file takes it from a file.",
 		"kubernetes": "role=ROLE jwt=TOKEN\n\n  Logs in with the token of a service account; jwt=@file takes it from a file.",
 		"ldap":       "[username=NAME] [password=PASSWORD]\n\n  Logs in as somebody a directory knows. The name is $USER unless it is given; a missing\n  password is VAULT_LDAP_PASSWORD, or asked for.",

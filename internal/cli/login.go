@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -21,11 +22,12 @@ the argument, from stdin ("-"), or at a prompt.
     Token (will be hidden):
 
 -method selects another auth method, which takes key=value arguments. userpass and ldap prompt for a missing
-password. oidc opens a browser and listens for its redirect on localhost:8250. "{program} auth help TYPE" lists
-a method's arguments.
+password. github reads VAULT_AUTH_GITHUB_TOKEN, or prompts. oidc opens a browser and listens for its redirect
+on localhost:8250. "{program} auth help TYPE" lists a method's arguments.
 
     $ {cmd} -method=userpass username=ada
     $ {cmd} -method=cert -client-cert=cert.pem -client-key=key.pem name=web
+    $ {cmd} -method=github
     $ {cmd} -method=oidc role=dev
     $ {cmd} -method=kubernetes role=app jwt=@/var/run/secrets/kubernetes.io/serviceaccount/token`,
 		setup: func(f *flag.FlagSet) action {
@@ -176,6 +178,19 @@ func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*a
 	}
 	path := "auth/" + l.path + "/login"
 	switch l.method {
+	case "github":
+		if mount, _ := data["mount"].(string); mount != "" {
+			path = "auth/" + cleanPath(mount) + "/login"
+		}
+		delete(data, "mount")
+		given, _ := data["token"].(string)
+		token := cmp.Or(given, c.env("VAULT_AUTH_GITHUB_TOKEN"))
+		if token == "" {
+			if token, err = c.secretInput(ctx, "GitHub personal access token"); err != nil {
+				return nil, err
+			}
+		}
+		data["token"] = token
 	case "userpass", "ldap", "okta", "radius":
 		username, _ := data["username"].(string)
 		if username == "" && l.method == "ldap" {

@@ -3,6 +3,7 @@ package server
 import (
 	"github.com/strongroom/strongroom/auth/approle"
 	"github.com/strongroom/strongroom/auth/cert"
+	"github.com/strongroom/strongroom/auth/github"
 	"github.com/strongroom/strongroom/auth/jwt"
 	"github.com/strongroom/strongroom/auth/kubernetes"
 	"github.com/strongroom/strongroom/auth/ldap"
@@ -27,6 +28,7 @@ func builtin() map[string]mount.Type {
 		"transit":    {Factory: transit.Factory},
 		"approle":    {Factory: approle.Factory, Auth: true},
 		"cert":       {Factory: cert.Factory, Auth: true},
+		"github":     {Factory: github.Factory, Auth: true},
 		"jwt":        {Factory: jwt.Factory, Auth: true},
 		"kubernetes": {Factory: kubernetes.Factory, Auth: true},
 		"ldap":       {Factory: ldap.Factory, Auth: true},

@@ -15,7 +15,7 @@ var publicPaths = []string{
 	// Such a server also accepts sys/storage/raft/snapshot and snapshot-force. They are not listed, because they need a token ever after.
 	`ssh/verify`,
 	// Logins and their second factors.
-	`auth/(approle|cert|jwt|kubernetes|oidc)/login`, `auth/(ldap|userpass)/login/\{username\}`, `auth/(jwt|oidc)/oidc/(auth_url|callback|poll)`,
+	`auth/(approle|cert|github|jwt|kubernetes|oidc)/login`, `auth/(ldap|userpass)/login/\{username\}`, `auth/(jwt|oidc)/oidc/(auth_url|callback|poll)`,
 	`sys/mfa/validate`, `identity/mfa/method/(totp/self-enroll|webauthn/(self-enroll|challenge))`,
 	// The OIDC provider.
 	`identity/oidc/(provider/\{name\}/)?\.well-known/(openid-configuration|keys)`, `identity/oidc/provider/\{name\}/(authorize|token|userinfo)`,

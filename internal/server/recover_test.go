@@ -316,20 +316,22 @@ func TestPoliciesAndRolesAreRecovered(t *testing.T) {
 	r := startRecovering(t)
 	ca, _ := json.Marshal(r.put("pki/root/generate/internal", `{"common_name":"ca","key_type":"ec"}`).Data["certificate"])
 	roles := map[string]string{ // %d is what changes
-		"sys/policies/acl":     `"policy":"path \"%d\" { capabilities = [\"read\"] }"`,
-		"auth/approle/role":    `"token_ttl":%d`,
-		"auth/kubernetes/role": `"bound_service_account_names":"a","bound_service_account_namespaces":"a","token_ttl":%d`,
-		"auth/jwt/role":        `"role_type":"jwt","user_claim":"sub","bound_subject":"a","token_ttl":%d`,
-		"auth/oidc/role":       `"allowed_redirect_uris":"http://localhost/","user_claim":"sub","token_ttl":%d`,
-		"auth/cert/certs":      `"certificate":` + string(ca) + `,"token_ttl":%d`,
-		"auth/token/roles":     `"token_period":%d`,
-		"auth/userpass/users":  `"password":"p","token_ttl":%d`,
-		"auth/ldap/groups":     `"policies":"p%d"`,
-		"auth/ldap/users":      `"policies":"p%d"`,
-		"pki/roles":            `"ttl":%d`,
-		"ssh/roles":            `"key_type":"ca","allow_user_certificates":true,"ttl":%d`,
-		"database/roles":       `"db_name":"d","creation_statements":"s","default_ttl":%d`,
-		"identity/oidc/role":   `"key":"default","ttl":%d`,
+		"sys/policies/acl":      `"policy":"path \"%d\" { capabilities = [\"read\"] }"`,
+		"auth/approle/role":     `"token_ttl":%d`,
+		"auth/kubernetes/role":  `"bound_service_account_names":"a","bound_service_account_namespaces":"a","token_ttl":%d`,
+		"auth/jwt/role":         `"role_type":"jwt","user_claim":"sub","bound_subject":"a","token_ttl":%d`,
+		"auth/oidc/role":        `"allowed_redirect_uris":"http://localhost/","user_claim":"sub","token_ttl":%d`,
+		"auth/cert/certs":       `"certificate":` + string(ca) + `,"token_ttl":%d`,
+		"auth/token/roles":      `"token_period":%d`,
+		"auth/userpass/users":   `"password":"p","token_ttl":%d`,
+		"auth/github/map/teams": `"value":"p%d"`,
+		"auth/github/map/users": `"value":"p%d"`,
+		"auth/ldap/groups":      `"policies":"p%d"`,
+		"auth/ldap/users":       `"policies":"p%d"`,
+		"pki/roles":             `"ttl":%d`,
+		"ssh/roles":             `"key_type":"ca","allow_user_certificates":true,"ttl":%d`,
+		"database/roles":        `"db_name":"d","creation_statements":"s","default_ttl":%d`,
+		"identity/oidc/role":    `"key":"default","ttl":%d`,
 	}
 	before := map[string]string{}
 	for folder, body := range roles {
@@ -467,7 +469,7 @@ func TestOnlyThisClustersSnapshotsAreLoaded(t *testing.T) {
 func TestSnapshotsOnEveryRoute(t *testing.T) {
 	r := startRecovering(t)
 	served := regexp.MustCompile(`^((kv|cubbyhole)/\{path\}|secret/(config|(data/|metadata/|subkeys/)?\{path\})|` +
-		`(sys/polic(y|ies/acl)|auth/(approle|kubernetes|jwt|oidc)/role|auth/cert/certs|auth/(userpass|ldap)/users|auth/ldap/groups|identity/oidc/role|` +
+		`(sys/polic(y|ies/acl)|auth/(approle|kubernetes|jwt|oidc)/role|auth/cert/certs|auth/(userpass|ldap)/users|auth/ldap/groups|auth/github/map/(teams|users)|identity/oidc/role|` +
 		`(auth/token|pki|ssh|database)/roles|database/static-roles)(/\{\w+\})?)$`)
 	reached := 0
 	for _, o := range r.operations() {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/auth/approle"
 	"github.com/strongroom/strongroom/auth/cert"
+	"github.com/strongroom/strongroom/auth/github"
 	"github.com/strongroom/strongroom/auth/jwt"
 	"github.com/strongroom/strongroom/auth/kubernetes"
 	"github.com/strongroom/strongroom/auth/ldap"
@@ -115,6 +116,6 @@ func Types() map[string]mount.Type {
 		"ssh": {Factory: ssh.Factory}, "totp": {Factory: totp.Factory}, "transit": {Factory: transit.Factory},
 		"approle": {Factory: approle.Factory, Auth: true}, "cert": {Factory: cert.Factory, Auth: true}, "jwt": {Factory: jwt.Factory, Auth: true},
 		"kubernetes": {Factory: kubernetes.Factory, Auth: true}, "ldap": {Factory: ldap.Factory, Auth: true}, "oidc": {Factory: jwt.Factory, Auth: true},
-		"userpass": {Factory: userpass.Factory, Auth: true},
+		"userpass": {Factory: userpass.Factory, Auth: true}, "github": {Factory: github.Factory, Auth: true},
 	}
 }

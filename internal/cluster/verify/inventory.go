@@ -83,6 +83,8 @@ func countedFolders(mountType string) map[string]string {
 		return map[string]string{"role": "roles"}
 	case "cert":
 		return map[string]string{"cert": "roles"}
+	case "github":
+		return map[string]string{"team": "teams", "user": "users"}
 	case "userpass":
 		return map[string]string{"user": "users"}
 	case "ldap":

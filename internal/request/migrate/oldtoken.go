@@ -48,9 +48,10 @@ type oldLease struct {
 		Internal  takeover.Record `json:"internal_data"`
 	} `json:"secret"`
 	Auth struct {
-		MaxTTL         time.Duration `json:"max_ttl"`
-		ExplicitMaxTTL time.Duration `json:"explicit_max_ttl"`
-		Renewable      bool          `json:"renewable"`
+		MaxTTL         time.Duration   `json:"max_ttl"`
+		ExplicitMaxTTL time.Duration   `json:"explicit_max_ttl"`
+		Renewable      bool            `json:"renewable"`
+		Internal       takeover.Record `json:"internal_data"`
 	} `json:"auth"`
 	Issued  time.Time `json:"issue_time"`
 	Expires time.Time `json:"expire_time"`

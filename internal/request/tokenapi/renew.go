@@ -23,7 +23,7 @@ func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.P
 		t, err := currentLimits(ctx, c, p, m, t)
 		return t, 0, err
 	}
-	asked := &engine.Request{Operation: req.Operation, Namespace: p.Here.ID, Mount: m.Mount, Storage: c.Tx.View(m.Prefix), Remote: req.Remote, Peer: req.Peer}
+	asked := &engine.Request{Operation: req.Operation, Namespace: p.Here.ID, Mount: m.Mount, Storage: c.Tx.View(m.Prefix), Remote: req.Remote, Peer: req.Peer, Memo: req.Memo}
 	now, err := method.Renew(ctx, asked, &engine.Grant{Role: t.Role, Policies: t.Policies, Metadata: t.Meta, Proof: t.Proof})
 	if err != nil {
 		return nil, 0, err

@@ -1,0 +1,33 @@
+package github
+
+import (
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+const accountPrefix = "account/" // + user name in lower case
+
+// account binds a user name to the GitHub account that first logged in with it.
+type account struct {
+	UserID         int64  `json:"user_id" help:"GitHub's ID of the account."`
+	OrganizationID int64  `json:"organization_id" param:"-"`
+	API            string `json:"api" param:"-"`
+}
+
+// bindAccount refuses a user whose name belonged to another account. Entities and map/users go by name, and GitHub lets anybody take
+// a name that its owner has given up.
+func (m *Method) bindAccount(ctx context.Context, req *engine.Request, c *config, user owner) error {
+	name, now := strings.ToLower(user.Login), account{user.ID, c.OrganizationID, c.api()}
+	bound, err := m.accounts.Load(ctx, req, name)
+	if err != nil || bound != nil && *bound == now {
+		return err
+	}
+	// User IDs of another server mean nothing here. A new URL alone is the same server under a new name.
+	if bound != nil && bound.UserID != user.ID && (bound.API == now.API || bound.OrganizationID == now.OrganizationID) {
+		return engine.Invalidf("another GitHub account has logged in as %q before: an administrator must review that name's entity alias and policies, then delete %saccounts/%s",
+			user.Login, req.Mount.Path, name)
+	}
+	return m.accounts.Put(req, name, &now)
+}

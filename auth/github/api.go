@@ -1,0 +1,226 @@
+package github
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+const (
+	maxResponse = 2 << 20 // bytes; a page of 100 teams has about a sixth of that
+	maxPages    = 50
+	pageSize    = 100 // the most that GitHub allows
+)
+
+// GitHub's refusals, worded for a login.
+var (
+	errUnauthorized = engine.BadLogin("GitHub rejects the token: it may be mistyped, expired or revoked")
+	errForbidden    = engine.Invalidf("GitHub does not let this token read its user's organizations and teams: use a personal access token with the scope read:org")
+	errSSO          = engine.Invalidf("the GitHub token is not authorized for the organization's single sign-on: authorize it in GitHub's token settings")
+)
+
+// apiClient calls GitHub's REST API with one token. Its errors quote nothing from a response, which could echo the token.
+type apiClient struct {
+	http  *http.Client
+	base  string // ends with a slash
+	token auth.Secret
+}
+
+// owner is a user or an organization.
+type owner struct {
+	ID    int64  `json:"id"`
+	Login string `json:"login"`
+}
+
+func (o owner) valid() bool { return o.ID > 0 && validLogin(o.Login) }
+
+func (a *apiClient) upstream(format string, args ...any) *engine.Error {
+	return &engine.Error{Kind: engine.Upstream, Text: "GitHub at " + a.base + " " + fmt.Sprintf(format, args...)}
+}
+
+func (a *apiClient) malformed() error {
+	return a.upstream("sent a response that is not from GitHub's API: check base_url")
+}
+
+// owner reads the user or organization at path.
+func (a *apiClient) owner(ctx context.Context, path string) (owner, error) {
+	var o owner
+	if _, err := a.get(ctx, a.base+path, &o); err != nil {
+		return owner{}, err
+	}
+	if !o.valid() {
+		return owner{}, a.malformed()
+	}
+	return o, nil
+}
+
+// get decodes the response at target into out.
+func (a *apiClient) get(ctx context.Context, target string, out any) (http.Header, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	if err != nil {
+		return nil, a.malformed()
+	}
+	req.Header.Set("Accept", "application/vnd.github+json")
+	req.Header.Set("User-Agent", "strongroom")
+	if a.token != "" {
+		req.Header.Set("Authorization", "Bearer "+string(a.token))
+	}
+	resp, err := a.http.Do(req)
+	if err != nil {
+		return nil, a.unreachable(err)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
+	switch {
+	case err != nil:
+		return nil, a.unreachable(err)
+	case resp.StatusCode != http.StatusOK:
+		return nil, a.statusError(resp, body)
+	case len(body) > maxResponse:
+		return nil, a.upstream("sent more than %d MiB in one response: check base_url", maxResponse>>20)
+	case json.Unmarshal(body, out) != nil:
+		return nil, a.malformed()
+	}
+	return resp.Header, nil
+}
+
+func (a *apiClient) unreachable(cause error) error {
+	err := a.upstream("is unreachable: check base_url, its certificate and the network, then try again")
+	if errors.Is(cause, context.DeadlineExceeded) {
+		err = a.upstream("did not respond in time: try again")
+	}
+	text := cause.Error() // net/http quotes the URL and malformed responses
+	if a.token != "" {
+		text = strings.ReplaceAll(text, string(a.token), "[token]")
+	}
+	err.Err = errors.New(text)
+	return err
+}
+
+func (a *apiClient) statusError(resp *http.Response, body []byte) error {
+	switch status := resp.StatusCode; {
+	case rateLimited(resp, body):
+		return engine.Errorf(engine.TooMany, "GitHub's rate limit is exceeded: try again in %v", retryDelay(resp.Header, time.Now()))
+	case status == http.StatusUnauthorized:
+		return errUnauthorized
+	case status == http.StatusForbidden && strings.HasPrefix(resp.Header.Get("X-GitHub-SSO"), "required"):
+		return errSSO
+	case status == http.StatusForbidden, status == http.StatusNotFound && resp.Request.URL.String() != a.base+"user":
+		return errForbidden // GitHub hides with 404 what a token may not see, but every token may see its user
+	case status < 500:
+		return a.upstream("responded with status %d: check base_url, which must not redirect", status)
+	default:
+		return a.upstream("responded with status %d: try again", status)
+	}
+}
+
+// rateLimited reports whether resp refuses a request because of the primary or a secondary rate limit. The latter may have no header.
+//
+// https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api
+func rateLimited(resp *http.Response, body []byte) bool {
+	return resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode == http.StatusForbidden &&
+		(resp.Header.Get("X-RateLimit-Remaining") == "0" || resp.Header.Get("Retry-After") != "" || strings.Contains(strings.ToLower(string(body)), "rate limit"))
+}
+
+// retryDelay returns how long GitHub asks a rate-limited client to wait.
+func retryDelay(h http.Header, now time.Time) time.Duration {
+	seconds, err := strconv.ParseInt(h.Get("Retry-After"), 10, 64)
+	if err != nil {
+		seconds = 60
+		if reset, err := strconv.ParseInt(h.Get("X-RateLimit-Reset"), 10, 64); err == nil && h.Get("X-RateLimit-Remaining") == "0" {
+			seconds = reset - now.Unix()
+		}
+	}
+	return time.Duration(max(1, min(seconds, 3600))) * time.Second
+}
+
+// eachPage passes the pages of the list at path to visit, until it returns true. It fails unless it has seen all of org's items.
+func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, visit func([]T) (done bool, err error)) error {
+	target := fmt.Sprintf("%s%s?per_page=%d", a.base, path, pageSize)
+	for range maxPages {
+		var items []T
+		header, err := a.get(ctx, target, &items)
+		switch {
+		case err != nil:
+			return err
+		case items == nil:
+			return a.malformed()
+		case hiddenBySSO(header, org):
+			return errSSO
+		}
+		if done, err := visit(items); done || err != nil {
+			return err
+		}
+		next, ok := nextPage(header, target)
+		if !ok {
+			return a.upstream("sent a link to the next page that is malformed or on another host: base_url must use the server's own scheme, host name and port")
+		}
+		if target = next; target == "" {
+			return nil
+		}
+	}
+	return a.upstream("lists more than %d pages of %s for this user, which is not supported", maxPages, path)
+}
+
+// hiddenBySSO reports whether a list may lack the items of org, because the token is not authorized for its SAML single sign-on.
+func hiddenBySSO(h http.Header, org int64) bool {
+	return slices.ContainsFunc(h.Values("X-GitHub-SSO"), func(value string) bool {
+		_, ids, _ := strings.Cut(value, "organizations=")
+		return strings.HasPrefix(value, "partial-results") && slices.ContainsFunc(strings.Split(ids, ","), func(text string) bool {
+			id, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+			return err != nil || id == org
+		})
+	})
+}
+
+// nextPage returns the URL of the page after current, or "" after the last. It returns false for a Link header that is malformed,
+// or that would send the token to another origin.
+func nextPage(h http.Header, current string) (next string, ok bool) {
+	for rest := strings.Join(h.Values("Link"), ","); strings.Trim(rest, ", \t") != ""; {
+		link, opened := strings.CutPrefix(strings.TrimLeft(rest, ", \t"), "<")
+		target, params, closed := strings.Cut(link, ">")
+		if !opened || !closed {
+			return "", false
+		}
+		if params, rest, _ = strings.Cut(params, ","); strings.Contains(params, "<") {
+			return "", false
+		}
+		for p := range strings.SplitSeq(strings.ToLower(params), ";") {
+			name, value, _ := strings.Cut(p, "=")
+			if strings.TrimSpace(name) == "rel" && slices.Contains(strings.Fields(strings.ReplaceAll(value, `"`, "")), "next") {
+				return resolveOnOrigin(current, target)
+			}
+		}
+	}
+	return "", true
+}
+
+// resolveOnOrigin resolves ref against current, if both have the same scheme, host and port.
+func resolveOnOrigin(current, ref string) (string, bool) {
+	from, err := url.Parse(current)
+	if err != nil {
+		return "", false
+	}
+	to, err := from.Parse(ref)
+	if err != nil || to.User != nil || origin(to) != origin(from) {
+		return "", false
+	}
+	to.Host = from.Host
+	return to.String(), true
+}
+
+func origin(u *url.URL) string {
+	defaultPort := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
+	return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), defaultPort)
+}

@@ -1,0 +1,147 @@
+package github
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	configKey = "config"
+	publicAPI = "https://api.github.com/"
+)
+
+// config is the stored configuration.
+type config struct {
+	Organization   string     `json:"organization" param:",trim" help:"Name of the organization whose members may log in."`
+	OrganizationID int64      `json:"organization_id" help:"ID of the organization. Logins are checked against it. If omitted, it is looked up by name."`
+	BaseURL        string     `json:"base_url" param:",trim" help:"URL of the API, such as https://github.example.com/api/v3/. Empty for github.com."`
+	Token          auth.Token `json:"token" old:"ttl,max_ttl"`
+}
+
+// configInfo names the configuration's response in the OpenAPI document.
+type configInfo config
+
+// api returns the URL of the API, which ends with a slash.
+func (c *config) api() string { return cmp.Or(c.BaseURL, publicAPI) }
+
+// loadConfig returns the configuration, which must not be changed, or nil.
+func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
+	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, auth.FromJSON[config]("github config"))
+	return c, err
+}
+
+func (m *Method) requireConfig(ctx context.Context, req *engine.Request) (*config, error) {
+	c, err := m.loadConfig(ctx, req)
+	if err == nil && c == nil {
+		err = engine.Invalidf("the GitHub auth method is not configured: write its organization to %sconfig", req.Mount.Path)
+	}
+	return c, err
+}
+
+func (m *Method) readConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	c, err := m.loadConfig(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	if c == nil {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: param.Show(c)}, nil
+}
+
+// writeConfig changes the parameters that the request has, and keeps the others.
+func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	old, err := m.loadConfig(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	old = cmp.Or(old, &config{})
+	c := *old
+	c.OrganizationID = 0
+	if err := param.Update(req.Data, &c); err != nil {
+		return nil, err
+	}
+	if err := c.complete(); err != nil {
+		return nil, err
+	}
+	if c.OrganizationID, err = m.resolveOrganization(ctx, req, &c, old); err != nil {
+		return nil, err
+	}
+	if err := ensureProofKey(ctx, req); err != nil {
+		return nil, err
+	}
+	return auth.Warn(c.warnings(req.Mount, old)), storage.PutJSON(req.Storage, configKey, &c)
+}
+
+// complete checks the configuration and brings it into the stored form.
+func (c *config) complete() error {
+	switch {
+	case c.Organization == "":
+		return engine.Invalidf("organization is a required parameter: give the name of the GitHub organization whose members may log in")
+	case !validLogin(c.Organization):
+		return engine.Invalidf("organization must be the name in the organization's URL, such as \"acme\" for github.com/acme")
+	case c.OrganizationID < 0:
+		return engine.Invalidf("organization_id cannot be negative: omit it to have it looked up")
+	}
+	if c.BaseURL != "" {
+		u, err := url.Parse(c.BaseURL)
+		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(c.BaseURL, "?#") {
+			return engine.Invalidf("base_url must be the URL of GitHub's API, without credentials or a query, such as \"https://github.example.com/api/v3/\"")
+		}
+		c.BaseURL = strings.TrimSuffix(c.BaseURL, "/") + "/"
+	}
+	return c.Token.Complete()
+}
+
+func (c *config) warnings(mount engine.Mount, old *config) []string {
+	warnings := c.Token.Warnings(mount, old.Token)
+	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
+		warnings = append(warnings, "base_url is not https: GitHub tokens cross the network unencrypted.")
+	}
+	return warnings
+}
+
+// resolveOrganization returns the ID to store. c has the ID of the request, or 0.
+//
+// An unchanged name is never looked up again: after a rename, anybody can register it. A changed name or server never inherits the old ID.
+func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c, old *config) (int64, error) {
+	given := c.OrganizationID
+	if strings.EqualFold(c.Organization, old.Organization) && c.api() == old.api() {
+		return cmp.Or(given, old.OrganizationID), nil
+	}
+	if given != 0 && given != old.OrganizationID {
+		return given, nil
+	}
+	// A client that writes back what it has read sends the old ID with the new name. That is right only after a rename.
+	found, err := engine.Once(req, "organization "+c.api()+c.Organization, func() (int64, error) { return m.lookUpOrganization(ctx, c) })
+	switch {
+	case errors.Is(err, errUnauthorized) && given != 0: // a private server allows no anonymous lookup
+		return given, nil
+	case errors.Is(err, errUnauthorized), errors.Is(err, errForbidden):
+		return 0, engine.Invalidf("GitHub does not show an organization %q to this server: check the name and base_url, or set organization_id", c.Organization)
+	case err != nil:
+		return 0, err
+	case given != 0 && given != found:
+		return 0, engine.Invalidf("organization_id %d belongs to the previous organization, and %q has the ID %d: write that ID, or omit it", given, c.Organization, found)
+	}
+	return found, nil
+}
+
+func (m *Method) lookUpOrganization(ctx context.Context, c *config) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, m.timeout)
+	defer cancel()
+	api := &apiClient{http: m.client, base: c.api()}
+	if api.base == publicAPI { // whoever may write base_url must not be able to collect the server's token
+		api.token = m.lookupToken
+	}
+	org, err := api.owner(ctx, "orgs/"+url.PathEscape(c.Organization))
+	return org.ID, err
+}

@@ -1,0 +1,55 @@
+package github
+
+import (
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// Import implements takeover.Importer. It never calls GitHub.
+func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	complete := true
+	for _, s := range []mappings{m.teams, m.users} {
+		err := takeover.Each(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
+			// Vault stores the whole request, but uses only a value that is a string.
+			if key := r.Text("key"); strings.EqualFold(key, name) {
+				name = key
+			}
+			stored, err := into.TryWrite(ctx, s.path()+"/"+name, takeover.Record{}.Set("value", r.Text("value")))
+			complete = complete && stored
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	value, err := from.Get(configKey)
+	if err != nil || value == nil {
+		return err
+	}
+	r, err := takeover.Parse(configKey, value)
+	switch {
+	case err != nil:
+		return err
+	case !complete: // the missing policies could have denied something
+		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack its policies. Write that first, then the configuration")
+	case r.Blank("organization_id"):
+		into.Alert("config", "not imported, so nobody can log in: it has no organization_id, and the name may have a new owner. Check the name, and write the configuration again")
+	default:
+		return into.Write(ctx, "config", auth.ImportToken(r, "ttl", "ttl", "max_ttl", "max_ttl"))
+	}
+	return nil
+}
+
+// ImportProof implements takeover.ProofImporter. Vault stores the GitHub token of a login with its lease.
+func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
+	c, err := m.loadConfig(ctx, req)
+	token, malformed := parseToken(internal.Text("token"))
+	if err != nil || c == nil || malformed != nil {
+		return "", err
+	}
+	return encryptProof(ctx, req, c, token)
+}

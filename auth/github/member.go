@@ -1,0 +1,97 @@
+package github
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+// member is what GitHub says about a token's owner.
+type member struct {
+	user  owner
+	org   string   // the organization's current name
+	teams []string // names and slugs of the user's teams in it, sorted
+}
+
+type team struct {
+	Name         string `json:"name"`
+	Slug         string `json:"slug"`
+	Organization owner  `json:"organization"`
+}
+
+var errNotMember = engine.Invalidf("the user is not part of the required organization, or the GitHub token has no access to it")
+
+// verify asks GitHub who owns token, and refuses anybody outside the organization. A request that runs again reuses the result.
+func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (*member, error) {
+	return engine.Once(req, fmt.Sprint("member ", c.OrganizationID, " ", c.api()), func() (*member, error) {
+		ctx, cancel := context.WithTimeout(ctx, m.timeout)
+		defer cancel()
+		api := &apiClient{http: m.client, base: c.api(), token: token}
+		select {
+		case m.slots <- struct{}{}:
+			defer func() { <-m.slots }()
+		case <-ctx.Done():
+			return nil, api.upstream("is slow, and too many logins are waiting for it: try again")
+		}
+		return api.member(ctx, c.OrganizationID)
+	})
+}
+
+// member matches the organization by ID only: its name can change, and then be registered by anybody.
+func (a *apiClient) member(ctx context.Context, org int64) (*member, error) {
+	user, err := a.owner(ctx, "user")
+	if err != nil {
+		return nil, err
+	}
+	who := &member{user: user}
+	err = eachPage(ctx, a, "user/orgs", org, func(page []owner) (bool, error) {
+		i := slices.IndexFunc(page, func(o owner) bool { return o.ID == org && o.valid() })
+		if i >= 0 {
+			who.org = page[i].Login
+		}
+		return i >= 0, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if who.org == "" {
+		return nil, errNotMember
+	}
+	if who.teams, err = a.teams(ctx, org); err != nil {
+		return nil, err
+	}
+	return who, nil
+}
+
+// teams returns all of the user's teams in org, or an error: a missing team could have carried a policy that denies something.
+func (a *apiClient) teams(ctx context.Context, org int64) ([]string, error) {
+	var names []string
+	err := eachPage(ctx, a, "user/teams", org, func(page []team) (bool, error) {
+		for _, t := range page {
+			switch {
+			case t.Organization.ID <= 0:
+				return false, a.malformed()
+			case t.Organization.ID != org:
+				continue
+			case t.Name+t.Slug == "", len(t.Name)+len(t.Slug) > 8*maxName, len(names) >= 2*maxPages*pageSize:
+				return false, a.malformed()
+			}
+			names = append(names, t.Name, t.Slug)
+		}
+		return false, nil
+	})
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" || imitatesASCII(name) }), err
+}
+
+// imitatesASCII reports whether name becomes ASCII only when it is trimmed and lowercased, as with the Kelvin sign.
+// A member who creates such a team must not match the group alias of another team.
+func imitatesASCII(name string) bool {
+	beyondASCII := func(r rune) bool { return r > unicode.MaxASCII }
+	return strings.ContainsFunc(name, beyondASCII) && !strings.ContainsFunc(strings.ToLower(strings.TrimSpace(name)), beyondASCII)
+}

@@ -1,0 +1,64 @@
+package github
+
+import (
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/base64"
+	"fmt"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+// proofKey is where the mount stores the AES key of its proofs.
+//
+// A renewal needs the GitHub token of the login, so a proof is that token, encrypted. Token records then show nothing in an export.
+// The API's URL is authenticated with it, so a changed base_url never receives the tokens of earlier logins.
+const proofKey = "proof-key"
+
+func ensureProofKey(ctx context.Context, req *engine.Request) error {
+	version, err := req.Storage.Version(ctx, proofKey)
+	if err == nil && version == 0 {
+		key := make([]byte, 32)
+		rand.Read(key)
+		req.Storage.Put(proofKey, key)
+	}
+	return err
+}
+
+func proofCipher(ctx context.Context, req *engine.Request) (cipher.AEAD, error) {
+	key, err := req.Storage.Get(ctx, proofKey)
+	if err != nil {
+		return nil, err
+	}
+	block, err := aes.NewCipher(key.Value)
+	if err != nil {
+		return nil, fmt.Errorf("github: load the proof key: %w", err)
+	}
+	return cipher.NewGCMWithRandomNonce(block)
+}
+
+func encryptProof(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (string, error) {
+	aead, err := proofCipher(ctx, req)
+	if err != nil {
+		return "", err
+	}
+	return base64.StdEncoding.EncodeToString(aead.Seal(nil, nil, []byte(token), []byte(c.api()))), nil
+}
+
+func decryptProof(ctx context.Context, req *engine.Request, c *config, proof string) (auth.Secret, error) {
+	aead, err := proofCipher(ctx, req)
+	if err != nil {
+		return "", err
+	}
+	token, err := base64.StdEncoding.DecodeString(proof)
+	if err == nil {
+		token, err = aead.Open(nil, nil, token, []byte(c.api()))
+	}
+	if err != nil {
+		return "", engine.Invalidf("this login has no GitHub token for the current base_url, not renewing: log in again")
+	}
+	return auth.Secret(token), nil
+}
