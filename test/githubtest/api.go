@@ -14,7 +14,8 @@ const prefix = "/api/v3/"
 
 type object = map[string]any
 
-func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
+// ServeHTTP serves the API, also for a client without a socket.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	s.mu.Lock()
 	s.requests = append(s.requests, Request{r.URL.RequestURI(), secret})

@@ -33,7 +33,7 @@ type Request struct {
 // Start starts a stand-in with the data of Example. The caller must close it.
 func Start() *Server {
 	s := &Server{data: Example()}
-	s.http = httptest.NewServer(http.HandlerFunc(s.serve))
+	s.http = httptest.NewServer(s)
 	s.URL = s.http.URL + prefix
 	return s
 }

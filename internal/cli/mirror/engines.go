@@ -25,6 +25,7 @@ var jwtContent = content{objects: []string{"config", "role/"}, secret: map[strin
 var contents = map[string]content{
 	"auth/approle":    {objects: []string{"role/"}},
 	"auth/cert":       {guards: []string{"config", "crls/"}, objects: []string{"certs/"}},
+	"auth/github":     {guards: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
 	"auth/jwt":        jwtContent,
 	"auth/oidc":       jwtContent,
 	"auth/kubernetes": {objects: []string{"config", "role/"}, secret: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read: write it to the new server"}},
@@ -109,8 +110,8 @@ func (m *mount) withholdContent(ctx context.Context, c content, cause string) er
 	if m.class() == m.kind { // a secrets engine
 		return nil
 	}
-	if m.kind == "ldap" { // its configuration alone lets people log in, and cannot be deleted
-		if here, _ := read(ctx, m.to, m.path+"config"); !isZero(here["userdn"]) || !isZero(here["upndomain"]) {
+	if m.kind == "ldap" || m.kind == "github" { // its configuration alone lets people log in, and cannot be deleted
+		if here, _ := read(ctx, m.to, m.path+"config"); !isZero(here["userdn"]) || !isZero(here["upndomain"]) || !isZero(here["organization"]) {
 			m.alert(m.path+"config", "the new server has it, and allows logins without the restriction: disable the auth method there")
 		}
 		return nil
@@ -166,6 +167,8 @@ func (m *mount) copier(list string) func(ctx context.Context, at string) (bool, 
 		return m.appRole
 	case "userpass users/":
 		return m.user
+	case "github map/teams/", "github map/users/":
+		return m.githubMapping
 	case "cert crls/":
 		return m.crl
 	case "database config/":
@@ -248,6 +251,23 @@ func (m *mount) user(ctx context.Context, at string) (bool, error) {
 		m.lose(at, "its password cannot be read: write a new one to its password path")
 	}
 	return copied, err
+}
+
+// githubMapping copies the policies of a team or user. Vault stores the whole request, but uses only a value that is a string.
+func (m *mount) githubMapping(ctx context.Context, at string) (bool, error) {
+	data, err := m.source(ctx, at)
+	if data == nil {
+		return false, err
+	}
+	value, _ := data["value"].(string)
+	data = map[string]any{"value": value}
+	for policy := range strings.SplitSeq(value, ",") {
+		if cause := m.missing.policies[strings.ToLower(strings.TrimSpace(policy))]; cause != "" {
+			m.withhold(ctx, at, data, cause)
+			return false, nil
+		}
+	}
+	return m.putRestricted(ctx, at, data)
 }
 
 // unless is err if the copy cannot go on with it.

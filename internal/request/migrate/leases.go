@@ -21,12 +21,7 @@ func (r holders) leases(ctx context.Context, in *realm) error {
 		return err
 	}
 	w, keys := &writer{store: r.store}, r.oldKeys(in)
-	defer func() {
-		for _, m := range r.lenders {
-			m.Release()
-		}
-		clear(r.lenders)
-	}()
+	defer r.releasePrepared()
 	for key, err := range r.from.Unread(in.prefix + "sys/expire/id/") {
 		if err != nil {
 			return err
@@ -62,13 +57,9 @@ func (r holders) lease(in *realm, old *oldLease) (*lease.Lease, error) {
 	if e == nil {
 		return nil, errors.New("its mount is not imported")
 	}
-	m := r.lenders[e.UUID]
-	if m == nil {
-		var err error
-		if m, err = r.Mounts.Prepare(in.id, *e); err != nil {
-			return nil, err
-		}
-		r.lenders[e.UUID] = m
+	m, err := r.prepare(in, e)
+	if err != nil {
+		return nil, err
 	}
 	lender, ok := m.Engine.(takeover.Lender)
 	if !ok {
@@ -125,4 +116,23 @@ func (in *realm) mounted(path string) *mount.Entry {
 		}
 	}
 	return nil
+}
+
+// prepare returns the engine of the mount e, which is shared until releasePrepared.
+func (r holders) prepare(in *realm, e *mount.Entry) (*mount.Mounted, error) {
+	if m := r.lenders[e.UUID]; m != nil {
+		return m, nil
+	}
+	m, err := r.Mounts.Prepare(in.id, *e)
+	if err == nil {
+		r.lenders[e.UUID] = m
+	}
+	return m, err
+}
+
+func (r holders) releasePrepared() {
+	for _, m := range r.lenders {
+		m.Release()
+	}
+	clear(r.lenders)
 }

@@ -50,7 +50,7 @@ type run struct {
 	options Options
 	store   storage.Store             // what it writes to: staging, or else Config.Store
 	staging *stage.Store              // nil without Config.Scratch
-	lenders map[string]*mount.Mounted // engines that read leases, by the UUIDs of their mounts
+	lenders map[string]*mount.Mounted // engines that read leases and logins, by the UUIDs of their mounts
 }
 
 // Run imports the opened snapshot from. After an error the cluster is unchanged.

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -19,6 +21,7 @@ func (r holders) tokens(ctx context.Context, in *realm) error {
 	if err := r.readTokenTree(); err != nil {
 		return err
 	}
+	defer r.releasePrepared()
 	below, w := in.prefix+"sys/token/", &writer{store: r.store}
 	importAll := r.importTokens
 	if in.moved {
@@ -114,7 +117,32 @@ func (r holders) importToken(ctx context.Context, in *realm, w *writer, old *sto
 		parent, parents = old.Parent, r.tokenTree[node.parent].realm.tokens
 	}
 	r.report.Counts["tokens"]++
-	return w.do(ctx, func(tx *storage.Tx) error { return in.tokens.Adopt(tx, old.ID, t, parent, parents) })
+	return w.do(ctx, func(tx *storage.Tx) error {
+		if err := r.importProof(ctx, tx, in, issuer, old, t); err != nil {
+			return err
+		}
+		return in.tokens.Adopt(tx, old.ID, t, parent, parents)
+	})
+}
+
+// importProof gives t what its auth method needs to renew it.
+func (r holders) importProof(ctx context.Context, tx *storage.Tx, in *realm, issuer *mount.Entry, old *storedToken, t *token.Token) error {
+	if !t.Renewable || issuer.Fixed() {
+		return nil
+	}
+	m, err := r.prepare(in, issuer)
+	if err != nil {
+		return err
+	}
+	importer, ok := m.Engine.(takeover.ProofImporter)
+	if !ok {
+		return nil
+	}
+	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, in.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
+		t.Renewable = false
+		r.report.Lose(in.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its login cannot be checked again")
+	}
+	return err
 }
 
 // maxTTL is the limit, in seconds from its creation, on renewing a token or lease of the mount e. own is its own limit, or 0.
