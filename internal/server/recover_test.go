@@ -350,7 +350,11 @@ func TestPoliciesAndRolesAreRecovered(t *testing.T) {
 		r.has(dataOf(r.must(r.recover(path)))+r.live(path), "updated", want)
 		r.delete(path)
 		r.has(r.oldKeys(folder), `"a"`)
-		r.has(dataOf(r.must(r.recoverWith(path, `{"dry_run":true}`)))+r.live(path), "created", "absent")
+		absent := "absent"
+		if strings.HasPrefix(folder, "auth/github/") { // as in Vault, a missing mapping has no fields
+			absent = "{}"
+		}
+		r.has(dataOf(r.must(r.recoverWith(path, `{"dry_run":true}`)))+r.live(path), "created", absent)
 		r.has(dataOf(r.must(r.recover(path)))+r.live(path), "created", want)
 		r.has(dataOf(r.must(r.recover(path))), "unchanged")
 		r.refused("nothing to recover")(r.recover(folder + "/b"))

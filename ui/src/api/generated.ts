@@ -162,6 +162,43 @@ export interface components {
             token_type: "default" | "service" | "batch" | "default-service" | "default-batch";
             ttl?: number;
         };
+        AuthGithubAccount: {
+            user_id: number;
+        };
+        AuthGithubConfigInfo: {
+            alias_metadata: {
+                [key: string]: string;
+            };
+            base_url: string;
+            bound_cidrs?: string[];
+            max_ttl?: number;
+            num_uses?: number;
+            organization: string;
+            organization_id: number;
+            period?: number;
+            policies?: string[];
+            token_bound_cidrs: string[];
+            token_explicit_max_ttl: number;
+            token_max_ttl: number;
+            token_no_default_policy: boolean;
+            /** @description 0: no limit. */
+            token_num_uses: number;
+            token_period: number;
+            token_policies: string[];
+            token_ttl: number;
+            /** @enum {string} */
+            token_type: "default" | "service" | "batch" | "default-service" | "default-batch";
+            ttl?: number;
+        };
+        AuthGithubMappingInfo: {
+            /** @description Name of the team or user. Absent if there is no such mapping. */
+            key?: string;
+            /** @description Policies, separated by commas. */
+            value?: string;
+        };
+        AuthGithubMappingKeys: {
+            keys?: string[];
+        };
         AuthJwtAuthURL: {
             auth_url: string;
             /** @description Seconds. */
@@ -421,14 +458,22 @@ export interface components {
             username: string;
         };
         DatabaseDetails: {
-            /** @description A password that stands in it is hidden. */
-            connection_url: string;
-            disable_escaping: boolean;
-            max_connection_lifetime: string;
-            max_idle_connections: number;
-            max_open_connections: number;
+            ca_cert?: string;
+            /** @description A password in it is masked. */
+            connection_url?: string;
+            disable_escaping?: boolean;
+            host?: string;
+            insecure_tls?: boolean;
+            max_connection_lifetime?: string;
+            max_idle_connections?: number;
+            max_open_connections?: number;
             /** @enum {string} */
-            password_authentication: "password" | "scram-sha-256";
+            password_authentication?: "password" | "scram-sha-256";
+            /** @enum {string} */
+            persistence_mode?: "auto" | "aclfile" | "rewrite" | "none";
+            port?: number;
+            single_node?: boolean;
+            tls?: boolean;
             tls_ca?: string;
             tls_certificate?: string;
             username?: string;
@@ -1252,6 +1297,27 @@ export interface components {
             };
             "auth/cert/crls/{name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["AuthCertCrlInfo"];
+            };
+            "auth/github/accounts": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Keys"];
+            };
+            "auth/github/accounts/{login}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthGithubAccount"];
+            };
+            "auth/github/config": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthGithubConfigInfo"];
+            };
+            "auth/github/map/teams": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthGithubMappingKeys"];
+            };
+            "auth/github/map/teams/{key}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthGithubMappingInfo"];
+            };
+            "auth/github/map/users": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthGithubMappingKeys"];
+            };
+            "auth/github/map/users/{key}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthGithubMappingInfo"];
             };
             "auth/jwt/config": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["AuthJwtConfigInfo"];
@@ -3516,6 +3582,49 @@ export interface components {
                     name?: string;
                 };
             };
+            "auth/github/config": {
+                answers: null;
+                takes: {
+                    alias_metadata?: {
+                        [key: string]: unknown;
+                    };
+                    base_url?: string;
+                    max_ttl?: string;
+                    organization?: string;
+                    organization_id?: number;
+                    token_bound_cidrs?: string[];
+                    token_explicit_max_ttl?: string;
+                    token_max_ttl?: string;
+                    token_no_default_policy?: boolean;
+                    token_num_uses?: number;
+                    token_period?: string;
+                    token_policies?: string[];
+                    token_ttl?: string;
+                    /** @enum {string} */
+                    token_type?: "default" | "service" | "batch" | "default-service" | "default-batch";
+                    ttl?: string;
+                };
+            };
+            "auth/github/login": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: Record<string, never> | null;
+                };
+                takes: {
+                    token?: string;
+                };
+            };
+            "auth/github/map/teams/{key}": {
+                answers: null;
+                takes: {
+                    value?: string;
+                };
+            };
+            "auth/github/map/users/{key}": {
+                answers: null;
+                takes: {
+                    value?: string;
+                };
+            };
             "auth/jwt/config": {
                 answers: null;
                 takes: {
@@ -4108,8 +4217,11 @@ export interface components {
                 takes: {
                     allowed_roles?: string[];
                     auth_type?: string;
+                    ca_cert?: string;
                     connection_url?: string;
                     disable_escaping?: boolean;
+                    host?: string;
+                    insecure_tls?: boolean;
                     max_connection_lifetime?: string;
                     max_idle_connections?: number;
                     max_open_connections?: number;
@@ -4117,11 +4229,16 @@ export interface components {
                     /** @enum {string} */
                     password_authentication?: "password" | "scram-sha-256";
                     password_policy?: string;
+                    /** @enum {string} */
+                    persistence_mode?: "auto" | "aclfile" | "rewrite" | "none";
                     plugin_name?: string;
                     plugin_version?: string;
+                    port?: number;
                     private_key?: string;
                     root_rotation_statements?: unknown;
                     service_account_json?: string;
+                    single_node?: boolean;
+                    tls?: boolean;
                     tls_ca?: string;
                     tls_certificate?: string;
                     username?: string;
@@ -7118,6 +7235,10 @@ export type AuthApproleSecretMade = components['schemas']['AuthApproleSecretMade
 export type AuthCertConfigInfo = components['schemas']['AuthCertConfigInfo'];
 export type AuthCertCrlInfo = components['schemas']['AuthCertCrlInfo'];
 export type AuthCertRoleInfo = components['schemas']['AuthCertRoleInfo'];
+export type AuthGithubAccount = components['schemas']['AuthGithubAccount'];
+export type AuthGithubConfigInfo = components['schemas']['AuthGithubConfigInfo'];
+export type AuthGithubMappingInfo = components['schemas']['AuthGithubMappingInfo'];
+export type AuthGithubMappingKeys = components['schemas']['AuthGithubMappingKeys'];
 export type AuthJwtAuthUrl = components['schemas']['AuthJwtAuthURL'];
 export type AuthJwtConfigInfo = components['schemas']['AuthJwtConfigInfo'];
 export type AuthJwtJwks = components['schemas']['AuthJwtJwks'];
