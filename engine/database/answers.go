@@ -31,6 +31,7 @@ type Details struct {
 	Template       string `json:"username_template,omitempty"`
 	CA             string `json:"tls_ca,omitempty"`
 	Certificate    string `json:"tls_certificate,omitempty"`
+	MySQLDetails
 	RedisDetails
 }
 

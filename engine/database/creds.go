@@ -86,28 +86,25 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	}, nil
 }
 
-// make makes a user, until then. If that fails its lease ends, and so what of it
-// there may be.
+// make creates a user before the deadline until. If that fails, its lease is revoked, which drops whatever was created.
 func (b *backend) make(ctx context.Context, until time.Time, c *connection, r *role, v dbms.Values) error {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
+	what := fmt.Sprintf("no user was made for the role %q", r.name)
 	srv, _, err := b.server(ctx, c)
-	if err == nil {
-		err = srv.Create(ctx, r.Creation, v)
+	if err != nil {
+		return engine.NothingDone{Err: upstream(what, err)}
 	}
-	if err != nil && srv != nil && len(r.Rollback) > 0 {
+	err = srv.Create(ctx, r.Creation, v)
+	if f, ok := errors.AsType[*dbms.Failure](err); ok && (f.Taken || f.NotStarted) {
+		return engine.NothingDone{Err: upstream(what, err)} // neither a rollback nor a revocation may drop somebody else's user
+	}
+	if err != nil && len(r.Rollback) > 0 {
 		if rerr := srv.Run(ctx, r.Rollback, dbms.Values{Name: v.Name}); rerr != nil {
 			b.logger.Warn("rollback_statements failed", "role", r.name, "error", rerr)
 		}
 	}
-	taken := false
-	if f, ok := errors.AsType[*dbms.Failure](err); ok {
-		taken = f.Taken
-	}
-	if err = upstream(fmt.Sprintf("no user was made for the role %q", r.name), err); taken {
-		return engine.NothingDone{Err: err} // the end of the lease must not end another's user
-	}
-	return err
+	return upstream(what, err)
 }
 
 // Revoke implements engine.Revoker.

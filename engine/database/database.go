@@ -30,7 +30,7 @@ const operation = 30 * time.Second
 // server is what the engine asks of a database: connections that are opened as they
 // are needed. Its errors are *dbms.Failure where a database is to blame.
 type server interface {
-	// Run runs the statements in one transaction; none: it connects only.
+	// Run runs the statements, in one transaction if the database can. Without any, it only connects.
 	Run(ctx context.Context, statements []string, v dbms.Values) error
 	// Create is Run for what makes the user v.Name, of which nothing begins after the
 	// deadline of ctx.
@@ -52,11 +52,17 @@ type kind struct {
 	template string
 	// maxName is the longest username in bytes; 0: PostgreSQL's.
 	maxName int
+	// keepUnique gives a random ending to a name that lost its random part to truncate.
+	keepUnique bool
 }
 
 // kinds are the databases there are, by the plugin_name that Vault has for them.
 func kinds() map[string]kind {
 	return map[string]kind{
+		mysqlPlugin:       mysqlKind(mysqlTemplate),
+		mysqlAuroraPlugin: mysqlKind(mysqlShortTemplate),
+		mysqlRDSPlugin:    mysqlKind(mysqlShortTemplate),
+		mysqlLegacyPlugin: mysqlKind(mysqlShortTemplate),
 		"postgresql-database-plugin": {
 			open:     func(s dbms.Settings) (server, error) { return postgres.Open(s) },
 			rotation: postgres.Rotation, renewal: postgres.Renewal,

@@ -26,11 +26,13 @@ type params interface {
 // kindParams holds the stored parameters that only one kind has.
 type kindParams struct {
 	Redis redisConfig `json:"redis,omitzero"`
+	MySQL mysqlConfig `json:"mysql,omitzero"`
 }
 
 // kindFields are the parameters that only one kind has.
 func kindFields() []engine.Field {
 	return slices.Concat(
+		mysqlFields(),
 		redisFields(),
 	)
 }
@@ -38,6 +40,8 @@ func kindFields() []engine.Field {
 // paramsOf returns the params of a plugin_name.
 func paramsOf(plugin string) params {
 	switch plugin {
+	case mysqlPlugin, mysqlAuroraPlugin, mysqlRDSPlugin, mysqlLegacyPlugin:
+		return mysqlParams{}
 	case redisPlugin, valkeyPlugin:
 		return redisParams{}
 	}

@@ -134,7 +134,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	case r.Connection == "":
 		return nil, engine.Invalidf("database name (db_name) is missing: name a connection")
 	case len(r.Creation) == 0 && !usesRules:
-		return nil, engine.Invalidf("creation_statements are missing: give statements such as CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'")
+		return nil, engine.Invalidf("creation_statements are missing: give the statements that create a user, such as CREATE USER '{{name}}' IDENTIFIED BY '{{password}}' for MySQL, or CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' for PostgreSQL")
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:
 		return nil, engine.Invalidf("default_ttl cannot be greater than max_ttl")
 	}

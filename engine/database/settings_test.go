@@ -34,7 +34,7 @@ func TestConnectionSettings(t *testing.T) {
 		return all
 	}
 	for want, more := range map[string]object{
-		"this server knows postgresql-database-plugin only": {"plugin_name": "mysql-database-plugin"},
+		"this server knows postgresql-database-plugin only": {"plugin_name": "oracle-database-plugin"},
 		"plugin_name is missing":                            {"plugin_name": ""},
 		"plugin_version must be empty":                      {"plugin_version": "v1.0.0"},
 		"connection_url is missing":                         {"connection_url": ""},

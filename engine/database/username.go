@@ -20,6 +20,7 @@ import (
 const (
 	// defaultTemplate is Vault's for PostgreSQL.
 	defaultTemplate = `{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (random 20) (unix_time) | truncate 63 }}`
+	minRandom       = 8   // characters that keep a truncated name unique
 	maxRandom       = 256 // characters
 	maxName         = 63  // bytes: PostgreSQL cuts longer names off, and knows the user by another
 )
@@ -50,9 +51,11 @@ func (c *connection) username(k kind, displayName, role string) (string, error) 
 	if err != nil {
 		return "", fmt.Errorf("username_template: %w", err)
 	}
-	var b strings.Builder
-	err = t.Execute(&b, struct{ DisplayName, RoleName string }{plain(displayName), plain(role)})
-	name := b.String()
+	data := struct{ DisplayName, RoleName string }{plain(displayName), plain(role)}
+	name, err := render(t, data)
+	if err == nil && k.keepUnique && len(name) > minRandom && lostRandomPart(t, data, len(name)) {
+		name = name[:len(name)-minRandom] + strings.ToLower(rand.Text()[:minRandom])
+	}
 	switch {
 	case err != nil:
 		return "", errors.New("username_template cannot be carried out")
@@ -62,6 +65,36 @@ func (c *connection) username(k kind, displayName, role string) (string, error) 
 		return "", errors.New("username_template: " + quotable)
 	}
 	return name, nil
+}
+
+func render(t *template.Template, data any) (string, error) {
+	var b strings.Builder
+	err := t.Execute(&b, data)
+	return b.String(), err
+}
+
+// lostRandomPart reports whether t truncates the whole name, which has that length, and keeps fewer than minRandom
+// random characters. It counts them by rendering t with two different constants in their place, so it changes t.
+func lostRandomPart(t *template.Template, data any, length int) bool {
+	truncated := false
+	probe := func(digit string) string {
+		name, _ := render(t.Funcs(template.FuncMap{ // it has just rendered without an error
+			"random": func(n int) string { return strings.Repeat(digit, n) },
+			"uuid":   func() string { return strings.Repeat(digit, len(uuid.Nil.String())) },
+			"truncate": func(n int, s string) string {
+				truncated = truncated || len(s) > n && n >= length
+				return s[:min(n, len(s))]
+			},
+		}), data)
+		return name
+	}
+	a, b, random := probe("1"), probe("2"), 0
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] {
+			random++
+		}
+	}
+	return truncated && random < minRandom
 }
 
 // plain is text with what a name of a user should not hold replaced: callers choose

@@ -1,5 +1,4 @@
-// Package dbms is what the engine and a kind of database say to each other. It
-// does nothing.
+// Package dbms is what the engine and a kind of database exchange, and the helpers that the kinds share.
 package dbms
 
 import (
@@ -29,6 +28,13 @@ type Settings struct {
 	MaxIdle     int // of these, unused; under 0: none
 	MaxLifetime time.Duration
 	Redis       Redis
+	MySQL       MySQL
+}
+
+// MySQL holds the settings that only MySQL and MariaDB have. Settings.Key holds their client certificate too.
+type MySQL struct {
+	ServerName string
+	SkipVerify bool
 }
 
 // Redis holds the settings that only Redis and Valkey have.
@@ -65,6 +71,8 @@ type Failure struct {
 	Login bool
 	// Taken: a user that was to be made was there before. Nothing was done.
 	Taken bool
+	// NotStarted: no creation statement was sent, so a user of that name is somebody else's.
+	NotStarted bool
 }
 
 func (f *Failure) Error() string { return f.Text }

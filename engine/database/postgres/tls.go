@@ -3,7 +3,6 @@ package postgres
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 
@@ -46,7 +45,7 @@ func secure(config *pgconn.Config, hosts []*pgconn.FallbackConfig, mode string, 
 			secured.InsecureSkipVerify = true
 			tries = append(tries, with)
 		case "verify-ca":
-			secured.InsecureSkipVerify, secured.VerifyConnection = true, signed(secured.RootCAs)
+			secured.InsecureSkipVerify, secured.VerifyConnection = true, dbms.VerifyChain(secured.RootCAs)
 			tries = append(tries, with)
 		case "verify-full":
 			tries = append(tries, with)
@@ -76,16 +75,4 @@ func credentials(s dbms.Settings) (*tls.Config, error) {
 	}
 	c.Certificates = []tls.Certificate{pair}
 	return c, nil
-}
-
-// signed verifies the server's certificate, but not whose it is.
-func signed(roots *x509.CertPool) func(tls.ConnectionState) error {
-	return func(state tls.ConnectionState) error {
-		o := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
-		for _, c := range state.PeerCertificates[1:] {
-			o.Intermediates.AddCert(c)
-		}
-		_, err := state.PeerCertificates[0].Verify(o)
-		return err
-	}
 }

@@ -1,0 +1,58 @@
+package dbms
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+)
+
+// Reveals reports whether text contains four consecutive bytes of secret.
+func Reveals(text, secret string) bool {
+	const window = 4
+	if len(secret) < window {
+		return secret != "" && strings.Contains(text, secret)
+	}
+	for i := range len(secret) - window + 1 {
+		if strings.Contains(text, secret[i:i+window]) {
+			return true
+		}
+	}
+	return false
+}
+
+// NetworkCause describes a network or TLS error without naming the host. It returns "" for other errors.
+func NetworkCause(err error) string {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno.Error()
+	}
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return "its host name cannot be resolved"
+	}
+	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		err = e.Err
+	}
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	_, named := errors.AsType[x509.HostnameError](err)
+	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
+	timeout, _ := errors.AsType[net.Error](err)
+	switch {
+	case unknown:
+		return "its TLS certificate is not signed by an authority that is trusted: set tls_ca"
+	case named:
+		return "its TLS certificate is for another host name"
+	case invalid:
+		return "its TLS certificate is not valid, or not any more"
+	case errors.Is(err, context.DeadlineExceeded) || timeout != nil && timeout.Timeout():
+		return "no answer in time"
+	case errors.Is(err, context.Canceled):
+		return "the request was given up"
+	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
+		return "it closed the connection"
+	}
+	return ""
+}

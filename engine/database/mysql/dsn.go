@@ -1,0 +1,158 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// Example is a valid connection_url.
+const Example = "{{username}}:{{password}}@tcp(db.example.com:3306)/"
+
+var (
+	errMalformed = errors.New("it must have the form " + Example)
+
+	hostName     = regexp.MustCompile(`^[A-Za-z0-9_.:%-]+$`)
+	optionName   = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,63}$`)
+	variableName = regexp.MustCompile(`^[a-z_][a-z0-9_.]*$`)
+)
+
+// unusedOptions only affect how the driver sends queries and converts results, which this package decides.
+var unusedOptions = []string{"charset", "checkConnLiveness", "clientFoundRows", "collation", "columnsWithAlias", "compress", "interpolateParams", "loc",
+	"maxAllowedPacket", "multiStatements", "parseTime", "rejectReadOnly", "timeTruncate", "tinyInt1IsBool"}
+
+// dsn is [user[:password]@][network(address)]/[database][?options].
+type dsn struct{ user, password, endpoint, database, options string }
+
+// splitDSN splits at the last slash and the last @ before it, as the driver does. So a password needs no escaping.
+func splitDSN(text string) (d dsn, ok bool) {
+	slash := strings.LastIndexByte(text, '/')
+	if slash < 0 {
+		return d, false
+	}
+	at := strings.LastIndexByte(text[:slash], '@')
+	d.user, d.password, _ = strings.Cut(text[:max(at, 0)], ":")
+	d.endpoint = text[at+1 : slash]
+	d.database, d.options, _ = strings.Cut(text[slash+1:], "?")
+	return d, true
+}
+
+// Mask hides a literal password in a connection_url that Open accepts.
+func Mask(text string) string {
+	d, _ := splitDSN(text)
+	if d.password == "" || d.password == passwordPlaceholder {
+		return text
+	}
+	return d.user + ":*****" + text[len(d.user)+1+len(d.password):]
+}
+
+// configure returns the driver's configuration. The driver's own parser is not used: it looks up names in global
+// registries, reads time zone files, and quotes values in errors.
+func configure(s dbms.Settings) (*mysql.Config, error) {
+	c := mysql.NewConfig()
+	c.Logger, c.Timeout = &mysql.NopLogger{}, connectTimeout
+	if err := parseDSN(c, s); err != nil {
+		return nil, fmt.Errorf("connection_url: %w", err)
+	}
+	if err := configureTLS(c, s); err != nil {
+		return nil, err
+	}
+	return c, c.Apply(mysql.Charset("utf8mb4", ""), mysql.AddParam("autocommit", "1"), mysql.AddParam("wait_timeout", strconv.Itoa(int(waitTimeout/time.Second))))
+}
+
+// parseDSN copies connection_url into c. It fills in the username and password after splitting.
+func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
+	d, ok := splitDSN(s.URL)
+	if !ok || d.user == "" || strings.HasPrefix(d.password, "//") && strings.Contains(d.password, ":") || strings.Contains(d.user+d.database, passwordPlaceholder) {
+		return errMalformed
+	}
+	if c.Net, c.Addr, err = parseEndpoint(d.endpoint); err != nil {
+		return err
+	}
+	if c.DBName, err = url.PathUnescape(d.database); err != nil {
+		return errMalformed
+	}
+	fill := strings.NewReplacer("{{username}}", s.Username, passwordPlaceholder, string(s.Password))
+	c.User, c.Passwd = fill.Replace(d.user), fill.Replace(d.password)
+	c.DBName = strings.ReplaceAll(c.DBName, "{{username}}", s.Username)
+	switch {
+	case c.User == "":
+		return errors.New("it has {{username}}, but username is not set")
+	case strings.ContainsRune(c.User+c.DBName, 0):
+		return errMalformed
+	}
+	for option := range strings.SplitSeq(d.options, "&") {
+		if option == "" {
+			continue
+		}
+		name, escaped, ok := strings.Cut(option, "=")
+		value, err := url.QueryUnescape(escaped)
+		if !ok || err != nil || !optionName.MatchString(name) || strings.Contains(value, "{{") {
+			return errors.New("options must have the form ?name=value&name=value, with escaped values and no placeholders")
+		}
+		if err := setOption(c, name, value); err != nil {
+			return fmt.Errorf("the option %s %w", name, err)
+		}
+	}
+	return nil
+}
+
+// parseEndpoint reads tcp(host:port).
+func parseEndpoint(text string) (network, addr string, err error) {
+	network, addr, _ = strings.Cut(text, "(")
+	addr, closed := strings.CutSuffix(addr, ")")
+	if network == "unix" {
+		return "", "", errors.New("a Unix socket is refused, because a database may trust this server's process without a password: use tcp(host:port)")
+	}
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		host, port = strings.Trim(addr, "[]"), "3306"
+	}
+	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || !closed || !hostName.MatchString(host) || !slices.Contains([]string{"", "tcp", "tcp4", "tcp6"}, network) {
+		return "", "", errMalformed
+	}
+	return cmp.Or(network, "tcp"), net.JoinHostPort(host, port), nil
+}
+
+// setOption applies one option. Its error continues a sentence that starts with the option's name.
+func setOption(c *mysql.Config, name, value string) error {
+	var refused bool
+	flags := map[string]*bool{"allowCleartextPasswords": &c.AllowCleartextPasswords, "allowFallbackToPlaintext": &c.AllowFallbackToPlaintext,
+		"allowNativePasswords": &c.AllowNativePasswords, "allowAllFiles": &refused, "allowOldPasswords": &refused}
+	durations := map[string]*time.Duration{"timeout": &c.Timeout, "readTimeout": &c.ReadTimeout, "writeTimeout": &c.WriteTimeout}
+	var err error
+	switch {
+	case flags[name] != nil:
+		if *flags[name], err = strconv.ParseBool(value); err != nil {
+			return errors.New("must be true or false")
+		}
+		if refused {
+			return errors.New("is refused, because it exposes this server's files or the password to the database: remove it")
+		}
+	case durations[name] != nil:
+		if *durations[name], err = time.ParseDuration(value); err != nil || *durations[name] < 0 {
+			return errors.New("must be a duration such as 5s")
+		}
+	case name == "tls":
+		c.TLSConfig = value
+	case name == "connectionAttributes":
+		c.ConnectionAttributes = value
+	case slices.Contains(unusedOptions, name):
+	case !variableName.MatchString(name) || name == "password" || strings.HasPrefix(name, "ssl") || strings.HasPrefix(name, "tls"):
+		return errors.New("is not supported: remove it. For TLS, use tls=true or the parameter tls_ca")
+	default: // a session variable
+		return c.Apply(mysql.AddParam(name, value))
+	}
+	return nil
+}

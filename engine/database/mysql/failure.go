@@ -1,0 +1,92 @@
+package mysql
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// Error numbers, which MySQL and MariaDB share (https://mariadb.com/kb/en/mariadb-error-codes/).
+const (
+	errAccessDenied           = 1045
+	errSyntax                 = 1064
+	errTableAccess            = 1142
+	errColumnAccess           = 1143
+	errAccessDeniedNoPassword = 1698
+)
+
+// errorNumber returns the number of the server's error, or 0 if err is not one.
+func errorNumber(err error) uint16 {
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		return e.Number
+	}
+	return 0
+}
+
+// interrupted reports whether the error says that a statement was stopped midway: by a shutdown, a failed commit, KILL
+// or a time limit.
+func interrupted(number uint16) bool {
+	return slices.Contains([]uint16{1053, 1180, 1317, 1927, 1969, 3024}, number)
+}
+
+// alreadyGone reports whether err is the server's response to revoking a grant or dropping an account that does not exist.
+func alreadyGone(err error) bool {
+	return slices.Contains([]uint16{1141, 1147, 1269, 1396, 1403}, errorNumber(err))
+}
+
+// refusal is a failure that this package detects.
+func refusal(format string, args ...any) error {
+	return &dbms.Failure{Text: fmt.Sprintf(format, args...)}
+}
+
+// connectFailure explains why there is no connection.
+func connectFailure(err error) error {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	switch {
+	case !ok:
+		return refusal("cannot connect to the database: %s", cause(err))
+	case e.Number == errAccessDenied || e.Number == errAccessDeniedNoPassword:
+		return &dbms.Failure{Login: true, Text: fmt.Sprintf("the database refuses the connection's username and password, or requires TLS for that user (error %d)", e.Number)}
+	}
+	return refusal("the database refuses the connection: %.500s (error %d)", e.Message, e.Number)
+}
+
+// failure explains why an operation failed, without any part of the password.
+func (c *session) failure(err error) error {
+	f, ok := errors.AsType[*dbms.Failure](err)
+	if !ok {
+		f = &dbms.Failure{Text: "the database did not respond: " + cause(err)}
+	}
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		f.Text = fmt.Sprintf("the database refuses: %.500s (error %d)", e.Message, e.Number)
+		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
+		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
+			f.Text = fmt.Sprintf("the database refuses a statement (error %d). Its message is hidden, because it may contain the password: check the statement's syntax", e.Number)
+		}
+	}
+	f.Doubt = c.changed
+	return f
+}
+
+// cause describes an error of the driver or the network, whose own text may contain settings of the connection.
+func cause(err error) string {
+	switch {
+	case errors.Is(err, mysql.ErrNoTLS):
+		return "it does not support TLS, which the connection requires"
+	case errors.Is(err, mysql.ErrCleartextPassword):
+		return "the user's authentication plugin needs allowCleartextPasswords=true and TLS"
+	case errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrNativePassword):
+		return "the user's authentication plugin is not supported, or connection_url disables it"
+	case strings.HasSuffix(err.Error(), "is not registered"):
+		return "it asked for a file of this server, and LOAD DATA LOCAL is refused"
+	}
+	if text := dbms.NetworkCause(err); text != "" {
+		return text
+	}
+	return "the connection broke, or the peer is not MySQL or MariaDB"
+}

@@ -1,0 +1,133 @@
+package mysql
+
+import (
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+const (
+	// waitTimeout is after how long the server closes a silent session. It frees the lock of a node that was cut off.
+	waitTimeout = 30 * time.Second
+	// lockWait is short, because a session that waits occupies a connection of the pool.
+	lockWait = 3 * time.Second
+)
+
+// session is one operation on one user, on one connection.
+type session struct {
+	conn   *sql.Conn
+	values dbms.Values
+
+	locked   bool
+	stateful bool // a statement may have changed session variables, the default database or the like
+	changed  bool // a statement may have taken effect
+}
+
+// lockName is the name of the user's lock. MySQL allows 64 characters.
+func lockName(user string) string {
+	sum := sha256.Sum256([]byte(user))
+	return fmt.Sprintf("strongroom user %x", sum[:20])
+}
+
+// lock takes the user's lock. Create holds it while it sends statements, and Drop takes it before it reports success.
+// So a CREATE USER that the network delivers late has run by then, or never will.
+func (c *session) lock(ctx context.Context, wait time.Duration) error {
+	var got sql.NullInt64
+	if err := c.conn.QueryRowContext(ctx, fmt.Sprintf("SELECT GET_LOCK('%s', %d)", lockName(c.values.Name), wait/time.Second)).Scan(&got); err != nil {
+		return err
+	}
+	if c.locked = got.Int64 == 1; !c.locked {
+		return refusal("another session holds the lock %q, and may still be creating the user: try again", lockName(c.values.Name))
+	}
+	return nil
+}
+
+func (c *session) unlock(ctx context.Context) error {
+	if !c.locked {
+		return nil
+	}
+	_, err := c.conn.ExecContext(ctx, "DO RELEASE_LOCK('"+lockName(c.values.Name)+"')")
+	return err
+}
+
+// hosts returns the hosts for which the user has an account.
+func (c *session) hosts(ctx context.Context) ([]string, error) {
+	rows, err := c.conn.QueryContext(ctx, fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
+	if n := errorNumber(err); n == errTableAccess || n == errColumnAccess {
+		return nil, refusal("the connection's user cannot look up accounts: give it GRANT SELECT (User, Host) ON mysql.user")
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var hosts []string
+	for rows.Next() {
+		var host string
+		if err := rows.Scan(&host); err != nil {
+			return nil, err
+		}
+		hosts = append(hosts, host)
+	}
+	return hosts, rows.Err()
+}
+
+// dialect asks how the server reads quotes in this session.
+func (c *session) dialect(ctx context.Context) (dialect, error) {
+	var mode, charset string
+	if err := c.conn.QueryRowContext(ctx, "SELECT @@SESSION.sql_mode, @@SESSION.character_set_client").Scan(&mode, &charset); err != nil {
+		return dialect{}, err
+	}
+	if c.values.Password != "" && slices.Contains([]string{"big5", "cp932", "gb18030", "gbk", "sjis"}, charset) { // a backslash can be half of a character
+		return dialect{}, refusal("passwords cannot be quoted safely in the character set %s: do not set it for this connection", charset)
+	}
+	return parseSQLMode(mode), nil
+}
+
+// run runs the statements in texts, in a transaction for those that take part in one.
+// It continues after an error for which skip, if not nil, returns true.
+func (c *session) run(ctx context.Context, texts []string, skip func(error) bool) error {
+	d, err := c.dialect(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := c.conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
+		return err
+	}
+	for _, text := range texts {
+		for text != "" {
+			var s statement
+			if s, text, err = d.next(text, c.values); err != nil {
+				return err
+			}
+			if err := c.exec(ctx, s); err != nil && (skip == nil || !skip(err)) {
+				return err
+			}
+			if s.text != "" && !s.simple() { // it may have changed sql_mode
+				c.stateful = true
+				if d, err = c.dialect(ctx); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	_, err = c.conn.ExecContext(ctx, "COMMIT")
+	return err
+}
+
+// exec sends one statement, and records whether it may have taken effect.
+func (c *session) exec(ctx context.Context, s statement) error {
+	if s.text == "" {
+		return nil
+	}
+	_, err := c.conn.ExecContext(ctx, s.text)
+	n := errorNumber(err)
+	// MariaDB applies a statement for several accounts to those that it can.
+	noEffect := n == errSyntax || n != 0 && !interrupted(n) && s.simple() && s.passwords <= 1
+	c.changed = c.changed || !noEffect
+	return err
+}

@@ -1,0 +1,148 @@
+package mysql
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+const passwordPlaceholder = "{{password}}"
+
+var (
+	placeholder = regexp.MustCompile(`\{\{(?:name|username|password|expiration)\}\}`)
+	bareWord    = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
+	// simpleStart matches statements that run no other statements and leave no state in the session.
+	simpleStart = regexp.MustCompile(`(?i)^(?:ALTER|CREATE|DROP|FLUSH\s+PRIVILEGES|GRANT|RENAME|REVOKE|SET\s+PASSWORD|SET\s+DEFAULT\s+ROLE)\s`)
+)
+
+// dialect is how a session's sql_mode changes the meaning of quotes.
+type dialect struct {
+	noBackslashEscapes bool
+	ansiQuotes         bool // double quotes surround identifiers
+}
+
+func parseSQLMode(mode string) dialect {
+	modes := strings.Split(mode, ",")
+	return dialect{slices.Contains(modes, "NO_BACKSLASH_ESCAPES"), slices.Contains(modes, "ANSI_QUOTES")}
+}
+
+// escapes reports whether a backslash is an escape character between these quotes.
+func (d dialect) escapes(quote byte) bool {
+	return !d.noBackslashEscapes && (quote == '\'' || quote == '"' && !d.ansiQuotes)
+}
+
+// statement is one statement with its values filled in. Its text is "" if it had only comments.
+type statement struct {
+	text      string
+	passwords int // how often it names the password
+}
+
+func (s statement) simple() bool { return simpleStart.MatchString(s.text + " ") }
+
+// next returns the first statement of text, without comments, and the text after its semicolon.
+// It fills in values as it reads, so that no character of a value is ever read as syntax.
+func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err error) {
+	var out strings.Builder
+	versioned := false // within /*! … */, which the server runs or skips, depending on its version
+	for text != "" && text[0] != ';' {
+		n, token := 1, text[:1]
+		switch {
+		case strings.HasPrefix(text, "/*!") || strings.HasPrefix(text, "/*M!"):
+			n, token, versioned = 2, "/*", true
+		case versioned && strings.HasPrefix(text, "*/"):
+			n, token, versioned = 2, "*/", false
+		case commentLength(text) > 0:
+			n, token = commentLength(text), " "
+		case strings.IndexByte("'\"`", text[0]) >= 0:
+			if n = d.quotedLength(text); n == 0 {
+				return s, "", refusal("a statement has a quote that is not closed")
+			}
+			s.passwords += strings.Count(text[:n], passwordPlaceholder)
+			if token, err = d.fillQuoted(text[:n], v); err == nil && versioned && (strings.Contains(token, "*/") || strings.Contains(token, "/*")) {
+				err = refusal("a value with /* or */ cannot stand within /*! … */: move it out of the comment")
+			}
+		case text[0] == '{':
+			if name := placeholder.FindString(text[:min(len(text), len("{{expiration}}"))]); name != "" && strings.HasPrefix(text, name) {
+				if n, token = len(name), value(name, v); name == passwordPlaceholder || !bareWord.MatchString(token) {
+					err = refusal("a statement has %s without quotes: write '%[1]s'", name)
+				}
+			}
+		}
+		if err != nil {
+			return s, "", err
+		}
+		out.WriteString(token)
+		text = text[n:]
+	}
+	s.text = strings.TrimSpace(out.String())
+	return s, strings.TrimPrefix(text, ";"), nil
+}
+
+// commentLength returns the length of the comment that text starts with, or 0.
+func commentLength(text string) int {
+	start, end := 1, "\n"
+	switch {
+	case strings.HasPrefix(text, "/*"):
+		start, end = 2, "*/"
+	case text[0] == '#', strings.HasPrefix(text, "--") && (len(text) == 2 || text[2] <= ' '):
+	default:
+		return 0
+	}
+	if i := strings.Index(text[start:], end); i >= 0 {
+		return start + i + len(end)
+	}
+	return len(text)
+}
+
+// quotedLength returns the length of the string or identifier that text starts with, or 0 if it is not closed.
+func (d dialect) quotedLength(text string) int {
+	quote := text[0]
+	for i := 1; i < len(text); i++ {
+		switch {
+		case text[i] == '\\' && d.escapes(quote), text[i] == quote && i+1 < len(text) && text[i+1] == quote:
+			i++
+		case text[i] == quote:
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// fillQuoted replaces the placeholders in a string or identifier, which includes its quotes.
+func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
+	quote, body := quoted[0], quoted[1:len(quoted)-1]
+	if strings.Contains(body, passwordPlaceholder) && v.Password == "" {
+		return "", refusal("only creation and rotation statements can use {{password}}")
+	}
+	if placeholder.FindString(body) == body && body != "" {
+		if body == passwordPlaceholder && quote == '"' {
+			quote = '\'' // under ANSI_QUOTES it would be an identifier
+		}
+		q, text := string(quote), value(body, v)
+		if d.escapes(quote) {
+			text = strings.ReplaceAll(text, `\`, `\\`)
+		}
+		return q + strings.ReplaceAll(text, q, q+q) + q, nil
+	}
+	// A longer string may be a statement for PREPARE, where one level of escaping is not enough.
+	var err error
+	return placeholder.ReplaceAllStringFunc(quoted, func(name string) string {
+		if strings.ContainsAny(value(name, v), "'\"`\\") {
+			err = refusal("a value with a quote or backslash cannot be part of a longer string: write '%s' on its own, or change the password policy", name)
+		}
+		return value(name, v)
+	}), err
+}
+
+// value returns what a placeholder stands for.
+func value(placeholder string, v dbms.Values) string {
+	switch placeholder {
+	case passwordPlaceholder:
+		return string(v.Password)
+	case "{{expiration}}":
+		return v.Expiration.UTC().Format("2006-01-02 15:04:05-0700")
+	}
+	return v.Name
+}

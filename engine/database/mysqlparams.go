@@ -1,0 +1,79 @@
+package database
+
+import (
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/database/mysql"
+)
+
+// Vault's plugin names for MySQL and MariaDB. They differ only in their default username_template.
+const (
+	mysqlPlugin       = "mysql-database-plugin"
+	mysqlAuroraPlugin = "mysql-aurora-database-plugin"
+	mysqlRDSPlugin    = "mysql-rds-database-plugin"
+	mysqlLegacyPlugin = "mysql-legacy-database-plugin"
+)
+
+// The default templates. MySQL allows names of 32 characters, and before 5.7 of 16.
+const (
+	mysqlTemplate      = `{{ printf "v-%s-%s-%s" (.DisplayName | truncate 10) (.RoleName | truncate 10) (random 20) | truncate 32 }}`
+	mysqlShortTemplate = `{{ printf "v-%s-%s" (.RoleName | truncate 4) (random 20) | truncate 16 }}`
+)
+
+// mysqlKind is MySQL or MariaDB with a default template. maxName is MariaDB's limit: a server with a lower one refuses the name itself.
+func mysqlKind(template string) kind {
+	return kind{
+		open:     func(s dbms.Settings) (server, error) { return mysql.Open(s) },
+		rotation: mysql.Rotation, template: template, maxName: 128, keepUnique: true,
+	}
+}
+
+// mysqlConfig is the stored form of the parameters that only MySQL has. tls_certificate_key is stored as the connection's Key.
+type mysqlConfig struct {
+	ServerName string `json:"tls_server_name,omitempty"`
+	SkipVerify bool   `json:"tls_skip_verify,omitempty"`
+}
+
+// MySQLDetails are the Details of a connection to MySQL or MariaDB.
+type MySQLDetails struct {
+	ServerName string `json:"tls_server_name,omitempty"`
+	SkipVerify bool   `json:"tls_skip_verify,omitempty"`
+}
+
+func mysqlFields() []engine.Field {
+	return []engine.Field{
+		{Name: "tls_certificate_key", Help: "MySQL and MariaDB: client certificate and its private key, in PEM; it is never shown."},
+		{Name: "tls_server_name", Help: "MySQL and MariaDB: host name that the server's certificate must have."},
+		{Name: "tls_skip_verify", Type: engine.Bool, Help: "MySQL and MariaDB: do not verify the server's certificate. With tls_ca, skip only its host name."},
+	}
+}
+
+// mysqlParams are the parameters of MySQL and MariaDB.
+type mysqlParams struct{ sqlParams }
+
+func (p mysqlParams) names() []string {
+	return append(p.sqlParams.names(), "tls_certificate_key", "tls_server_name", "tls_skip_verify")
+}
+
+func (p mysqlParams) take(c *connection, d engine.Data) error {
+	stored := c.URL
+	if err := p.sqlParams.take(c, d); err != nil {
+		return err
+	}
+	if c.URL == mysql.Mask(stored) { // what a read returned
+		c.URL = stored
+	}
+	takeStrings(d, map[string]*string{"tls_certificate_key": &c.Key, "tls_server_name": &c.MySQL.ServerName})
+	takeBools(d, map[string]*bool{"tls_skip_verify": &c.MySQL.SkipVerify})
+	if c.URL == "" {
+		return engine.Invalidf("connection_url is missing: give one such as %s", mysql.Example)
+	}
+	return nil
+}
+
+func (mysqlParams) apply(c *connection, s *dbms.Settings) { s.MySQL = dbms.MySQL(c.MySQL) }
+
+func (p mysqlParams) show(c *connection, d *Details) {
+	p.sqlParams.show(c, d)
+	d.URL, d.MySQLDetails = mysql.Mask(c.URL), MySQLDetails(c.MySQL)
+}
