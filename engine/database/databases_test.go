@@ -17,7 +17,7 @@ type realDatabase struct {
 
 // realDatabases start one server of each kind. A new kind adds its own here.
 func realDatabases() map[string]func(*testing.T) realDatabase {
-	return map[string]func(*testing.T) realDatabase{"postgresql": startPostgres}
+	return map[string]func(*testing.T) realDatabase{"mysql": startMySQL, "postgresql": startPostgres}
 }
 
 func startPostgres(t *testing.T) realDatabase {
