@@ -3,21 +3,16 @@ package ldap
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
-	"fmt"
-	"net"
-	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/auth/ldapconn"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/usertext"
 )
 
 const (
@@ -28,7 +23,7 @@ const (
 // config says which directory is asked, and how, as it is stored: the parameters
 // under their own names.
 type config struct {
-	server
+	ldapconn.Server
 	people
 	membership
 	Dereference   string     `json:"dereference_aliases" default:"never" param:",trim" enum:"never,finding,searching,always" help:"never (the default), finding, searching or always."`
@@ -39,20 +34,6 @@ type config struct {
 	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap: config/rotate-root uses LDAP's password change operation."`
 	Rotation      rotation   `json:"-"`
 	Token         auth.Token `json:"token" old:"-"`
-}
-
-// server is how the directory is reached.
-type server struct {
-	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"The directory's URL, ldaps:// or ldap://; of several, separated by commas, the first that answers is asked. ldap://127.0.0.1 by default."`
-	StartTLS       bool        `json:"starttls" help:"Turn to TLS on a connection to ldap://."`
-	InsecureTLS    bool        `json:"insecure_tls" help:"Do not check the directory's certificate: whoever is in between reads all passwords."`
-	Certificate    string      `json:"certificate" help:"PEM certificates that the directory's is checked by; by default the system's."`
-	ClientCert     string      `json:"client_tls_cert" help:"PEM certificate that the directory is shown."`
-	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Its PEM key; it is not shown again."`
-	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
-	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
-	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"Seconds." help:"Time to reach a server before the next one of url is tried; 30s by default."`
-	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"Seconds." help:"Time that all questions of one login may take; 90s by default."`
 }
 
 // people is how a user is found.
@@ -183,7 +164,6 @@ func (c *config) update(d engine.Data) error {
 		return engine.Invalidf("schema is not supported here, so leave it out: config/rotate-root uses LDAP's password change operation")
 	}
 	initial := fresh()
-	c.URL, c.TLSMin, c.TLSMax = cmp.Or(c.URL, initial.URL), cmp.Or(c.TLSMin, initial.TLSMin), cmp.Or(c.TLSMax, initial.TLSMax)
 	c.UserAttr, c.Dereference = cmp.Or(c.UserAttr, initial.UserAttr), cmp.Or(c.Dereference, initial.Dereference)
 	c.GroupFilter, c.GroupAttr = cmp.Or(c.GroupFilter, initial.GroupFilter), cmp.Or(c.GroupAttr, initial.GroupAttr)
 	if d.Has("bindpass") || d.Has("binddn") {
@@ -195,26 +175,12 @@ func (c *config) update(d engine.Data) error {
 	return c.Token.Complete()
 }
 
-// attribute is the name of an attribute, or its OID.
-var attribute = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.;-]*$`)
-
 func (c *config) validate() error {
-	if _, err := c.urls(); err != nil {
-		return engine.Invalidf("url: %v", err)
-	}
-	for _, v := range []string{c.TLSMin, c.TLSMax} {
-		if tlsVersion(v) == 0 {
-			return engine.Invalidf("invalid 'tls_min_version' or 'tls_max_version' %q: tls10, tls11, tls12 or tls13 is needed", v)
-		}
-	}
-	if c.TLSMax < c.TLSMin {
-		return engine.Invalidf("tls_min_version is %s, so tls_max_version cannot be %s: raise it", c.TLSMin, c.TLSMax)
-	}
-	if _, err := c.tls(""); err != nil {
-		return engine.Invalidf("%v", err)
+	if err := c.Server.Complete(); err != nil {
+		return err
 	}
 	for name, v := range map[string]string{"userattr": c.UserAttr, "groupattr": c.GroupAttr} {
-		if !attribute.MatchString(v) {
+		if !ldapconn.ValidAttribute(v) {
 			return engine.Invalidf("%s must be the name of an attribute, such as \"uid\"", name)
 		}
 	}
@@ -237,22 +203,15 @@ func (c *config) validate() error {
 	if !slices.Contains(dereferences(), c.Dereference) {
 		return engine.Invalidf("invalid dereference_aliases %q: one of %v is needed", c.Dereference, dereferences())
 	}
-	if c.ConnectTimeout <= 0 || c.RequestTimeout <= 0 || c.MaxPageSize > 1<<20 {
-		return engine.Invalidf("connection_timeout and request_timeout must be a second or more, and max_page_size at most 1048576")
+	if c.MaxPageSize > 1<<20 {
+		return engine.Invalidf("max_page_size must be at most 1048576")
 	}
 	return nil
 }
 
 // warnings are about what will surprise, but is allowed.
 func (c *config) warnings() []string {
-	var out []string
-	urls, _ := c.urls() // they are valid
-	if slices.ContainsFunc(urls, func(u *url.URL) bool { return u.Scheme == "ldap" && !loopback(u) }) && !c.StartTLS {
-		out = append(out, "Passwords go to ldap:// unencrypted: use ldaps://, or starttls=true.")
-	}
-	if c.InsecureTLS {
-		out = append(out, "With insecure_tls whoever is between this server and the directory can read all passwords: set certificate instead.")
-	}
+	out := c.Server.Warnings()
 	if !c.DenyNullBind {
 		out = append(out, "deny_null_bind=false has no effect: an empty password is always refused.")
 	}
@@ -260,46 +219,4 @@ func (c *config) warnings() []string {
 		out = append(out, "Nobody can log in before userdn is set.")
 	}
 	return out
-}
-
-func loopback(u *url.URL) bool {
-	ip := net.ParseIP(u.Hostname())
-	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
-}
-
-// urls returns the servers, first choice first.
-func (c *config) urls() ([]*url.URL, error) {
-	var out []*url.URL
-	for text := range strings.SplitSeq(c.URL, ",") {
-		u, err := url.Parse(strings.TrimSpace(text))
-		if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-			return nil, fmt.Errorf("each must be as \"ldaps://ldap.example.com\" or \"ldap://ldap.example.com:389\", without a DN or a password")
-		}
-		out = append(out, u)
-	}
-	return out, nil
-}
-
-func tlsVersion(name string) uint16 {
-	return map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}[name]
-}
-
-// tls is how TLS is spoken with host.
-func (c *config) tls(host string) (*tls.Config, error) {
-	out := &tls.Config{ServerName: host, MinVersion: tlsVersion(c.TLSMin), MaxVersion: tlsVersion(c.TLSMax), InsecureSkipVerify: c.InsecureTLS}
-	if c.Certificate != "" {
-		pool, err := usertext.CertPool(c.Certificate, usertext.Servers)
-		if err != nil {
-			return nil, fmt.Errorf("certificate: %w", err)
-		}
-		out.RootCAs = pool
-	}
-	if c.ClientCert != "" || c.ClientKey != "" {
-		pair, err := usertext.ParseKeyPair(c.ClientCert, string(c.ClientKey))
-		if err != nil {
-			return nil, fmt.Errorf("client_tls_cert and client_tls_key are not a PEM certificate and its key: %w", err)
-		}
-		out.Certificates = []tls.Certificate{pair}
-	}
-	return out, nil
 }

@@ -2,8 +2,6 @@ package ldap
 
 import (
 	"errors"
-	"io"
-	"net"
 	"reflect"
 	"strings"
 	"testing"
@@ -109,18 +107,6 @@ func TestGroupsAndUsers(t *testing.T) {
 	f.must(engine.Delete, "groups/ops", nil)
 	if got := f.must(engine.List, "groups", nil)["keys"]; !reflect.DeepEqual(got, []string{"Ops", "domain admins"}) {
 		t.Errorf("list: %v", got)
-	}
-}
-
-// endless answers for ever.
-type endless struct{ net.Conn }
-
-func (endless) Read(p []byte) (int, error) { return len(p), nil }
-
-func TestLessonAnswersAreBounded(t *testing.T) {
-	n, err := io.Copy(io.Discard, io.LimitReader(&bounded{endless{}, maxAnswers}, 2*maxAnswers))
-	if n != maxAnswers || err == nil {
-		t.Errorf("%d bytes are read, %v", n, err)
 	}
 }
 

@@ -2,9 +2,9 @@ package ldap
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 
+	"github.com/strongroom/strongroom/auth/ldapconn"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 )
@@ -64,19 +64,11 @@ func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Targe
 
 // importedConfig converts the stored configuration into the parameters of a request.
 func importedConfig(r takeover.Record, into takeover.Target) takeover.Record {
-	for _, name := range []string{"request_timeout", "connection_timeout"} { // seconds there too
-		var seconds json.Number
-		if json.Unmarshal(r[name], &seconds) == nil && seconds != "0" {
-			r.Set(name, seconds.String()+"s")
-		} else {
-			r.Drop(name)
-		}
-	}
 	if r.Text("schema") != openLDAP {
 		dropRotation(r, into, "schema")
 	}
 	dropRotation(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
-	return r.Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names", "ClientTLSCert", "client_tls_cert", "ClientTLSKey", "client_tls_key",
+	return ldapconn.ImportServer(r).Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names",
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").Token()
 }
 

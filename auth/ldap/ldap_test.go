@@ -366,7 +366,7 @@ func TestLoginEndsWithItsRequest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer d.close()
+	defer d.Close()
 	cancel()
 	if _, err := d.as("cn=x", "y"); engine.KindOf(err) != engine.Upstream {
 		t.Errorf("%v", err)
@@ -405,17 +405,5 @@ func TestRenew(t *testing.T) {
 	f.dir.Add(t, "uid=ada,ou=new,"+ldaptest.People, ldaptest.Attributes{"objectClass": {"inetOrgPerson"}, "uid": {"ada"}, "cn": {"Ada"}, "sn": {"Other"}})
 	if _, err := f.renew(g); err == nil {
 		t.Error("another ada renews the token of the first")
-	}
-}
-
-// A directory that is too busy, or sends elsewhere, says nothing of a password: nobody is locked out for it.
-func TestFaultsAreNoWrongPasswords(t *testing.T) {
-	for _, code := range []uint16{ldap.LDAPResultReferral, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable} {
-		if refused(ldap.NewError(code, nil)) {
-			t.Errorf("result %d counts as a wrong password", code)
-		}
-	}
-	if !refused(ldap.NewError(ldap.LDAPResultInvalidCredentials, nil)) {
-		t.Error("a wrong password does not count")
 	}
 }

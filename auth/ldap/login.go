@@ -76,7 +76,7 @@ func (m *Method) ask(ctx context.Context, c *config, do func(*directory) (*perso
 	if err != nil {
 		return nil, err
 	}
-	defer d.close()
+	defer d.Close()
 	return do(d)
 }
 

@@ -8,6 +8,7 @@ import (
 	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
 
+	"github.com/strongroom/strongroom/auth/ldapconn"
 	"github.com/strongroom/strongroom/engine"
 )
 
@@ -46,7 +47,7 @@ func serveRefusals(t *testing.T, size int) (url string) {
 // A login stops reading from a directory that sends too much. It then reports a fault of the directory, not a wrong password.
 func TestLoginDropsOversizedResponses(t *testing.T) {
 	t.Parallel()
-	for size, want := range map[int]engine.Kind{100: engine.Invalid, maxAnswers + 1: engine.Upstream} {
+	for size, want := range map[int]engine.Kind{100: engine.Invalid, ldapconn.MaxBytes + 1: engine.Upstream} {
 		f := mount(t)
 		if _, err := f.Do(engine.Update, "config", object{"url": serveRefusals(t, size), "userdn": "dc=example"}); err != nil {
 			t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/auth/ldapconn"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/password"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -92,7 +93,7 @@ func (c *config) change(ctx context.Context) (auth.Secret, error) {
 	if err != nil {
 		return "", err
 	}
-	defer d.close()
+	defer d.Close()
 	right, err := d.asBindDN()
 	if err != nil || right == c.NextPass {
 		return right, err
@@ -101,7 +102,7 @@ func (c *config) change(ctx context.Context) (auth.Secret, error) {
 	if err == nil {
 		return c.NextPass, nil
 	}
-	if _, ok := answer(err); ok {
+	if _, ok := ldapconn.ResultCode(err); ok {
 		return right, upstream("the LDAP server does not change the password of binddn, which stays as it is: let that account change its own, by the operation of RFC 3062. "+
 			"Active Directory has none: change it there, and write bindpass", fmt.Errorf("modify password: %w", err))
 	}

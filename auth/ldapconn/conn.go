@@ -1,0 +1,135 @@
+package ldapconn
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+)
+
+// MaxBytes limits what a directory may send on one connection.
+const MaxBytes = 16 << 20
+
+// bounded is a connection on which no more than left bytes are read.
+type bounded struct {
+	net.Conn
+	left int
+}
+
+// Read implements io.Reader.
+func (b *bounded) Read(p []byte) (int, error) {
+	if b.left <= 0 {
+		return 0, fmt.Errorf("the directory's responses are larger than %d bytes", MaxBytes)
+	}
+	n, err := b.Conn.Read(p[:min(len(p), b.left)])
+	b.left -= n
+	return n, err
+}
+
+// Conn is a connection for one task. It breaks after request_timeout, or when the context of Dial is done.
+type Conn struct {
+	*ldap.Conn
+	stop func() bool // detaches the connection from the context
+}
+
+// Close closes the connection.
+func (c *Conn) Close() {
+	c.stop()
+	_ = c.Conn.Close() // nothing is lost with it
+}
+
+// Dial connects to the first server that responds.
+func (s *Server) Dial(ctx context.Context) (*Conn, error) {
+	urls, err := s.urls()
+	if err != nil {
+		return nil, err
+	}
+	var failed error
+	for _, u := range urls {
+		conn, err := s.dial(ctx, u)
+		if err == nil {
+			return conn, nil
+		}
+		if failed = errors.Join(failed, fmt.Errorf("%s: %w", u.Host, err)); ctx.Err() != nil {
+			break
+		}
+	}
+	return nil, failed
+}
+
+func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
+	timeout := time.Duration(s.ConnectTimeout) * time.Second
+	opening, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	port := map[string]string{"ldap": ldap.DefaultLdapPort, "ldaps": ldap.DefaultLdapsPort}[u.Scheme]
+	if u.Port() != "" {
+		port = u.Port()
+	}
+	secure, err := s.tls(u.Hostname())
+	if err != nil {
+		return nil, err
+	}
+	wire, err := (&net.Dialer{}).DialContext(opening, "tcp", net.JoinHostPort(u.Hostname(), port))
+	if err != nil {
+		return nil, err
+	}
+	// The library takes no context, so closing the socket cancels its requests.
+	stop := context.AfterFunc(ctx, func() { wire.Close() })
+	if err = wire.SetDeadline(time.Now().Add(timeout)); err == nil {
+		var conn *ldap.Conn
+		if conn, err = s.handshake(opening, &bounded{wire, MaxBytes}, u.Scheme == "ldaps", secure); err == nil {
+			limit := time.Duration(s.RequestTimeout) * time.Second
+			conn.SetTimeout(limit)
+			if err = wire.SetDeadline(time.Now().Add(limit)); err == nil {
+				return &Conn{conn, stop}, nil
+			}
+			_ = conn.Close()
+		}
+	}
+	stop()
+	wire.Close()
+	return nil, err
+}
+
+// handshake starts LDAP on a connection, with TLS before it or by StartTLS.
+func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, secure *tls.Config) (*ldap.Conn, error) {
+	if ldaps {
+		t := tls.Client(wire, secure)
+		if err := t.HandshakeContext(ctx); err != nil {
+			return nil, err
+		}
+		wire = t
+	}
+	conn := ldap.NewConn(wire, ldaps)
+	conn.Start()
+	if s.StartTLS && !ldaps {
+		if err := conn.StartTLS(secure); err != nil {
+			_ = conn.Close()
+			return nil, err
+		}
+	}
+	return conn, nil
+}
+
+// ResultCode returns the code of the directory's error response. It is false if no response arrived.
+func ResultCode(err error) (uint16, bool) {
+	e, ok := errors.AsType[*ldap.Error](err)
+	if !ok || e.ResultCode >= ldap.ErrorNetwork {
+		return 0, false
+	}
+	return e.ResultCode, true
+}
+
+// BindRefused reports whether the directory rejected a name and password. It does not say why,
+// because the reason would reveal which names exist.
+func BindRefused(err error) bool {
+	code, ok := ResultCode(err)
+	return ok && !slices.Contains([]uint16{ldap.LDAPResultOperationsError, ldap.LDAPResultProtocolError, ldap.LDAPResultAuthMethodNotSupported, ldap.LDAPResultStrongAuthRequired,
+		ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultReferral, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded, ldap.LDAPResultLoopDetect, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable, ldap.LDAPResultOther}, code)
+}

@@ -1,0 +1,136 @@
+// Package ldapconn owns connections to an LDAP directory, for the auth method and the secrets engine:
+// URLs, TLS, timeouts and the size limit. A connection never follows a referral, because whoever can
+// write one would receive passwords.
+package ldapconn
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// Server holds the parameters that say how to reach the directory.
+type Server struct {
+	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"The directory's URL, ldaps:// or ldap://; of several, separated by commas, the first that answers is asked. ldap://127.0.0.1 by default."`
+	StartTLS       bool        `json:"starttls" help:"Turn to TLS on a connection to ldap://."`
+	InsecureTLS    bool        `json:"insecure_tls" help:"Do not check the directory's certificate: whoever is in between reads all passwords."`
+	Certificate    string      `json:"certificate" help:"PEM certificates that the directory's is checked by; by default the system's."`
+	ClientCert     string      `json:"client_tls_cert" help:"PEM certificate that the directory is shown."`
+	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Its PEM key; it is not shown again."`
+	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
+	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
+	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"Seconds." help:"Time to reach a server before the next one of url is tried; 30s by default."`
+	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"Seconds." help:"Time limit for all requests of one login or rotation; 90s by default."`
+}
+
+// Complete restores the defaults of empty parameters, and validates all of them.
+func (s *Server) Complete() error {
+	initial := param.New[Server]()
+	s.URL, s.TLSMin, s.TLSMax = cmp.Or(s.URL, initial.URL), cmp.Or(s.TLSMin, initial.TLSMin), cmp.Or(s.TLSMax, initial.TLSMax)
+	if _, err := s.urls(); err != nil {
+		return engine.Invalidf("url: %v", err)
+	}
+	for _, v := range []string{s.TLSMin, s.TLSMax} {
+		if tlsVersion(v) == 0 {
+			return engine.Invalidf("invalid 'tls_min_version' or 'tls_max_version' %q: tls10, tls11, tls12 or tls13 is needed", v)
+		}
+	}
+	if s.TLSMax < s.TLSMin {
+		return engine.Invalidf("tls_min_version is %s, so tls_max_version cannot be %s: raise it", s.TLSMin, s.TLSMax)
+	}
+	if _, err := s.tls(""); err != nil {
+		return engine.Invalidf("%v", err)
+	}
+	if s.ConnectTimeout <= 0 || s.RequestTimeout <= 0 {
+		return engine.Invalidf("connection_timeout and request_timeout must be a second or more")
+	}
+	return nil
+}
+
+// Unencrypted returns the URLs that are used without TLS.
+func (s *Server) Unencrypted() []*url.URL {
+	urls, _ := s.urls() // Complete reports invalid ones
+	return slices.DeleteFunc(urls, func(u *url.URL) bool { return s.StartTLS || u.Scheme == "ldaps" })
+}
+
+// Warnings describes the settings that expose passwords.
+func (s *Server) Warnings() []string {
+	var out []string
+	if slices.ContainsFunc(s.Unencrypted(), func(u *url.URL) bool { return !loopback(u) }) {
+		out = append(out, "Passwords go to ldap:// unencrypted: use ldaps://, or starttls=true.")
+	}
+	if s.InsecureTLS {
+		out = append(out, "With insecure_tls whoever is between this server and the directory can read all passwords: set certificate instead.")
+	}
+	return out
+}
+
+// ImportServer converts the members of Vault's stored configuration that belong to Server into parameters.
+func ImportServer(r takeover.Record) takeover.Record {
+	for _, name := range []string{"request_timeout", "connection_timeout"} { // seconds there too
+		if r.Blank(name) {
+			r.Drop(name)
+		} else {
+			r.Set(name, string(r[name])+"s")
+		}
+	}
+	return r.Rename("ClientTLSCert", "client_tls_cert", "ClientTLSKey", "client_tls_key")
+}
+
+var attribute = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.;-]*$`)
+
+// ValidAttribute reports whether name is an attribute name or an OID, and so safe in a filter.
+func ValidAttribute(name string) bool { return attribute.MatchString(name) }
+
+func loopback(u *url.URL) bool {
+	ip := net.ParseIP(u.Hostname())
+	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
+}
+
+// urls returns the servers, first choice first.
+func (s *Server) urls() ([]*url.URL, error) {
+	var out []*url.URL
+	for text := range strings.SplitSeq(s.URL, ",") {
+		u, err := url.Parse(strings.TrimSpace(text))
+		if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
+			return nil, fmt.Errorf("each must be as \"ldaps://ldap.example.com\" or \"ldap://ldap.example.com:389\", without a DN or a password")
+		}
+		out = append(out, u)
+	}
+	return out, nil
+}
+
+func tlsVersion(name string) uint16 {
+	return map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}[name]
+}
+
+// tls returns the TLS configuration for host.
+func (s *Server) tls(host string) (*tls.Config, error) {
+	out := &tls.Config{ServerName: host, MinVersion: tlsVersion(s.TLSMin), MaxVersion: tlsVersion(s.TLSMax), InsecureSkipVerify: s.InsecureTLS}
+	if s.Certificate != "" {
+		pool, err := usertext.CertPool(s.Certificate, usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("certificate: %w", err)
+		}
+		out.RootCAs = pool
+	}
+	if s.ClientCert != "" || s.ClientKey != "" {
+		pair, err := usertext.ParseKeyPair(s.ClientCert, string(s.ClientKey))
+		if err != nil {
+			return nil, fmt.Errorf("client_tls_cert and client_tls_key are not a PEM certificate and its key: %w", err)
+		}
+		out.Certificates = []tls.Certificate{pair}
+	}
+	return out, nil
+}

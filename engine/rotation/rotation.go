@@ -1,0 +1,44 @@
+// Package rotation owns what the engines that rotate passwords in other systems share (ADR 27):
+// the retry schedule, and locks by name.
+package rotation
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// MinPeriod is the shortest rotation_period.
+	MinPeriod = 5 * time.Second
+	// MaxBackoff is the longest wait between two attempts.
+	MaxBackoff   = 10 * time.Minute
+	firstBackoff = 10 * time.Second
+)
+
+// Backoff returns how long to wait after that many failed attempts.
+func Backoff(tries int) time.Duration {
+	return min(firstBackoff<<min(max(tries-1, 0), 10), MaxBackoff)
+}
+
+// Locks is a set of mutexes by name. The zero value is ready to use.
+type Locks struct{ held sync.Map }
+
+// Take waits for the named lock until ctx is done, and returns the function that releases it.
+func (l *Locks) Take(ctx context.Context, name string) (release func(), err error) {
+	mine := make(chan struct{})
+	for {
+		holder, busy := l.held.LoadOrStore(name, mine)
+		if !busy {
+			return func() {
+				l.held.Delete(name)
+				close(mine)
+			}, nil
+		}
+		select {
+		case <-holder.(chan struct{}):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
