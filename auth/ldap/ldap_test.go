@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-ldap/ldap/v3"
-	"github.com/strongroom/strongroom/auth"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/ldaptest"

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/auth/userpass"
 	"github.com/strongroom/strongroom/engine/database"
 	"github.com/strongroom/strongroom/engine/kv"
+	ldapengine "github.com/strongroom/strongroom/engine/ldap"
 	"github.com/strongroom/strongroom/engine/pki"
 	"github.com/strongroom/strongroom/engine/ssh"
 	"github.com/strongroom/strongroom/engine/totp"
@@ -34,5 +35,8 @@ func builtin() map[string]mount.Type {
 		"ldap":       {Factory: ldap.Factory, Auth: true},
 		"oidc":       {Factory: jwt.Factory, Auth: true},
 		"userpass":   {Factory: userpass.Factory, Auth: true},
+
+		mount.SecretsKey("ldap"): {Factory: ldapengine.Factory},
+		"openldap":               {Factory: ldapengine.Factory},
 	}
 }

@@ -173,6 +173,8 @@ func parse(message []byte) (Event, bool) {
 		return Event{}, false
 	case kind == "database":
 		return Event{Path: mount + "static-creds/" + text("name"), At: body.Time, Index: text("vault_index")}, what == "rotate"
+	case kind == "ldap":
+		return Event{Path: mount + "static-cred/" + text("name"), At: body.Time, Index: text("vault_index")}, what == "rotate"
 	case kind == "kv-v2":
 		// The path is the one that was called: secret/data/app, secret/undelete/app, secret/metadata/app, …
 		if !below || mount == "" {

@@ -65,6 +65,7 @@ objectclass ( 1.3.6.1.4.1.32473.5 NAME 'securityPrincipal' SUP top AUXILIARY MAY
 modulepath /usr/lib/ldap
 moduleload back_mdb
 moduleload memberof
+moduleload ppolicy
 TLSCACertificateFile %[1]s/cert.pem
 TLSCertificateFile %[1]s/cert.pem
 TLSCertificateKeyFile %[1]s/key.pem
@@ -77,9 +78,10 @@ suffix dc=example,dc=com
 rootdn ` + admin + `
 rootpw %[2]s
 index objectClass,uid,cn,member eq
-access to attrs=userPassword by self write by anonymous auth by * none
+access to attrs=userPassword by self write by dn.exact=` + Manager + ` write by anonymous auth by * none
 access to * by * read
 overlay memberof
+overlay ppolicy
 `
 
 // New starts a directory with its people and groups.

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/auth/userpass"
 	"github.com/strongroom/strongroom/engine/database"
 	"github.com/strongroom/strongroom/engine/kv"
+	ldapengine "github.com/strongroom/strongroom/engine/ldap"
 	"github.com/strongroom/strongroom/engine/pki"
 	"github.com/strongroom/strongroom/engine/ssh"
 	"github.com/strongroom/strongroom/engine/takeover"
@@ -114,6 +115,7 @@ func Types() map[string]mount.Type {
 	return map[string]mount.Type{
 		"database": {Factory: database.Factory}, "kv": {Factory: kv.Factory}, "pki": {Factory: pki.Factory},
 		"ssh": {Factory: ssh.Factory}, "totp": {Factory: totp.Factory}, "transit": {Factory: transit.Factory},
+		mount.SecretsKey("ldap"): {Factory: ldapengine.Factory}, "openldap": {Factory: ldapengine.Factory},
 		"approle": {Factory: approle.Factory, Auth: true}, "cert": {Factory: cert.Factory, Auth: true}, "jwt": {Factory: jwt.Factory, Auth: true},
 		"kubernetes": {Factory: kubernetes.Factory, Auth: true}, "ldap": {Factory: ldap.Factory, Auth: true}, "oidc": {Factory: jwt.Factory, Auth: true},
 		"userpass": {Factory: userpass.Factory, Auth: true}, "github": {Factory: github.Factory, Auth: true},

@@ -603,6 +603,54 @@ export interface components {
             destroyed: boolean;
             version: number;
         };
+        LdapEngineConfig: {
+            binddn: string;
+            certificate: string;
+            client_tls_cert: string;
+            /** @description Seconds. */
+            connection_timeout: number;
+            /** @enum {string} */
+            credential_type: "password";
+            insecure_tls: boolean;
+            length?: number;
+            password_policy?: string;
+            /** @description Seconds. */
+            request_timeout: number;
+            /** @enum {string} */
+            schema: "openldap" | "ad";
+            skip_static_role_import_rotation: boolean;
+            starttls: boolean;
+            /** @enum {string} */
+            tls_max_version: "tls10" | "tls11" | "tls12" | "tls13";
+            /** @enum {string} */
+            tls_min_version: "tls10" | "tls11" | "tls12" | "tls13";
+            upndomain: string;
+            url: string;
+            userattr: string;
+            userdn: string;
+        };
+        LdapStaticCredentials: {
+            dn: string;
+            /** @description The password before the last rotation. */
+            last_password: string;
+            /** Format: date-time */
+            last_vault_rotation: string;
+            /** @description Empty before the first rotation of a role with skip_import_rotation. */
+            password: string;
+            /** @description Seconds. */
+            rotation_period: number;
+            /** @description Seconds until the next rotation. */
+            ttl: number;
+            username: string;
+        };
+        LdapStaticRole: {
+            dn: string;
+            /** Format: date-time */
+            last_vault_rotation?: string;
+            /** @description Seconds. */
+            rotation_period: number;
+            username: string;
+        };
         LoadedStatus: {
             /** @description The schedule from whose storage it was loaded. */
             auto_config_name?: string;
@@ -1564,6 +1612,30 @@ export interface components {
                 data: {
                     [key: string]: unknown;
                 };
+            };
+            "ldap/config": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LdapEngineConfig"];
+            };
+            "ldap/static-cred/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LdapStaticCredentials"];
+            };
+            "ldap/static-role": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Keys"];
+            };
+            "ldap/static-role/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LdapStaticRole"];
+            };
+            "openldap/config": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LdapEngineConfig"];
+            };
+            "openldap/static-cred/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LdapStaticCredentials"];
+            };
+            "openldap/static-role": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Keys"];
+            };
+            "openldap/static-role/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["LdapStaticRole"];
             };
             "pki/acme/directory": components["schemas"]["PkiDirectoryShown"];
             "pki/acme/mgmt/account/keyid": components["schemas"]["Envelope"] & {
@@ -4856,6 +4928,98 @@ export interface components {
                     limit?: unknown;
                 };
             };
+            "ldap/config": {
+                answers: null;
+                takes: {
+                    binddn?: string;
+                    bindpass?: string;
+                    certificate?: string;
+                    client_tls_cert?: string;
+                    client_tls_key?: string;
+                    connection_timeout?: string;
+                    /** @enum {string} */
+                    credential_type?: "password";
+                    insecure_tls?: boolean;
+                    length?: number;
+                    password_policy?: string;
+                    request_timeout?: string;
+                    /** @enum {string} */
+                    schema?: "openldap" | "ad";
+                    skip_static_role_import_rotation?: boolean;
+                    starttls?: boolean;
+                    /** @enum {string} */
+                    tls_max_version?: "tls10" | "tls11" | "tls12" | "tls13";
+                    /** @enum {string} */
+                    tls_min_version?: "tls10" | "tls11" | "tls12" | "tls13";
+                    upndomain?: string;
+                    url?: string;
+                    userattr?: string;
+                    userdn?: string;
+                };
+            };
+            "ldap/rotate-role/{name}": {
+                answers: null;
+                takes: Record<string, never>;
+            };
+            "ldap/rotate-root": {
+                answers: null;
+                takes: Record<string, never>;
+            };
+            "ldap/static-role/{name}": {
+                answers: null;
+                takes: {
+                    dn?: string;
+                    rotation_period?: string;
+                    skip_import_rotation?: boolean;
+                    username?: string;
+                };
+            };
+            "openldap/config": {
+                answers: null;
+                takes: {
+                    binddn?: string;
+                    bindpass?: string;
+                    certificate?: string;
+                    client_tls_cert?: string;
+                    client_tls_key?: string;
+                    connection_timeout?: string;
+                    /** @enum {string} */
+                    credential_type?: "password";
+                    insecure_tls?: boolean;
+                    length?: number;
+                    password_policy?: string;
+                    request_timeout?: string;
+                    /** @enum {string} */
+                    schema?: "openldap" | "ad";
+                    skip_static_role_import_rotation?: boolean;
+                    starttls?: boolean;
+                    /** @enum {string} */
+                    tls_max_version?: "tls10" | "tls11" | "tls12" | "tls13";
+                    /** @enum {string} */
+                    tls_min_version?: "tls10" | "tls11" | "tls12" | "tls13";
+                    upndomain?: string;
+                    url?: string;
+                    userattr?: string;
+                    userdn?: string;
+                };
+            };
+            "openldap/rotate-role/{name}": {
+                answers: null;
+                takes: Record<string, never>;
+            };
+            "openldap/rotate-root": {
+                answers: null;
+                takes: Record<string, never>;
+            };
+            "openldap/static-role/{name}": {
+                answers: null;
+                takes: {
+                    dn?: string;
+                    rotation_period?: string;
+                    skip_import_rotation?: boolean;
+                    username?: string;
+                };
+            };
             "pki/acme/mgmt/account/keyid/{keyid}": {
                 answers: null;
                 takes: {
@@ -7270,6 +7434,9 @@ export type KvSecret = components['schemas']['KvSecret'];
 export type KvSettings = components['schemas']['KvSettings'];
 export type KvSubkeys = components['schemas']['KvSubkeys'];
 export type KvWritten = components['schemas']['KvWritten'];
+export type LdapEngineConfig = components['schemas']['LdapEngineConfig'];
+export type LdapStaticCredentials = components['schemas']['LdapStaticCredentials'];
+export type LdapStaticRole = components['schemas']['LdapStaticRole'];
 export type LoadedStatus = components['schemas']['LoadedStatus'];
 export type MfaConstraint = components['schemas']['MFAConstraint'];
 export type MfaMethod = components['schemas']['MFAMethod'];

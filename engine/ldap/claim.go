@@ -1,0 +1,83 @@
+package ldap
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// An entry has one static role, because two would invalidate each other's password. A role claims
+// the dn or username that it was given, and the DN that the directory returned for it.
+
+// claim is the record at a claim's key.
+type claim struct {
+	Role string `json:"role"`
+}
+
+func dnClaim(dn string) string {
+	return fmt.Sprintf("claim/dn/%x", sha256.Sum256([]byte(normalizeDN(dn))))
+}
+
+func usernameClaim(name string) string {
+	return fmt.Sprintf("claim/username/%x", sha256.Sum256([]byte(normalizeName(name))))
+}
+
+// claimOwner returns the name of the role that holds a claim, or "".
+func claimOwner(ctx context.Context, req *engine.Request, key string) (string, error) {
+	var c claim
+	_, err := storage.GetJSON(ctx, req.Storage, key, &c)
+	return c.Role, err
+}
+
+// claims returns the keys that the role holds.
+func (r *role) claims() []string {
+	keys := []string{usernameClaim(r.Username)}
+	if r.DN != "" {
+		keys[0] = dnClaim(r.DN)
+	}
+	if r.Entry != "" {
+		keys = append(keys, dnClaim(r.Entry))
+	}
+	return keys
+}
+
+// claim stores the role's claims, unless another role holds one of them or of the aliases.
+func (r *role) claim(ctx context.Context, req *engine.Request, aliases ...string) error {
+	for _, key := range slices.Concat(r.claims(), aliases) {
+		owner, err := claimOwner(ctx, req, key)
+		if err != nil {
+			return err
+		}
+		if owner != "" && owner != r.name {
+			return engine.Invalidf("the entry of %q is already managed by the static role %q: use that role, or delete it first", r.Username, owner)
+		}
+	}
+	for _, key := range r.claims() {
+		if err := storage.PutJSON(req.Storage, key, claim{r.name}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// claimEntry moves the role's claims to the entry that the directory returned for it.
+func (r *role) claimEntry(ctx context.Context, req *engine.Request, c *config, entry *ldap.Entry) error {
+	if r.Entry == entry.DN {
+		return nil
+	}
+	if r.Entry != "" {
+		req.Storage.Delete(dnClaim(r.Entry))
+	}
+	r.Entry = entry.DN
+	var aliases []string
+	for _, name := range c.usernames(entry) {
+		aliases = append(aliases, usernameClaim(name))
+	}
+	return r.claim(ctx, req, aliases...)
+}

@@ -1,0 +1,127 @@
+package ldap
+
+import (
+	"strings"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// normalizeDN returns one form for the spellings of a DN that differ in case, spaces and escapes.
+// Only the directory knows other spellings, such as OIDs. A string that is not a DN is only lowercased.
+func normalizeDN(dn string) string {
+	parsed, err := ldap.ParseDN(dn)
+	if err != nil {
+		return strings.ToLower(dn)
+	}
+	for _, rdn := range parsed.RDNs {
+		for _, a := range rdn.Attributes {
+			a.Value = normalizeName(a.Value)
+		}
+	}
+	return parsed.String()
+}
+
+func normalizeName(name string) string {
+	return strings.ToLower(strings.Join(strings.Fields(name), " "))
+}
+
+func isDN(name string) bool {
+	parsed, err := ldap.ParseDN(name)
+	return err == nil && len(parsed.RDNs) > 0
+}
+
+// search returns the only matching entry, or nil if there is none.
+func (s *session) search(base string, scope int, filter string) (*ldap.Entry, error) {
+	attributes := []string{s.config.UserAttr, "userPrincipalName", "sAMAccountName"}
+	result, err := s.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 2, 0, false, filter, attributes, nil))
+	switch {
+	case hasCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(result.Entries) > 1:
+		return nil, engine.Invalidf("several entries below %q match %s: give the role a dn, or narrow userdn", base, filter)
+	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax):
+		return nil, nil
+	case err != nil:
+		return nil, engine.Errorf(engine.Upstream, "cannot search the directory at %q: %s", base, describe(err))
+	case len(result.Entries) == 0 || result.Entries[0].DN == "": // a password change without a DN would hit the bind account
+		return nil, nil
+	}
+	return result.Entries[0], nil
+}
+
+func (s *session) entryAt(dn string) (*ldap.Entry, error) {
+	return s.search(dn, ldap.ScopeBaseObject, "(objectClass=*)")
+}
+
+func (s *session) entryNamed(attribute, name string) (*ldap.Entry, error) {
+	if s.config.UserDN == "" {
+		return nil, engine.Invalidf("cannot search for %q, because the config has no userdn: set it, or name the entry by its DN", name)
+	}
+	return s.search(s.config.UserDN, ldap.ScopeWholeSubtree, "("+attribute+"="+ldap.EscapeFilter(name)+")")
+}
+
+// roleEntry finds the entry of a role. A pending password stays with the entry that may have it, even if the config has changed.
+func (s *session) roleEntry(r *role) (entry *ldap.Entry, err error) {
+	if r.Pending != "" && r.Entry != "" {
+		if entry, err = s.entryAt(r.Entry); entry != nil || err != nil {
+			return entry, err
+		}
+	}
+	if r.DN != "" {
+		if entry, err = s.entryAt(r.DN); entry == nil && err == nil {
+			err = engine.Invalidf("the directory has no entry %q that binddn may read", r.DN)
+		}
+		return entry, err
+	}
+	if entry, err = s.entryNamed(s.config.UserAttr, r.Username); entry == nil && err == nil {
+		err = engine.Invalidf("no entry below %q has the %s %q: check username, and userdn and userattr in the config", s.config.UserDN, s.config.UserAttr, r.Username)
+	}
+	return entry, err
+}
+
+// bindEntry finds the entry of the bind account. It is nil for an account without one, such as OpenLDAP's rootdn.
+func (s *session) bindEntry() (*ldap.Entry, error) {
+	name := s.config.bindName()
+	switch {
+	case isDN(name):
+		return s.entryAt(name)
+	case strings.Contains(name, "@"):
+		return s.entryNamed("userPrincipalName", name)
+	}
+	return s.entryNamed("sAMAccountName", accountName(name))
+}
+
+// accountName returns NAME of Active Directory's bind names NAME@DOMAIN and DOMAIN\NAME.
+func accountName(bindName string) string {
+	name, _, _ := strings.Cut(bindName[strings.LastIndex(bindName, `\`)+1:], "@")
+	return name
+}
+
+// checkNotBindAccount refuses the entry that the engine binds as.
+func (s *session) checkNotBindAccount(entry *ldap.Entry) error {
+	name := s.config.bindName()
+	same := strings.EqualFold(entry.GetEqualFoldAttributeValue("userPrincipalName"), name)
+	if isDN(name) {
+		own, err := s.entryAt(name)
+		if err != nil {
+			return err
+		}
+		same = own != nil && normalizeDN(own.DN) == normalizeDN(entry.DN)
+	} else if !same {
+		same = strings.EqualFold(entry.GetEqualFoldAttributeValue("sAMAccountName"), accountName(name))
+	}
+	if same {
+		return errBindAccount
+	}
+	return nil
+}
+
+var errBindAccount = engine.Invalidf("the entry is the engine's own bind account: use rotate-root to change its password")
+
+// usernames returns the usernames by which a role without a dn would find the entry.
+func (c *config) usernames(entry *ldap.Entry) []string {
+	if dn, base := normalizeDN(entry.DN), normalizeDN(c.UserDN); dn != base && !strings.HasSuffix(dn, ","+base) {
+		return nil
+	}
+	return entry.GetEqualFoldAttributeValues(c.UserAttr)
+}

@@ -1,0 +1,184 @@
+package ldap
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/auth/ldapconn"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// Import implements takeover.Importer. It does not connect to the directory.
+// The engine is not a takeover.Lender, so each lease of a dynamic role or a check-out gets an alert.
+func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	if err := importConfig(ctx, from, into); err != nil {
+		return err
+	}
+	if err := importRoles(ctx, from, into); err != nil {
+		return err
+	}
+	if err := importPending(ctx, from, into); err != nil {
+		return err
+	}
+	if err := takeover.Each(ctx, from, "role/", func(name string, _ takeover.Record) error {
+		into.Lost("role/"+name, "not imported: dynamic roles are not supported. Revoke its leases on the old server before the switch")
+		return nil
+	}); err != nil {
+		return err
+	}
+	if err := takeover.Each(ctx, from, "library/", func(name string, _ takeover.Record) error {
+		into.Lost("library/"+name, "not imported: libraries of service accounts are not supported. Check its accounts in before the switch, then create a static role for each")
+		return nil
+	}); err != nil {
+		return err
+	}
+	return cmp.Or(from.Pass("checkout/"), from.Pass("password/"))
+}
+
+func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	value, err := from.Get(configKey)
+	if err != nil || value == nil {
+		return err
+	}
+	r, err := takeover.Parse(configKey, value)
+	if err != nil {
+		return err
+	}
+	r = ldapconn.ImportServer(r.Lift("LDAP"))
+	if r.Blank("disable_automated_rotation") && !(r.Blank("rotation_period") && r.Blank("rotation_schedule") && r.Blank("rotation_policy")) {
+		into.Alert(configKey, "imported without the scheduled rotation of bindpass: write to rotate-root on your own schedule")
+	}
+	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
+	// Vault stores its auth method's parameters here too, and does not use them. Only the schema racf uses credential_type.
+	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
+		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
+	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.Blank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
+	if old.ignoresCertificates() { // refusing it would lose a bindpass that nobody else knows
+		r.Set("starttls", true)
+		into.Alert(configKey, "imported with starttls=true, because it has a certificate and an ldap:// URL: check that the directory supports StartTLS")
+	}
+	stored, err := into.TryWrite(ctx, configKey, r)
+	if err == nil && !stored {
+		into.Alert(configKey, "no password of this mount is rotated until you write its config. If the old server has rotated bindpass, reset it in the directory")
+	}
+	return err
+}
+
+// vaultRole is a static role as Vault stores it.
+type vaultRole struct {
+	name string
+
+	DN           string        `json:"dn"`
+	Username     string        `json:"username"`
+	Password     auth.Secret   `json:"password"`
+	LastPassword auth.Secret   `json:"last_password"`
+	Last         time.Time     `json:"last_vault_rotation"`
+	Next         time.Time     `json:"next_vault_rotation"`
+	Period       time.Duration `json:"rotation_period"`
+}
+
+func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	var all []*vaultRole
+	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
+		old := &vaultRole{name: name}
+		unknown, err := takeover.Decode(r["static_account"], old)
+		if err != nil {
+			return from.Return("static-role/" + name)
+		}
+		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
+			into.Lost("static-role/"+name, "not imported: only a rotation by binddn with a rotation_period is supported. Read its credentials on the old server before the switch")
+			return nil
+		}
+		all = append(all, old)
+		return nil
+	}); err != nil {
+		return err
+	}
+	// Of two roles for one entry, the one that rotated last has the valid password.
+	slices.SortStableFunc(all, func(a, b *vaultRole) int { return b.Last.Compare(a.Last) })
+	for _, old := range all {
+		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// store keeps the role's passwords and the time of its next rotation.
+func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
+	r := &role{name: old.name, Username: old.Username, DN: old.DN, Period: int64(old.Period / time.Second),
+		Password: old.Password, LastPassword: old.LastPassword, Skipped: old.Password == "", Planned: old.Next.Unix()}
+	since := time.Now()
+	if !old.Last.IsZero() {
+		since, r.Rotated = old.Last, old.Last.UnixMilli()
+	}
+	if old.Next.IsZero() { // older versions do not store it
+		r.Planned = since.Unix() + r.Period
+	}
+	c, err := loadConfig(ctx, req)
+	if err != nil {
+		return err
+	}
+	if c != nil && normalizeDN(r.DN) == normalizeDN(c.BindDN) {
+		into.Alert("static-role/"+old.name, "not imported: its entry is the bind account. Read its password on the old server, and write it to the config as bindpass")
+		return nil
+	}
+	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
+		into.Lost("static-role/"+old.name, "not imported: another static role has changed the password of the same entry since. Read the credentials of that one")
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return r.save(req, r.Planned)
+}
+
+// vaultPending is an entry of Vault's write-ahead log: a password that the directory may already have.
+type vaultPending struct {
+	created int64
+
+	Role     string      `json:"role_name"`
+	Username string      `json:"username"`
+	Password auth.Secret `json:"new_password"`
+	Last     time.Time   `json:"last_vault_rotation"`
+}
+
+// importPending resumes the latest unfinished rotation of each role.
+func importPending(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	var all []*vaultPending
+	if err := takeover.Each(ctx, from, "wal/", func(id string, r takeover.Record) error {
+		old := &vaultPending{}
+		if json.Unmarshal(r["data"], old) != nil || json.Unmarshal(r["created_at"], &old.created) != nil || old.Role == "" {
+			return from.Return("wal/" + id)
+		}
+		all = append(all, old)
+		return nil
+	}); err != nil {
+		return err
+	}
+	slices.SortStableFunc(all, func(a, b *vaultPending) int { return cmp.Compare(a.created, b.created) })
+	for _, old := range all {
+		if err := into.Do(ctx, old.resume); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (old *vaultPending) resume(ctx context.Context, req *engine.Request) error {
+	r, err := loadRole(ctx, req, old.Role)
+	if err != nil || r == nil {
+		return err
+	}
+	finished := old.Password == r.Password || r.Rotated > max(old.Last.UnixMilli(), 0)
+	if finished || r.Username != old.Username || old.Password == "" {
+		return nil
+	}
+	r.Pending = old.Password
+	return r.save(req, time.Now().Unix())
+}

@@ -1,0 +1,158 @@
+package ldap
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// rootRefusals is how many attempts must have failed before a refused password that may have been set is discarded.
+// A replica can still accept the old password while its provider has the new one.
+const rootRefusals = 5
+
+// rootRotation is a change of the bind account's password that is in flight.
+type rootRotation struct {
+	Pending auth.Secret `json:"pending"` // the directory may already have it
+	Next    int64       `json:"next"`    // the time of its queue item, in Unix seconds
+	Tries   int         `json:"tries,omitempty"`
+}
+
+// queueRoot moves the rotation's queue item to the time at.
+func (c *config) queueRoot(req *engine.Request, at time.Time) {
+	req.Work.Remove(c.Root.Next, rootWork)
+	c.Root.Next = at.Unix()
+	req.Work.Add(c.Root.Next, rootWork)
+}
+
+func (c *config) clearRoot(req *engine.Request) {
+	if c.Root.Next != 0 {
+		req.Work.Remove(c.Root.Next, rootWork)
+	}
+	c.Root = rootRotation{}
+}
+
+func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	release, err := b.locks.Take(ctx, rootWork)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	return nil, b.changeRoot(ctx, req.Committer, byRequest)
+}
+
+// resumeRoot handles the queue item of an interrupted rotation. The lock rootWork is held.
+func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) error {
+	due := false
+	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+		c, err := loadConfig(ctx, req)
+		due = c != nil && c.Root.Pending != "" && c.Root.Next <= time.Now().Unix()
+		return err
+	})
+	if err != nil || !due {
+		return err
+	}
+	err = b.changeRoot(ctx, committer, byWorker)
+	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid {
+		b.logger.Warn("the password of binddn was not rotated", "error", err)
+		return nil
+	}
+	return err
+}
+
+// changeRoot starts or continues the rotation. The lock rootWork is held.
+// If it returns an Upstream or Invalid error, a password that is still pending has a retry in the queue.
+func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by trigger) error {
+	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	discard := false
+	s, unlock, err := b.openLocked(limited, committer, by)
+	if err == nil {
+		defer unlock()
+		defer s.Close()
+		if !s.usedPending {
+			discard, err = s.setRoot(ctx, committer)
+		}
+	}
+	if err == nil {
+		return confirmRoot(ctx, committer, s.config.Root.Pending)
+	}
+	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
+		return err
+	}
+	storeErr := editConfig(ctx, committer, func(req *engine.Request, c *config) {
+		if discard && c.Root.Pending == s.config.Root.Pending {
+			c.clearRoot(req)
+		} else if c.Root.Pending != "" {
+			c.Root.Tries++
+			c.queueRoot(req, time.Now().Add(rotation.Backoff(c.Root.Tries)))
+		}
+	})
+	if storeErr != nil && engine.KindOf(storeErr) != engine.Invalid { // Invalid: there is no config
+		return &engine.Error{Kind: engine.Unavailable, Text: err.Error(), Err: storeErr}
+	}
+	return err
+}
+
+// setRoot stores a pending password if there is none, sets it, and binds with it. discard means that the directory does not have it.
+func (s *session) setRoot(ctx context.Context, committer engine.Committer) (discard bool, err error) {
+	c := s.config
+	entry, err := s.bindEntry()
+	if err != nil {
+		return false, err
+	}
+	if entry == nil {
+		return false, engine.Invalidf("binddn has no entry that it may read, so its password cannot be rotated: bind as an ordinary entry, not as the directory's rootdn")
+	}
+	resumed := c.Root.Pending != ""
+	if !resumed {
+		if err := s.storePendingRoot(ctx, committer); err != nil {
+			return false, err
+		}
+	}
+	if err := s.setPassword(entry.DN, c.BindPass, c.Root.Pending); refused(err) {
+		return !resumed || c.Root.Tries >= rootRefusals, engine.Errorf(engine.Upstream,
+			"the directory refuses to change the password of binddn: %s. Check that the account may change its own password, and that password_policy meets the directory's rules",
+			describe(err, c.BindPass, c.Root.Pending))
+	} else if err == nil {
+		if valid, _ := s.tryBind(c.bindName(), c.Root.Pending); valid { // after an error the next attempt finds out
+			return false, nil
+		}
+	}
+	return false, engine.Errorf(engine.Upstream, "the directory has not confirmed the new password of binddn. The engine uses whichever is valid, and finishes the rotation in the background")
+}
+
+func (s *session) storePendingRoot(ctx context.Context, committer engine.Committer) error {
+	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+		c, err := needConfig(ctx, req)
+		if err != nil {
+			return err
+		}
+		if !c.sameCredentials(s.config) || c.Root.Pending != "" { // the engine was replaced, and its successor has other locks
+			return engine.Errorf(engine.Unavailable, "the config changed during the rotation: try again")
+		}
+		if c.Root.Pending, err = c.generatePassword(ctx, req); err != nil {
+			return err
+		}
+		c.queueRoot(req, time.Now())
+		s.config.Root = c.Root
+		return storage.PutJSON(req.Storage, configKey, c)
+	})
+}
+
+// confirmRoot stores the password with which a bind has just succeeded.
+func confirmRoot(ctx context.Context, committer engine.Committer, password auth.Secret) error {
+	err := editConfig(ctx, committer, func(req *engine.Request, c *config) {
+		if c.Root.Pending == password {
+			c.BindPass = password
+			c.clearRoot(req)
+		}
+	})
+	if err != nil {
+		return errNotStored(err)
+	}
+	return nil
+}

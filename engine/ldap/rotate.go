@@ -1,0 +1,190 @@
+package ldap
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
+)
+
+func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	name := req.Data.String("name")
+	release, err := b.locks.Take(ctx, rolePrefix+name)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	var r *role
+	if err := req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		r, err = needRole(ctx, req, name)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	return nil, b.rotate(ctx, req.Committer, r, byRequest)
+}
+
+// rotateIfDue handles a role's queue item. The role's lock is held.
+func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, name string) error {
+	var r *role
+	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		r, err = loadRole(ctx, req, name)
+		return err
+	})
+	if err != nil || r == nil || r.Next > time.Now().Unix() {
+		return err
+	}
+	err = b.rotate(ctx, committer, r, byWorker)
+	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid { // the retry is in the queue
+		b.logger.Warn("a password was not rotated, and will be tried again", "role", name, "error", err)
+		return nil
+	}
+	return err
+}
+
+// attempt is one try to rotate a role's password.
+type attempt struct {
+	role    *role       // as it was before; Next is 0 for a role that is being created
+	dn      string      // of its entry
+	pending auth.Secret // stored, and to be set; "" before that
+	resumed bool        // an earlier attempt may have set pending
+	probed  bool        // a bind with pending has failed
+	discard bool        // the directory refuses pending, and does not have it
+}
+
+// rotate changes the password of a role, whose lock is held. A new role is stored together with its first password.
+// If it returns an Upstream or Invalid error, a retry is queued, or the new role was not created.
+func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *role, by trigger) error {
+	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	a := &attempt{role: r}
+	s, err := b.open(limited, committer, by)
+	if err == nil {
+		defer s.Close()
+		if err = a.prepare(ctx, committer, s); err == nil {
+			err = a.set(s)
+		}
+	}
+	if err == nil {
+		return a.confirm(ctx, committer)
+	}
+	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
+		return err // storage failed, so the outcome of a commit may be unknown: leave the queue as it is
+	}
+	if storeErr := a.recordFailure(ctx, committer); storeErr != nil {
+		return &engine.Error{Kind: engine.Unavailable, Text: err.Error(), Err: storeErr}
+	}
+	return err
+}
+
+// managedEntry finds the entry whose password the role may change.
+func (s *session) managedEntry(r *role) (*ldap.Entry, error) {
+	entry, err := s.roleEntry(r)
+	if err != nil {
+		return nil, err
+	}
+	return entry, s.checkNotBindAccount(entry)
+}
+
+// prepare finds and claims the entry, and stores the pending password with a queue item that is due at once.
+// The role's lock keeps this node's worker away meanwhile.
+func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *session) error {
+	entry, err := s.managedEntry(a.role)
+	if err != nil {
+		return err
+	}
+	var r *role
+	var resumed, probed bool
+	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		if r, err = loadRole(ctx, req, a.role.name); err != nil {
+			return err
+		}
+		if (r == nil) != (a.role.Next == 0) {
+			return engine.Errorf(engine.Unavailable, "the static role %q was created or deleted meanwhile: try again", a.role.name)
+		}
+		if r == nil {
+			r = new(*a.role)
+		}
+		if err := r.claimEntry(ctx, req, s.config, entry); err != nil {
+			return err
+		}
+		if resumed, probed, r.Probed = r.Pending != "", r.Probed, false; !resumed {
+			if r.Pending, err = s.config.generatePassword(ctx, req); err != nil {
+				return err
+			}
+		}
+		return r.save(req, time.Now().Unix())
+	})
+	if err == nil {
+		a.dn, a.pending, a.resumed, a.probed = entry.DN, r.Pending, resumed, probed
+	}
+	return err
+}
+
+// set sets the pending password. It binds as the entry only if the directory refuses a password that it may
+// already have, and not again while the refusal has another cause: failed binds lock accounts.
+func (a *attempt) set(s *session) error {
+	err := s.setPassword(a.dn, "", a.pending)
+	if err == nil {
+		return nil
+	}
+	if !refused(err) {
+		a.probed = false
+		return engine.Errorf(engine.Upstream, "it is not known whether the password of %q was changed: %s. The rotation continues in the background", a.dn, describe(err, a.pending))
+	}
+	// Password history and minimum age are refused with these codes.
+	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform)
+	if a.resumed && (byPolicy || !a.probed) {
+		if valid, err := s.tryBind(a.dn, a.pending); valid || err != nil {
+			return err
+		}
+		a.probed = true
+	}
+	a.discard = !a.resumed || byPolicy
+	return engine.Errorf(engine.Upstream, "the directory refuses to change the password of %q: %s. Check the rights of binddn, and that password_policy meets the directory's rules",
+		a.dn, describe(err, a.pending))
+}
+
+// confirm makes the pending password the current one.
+func (a *attempt) confirm(ctx context.Context, committer engine.Committer) error {
+	err := editRole(ctx, committer, a.role.name, func(req *engine.Request, r *role) error {
+		now := time.Now()
+		if r.Password == a.pending && r.Pending != a.pending { // another node has confirmed it
+			return nil
+		}
+		if r.Pending != a.pending { // this node was paused, and may have overwritten a later password
+			return r.save(req, now.Unix())
+		}
+		r.LastPassword, r.Password, r.Pending, r.Probed, r.Skipped, r.Tries = r.Password, r.Pending, "", false, false, 0
+		r.Rotated, r.Planned = now.UnixMilli(), now.Unix()+r.Period
+		credentials := "static-cred/" + r.name
+		req.Emit(engine.Event{Type: "ldap/rotate", Path: "rotate-role/" + r.name, DataPath: credentials, Subject: credentials,
+			Modified: true, Metadata: map[string]string{"name": r.name}})
+		return r.save(req, r.Planned)
+	})
+	if err != nil {
+		return errNotStored(err)
+	}
+	return nil
+}
+
+// recordFailure queues a retry. It removes a new role whose first password the directory has refused.
+func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer) error {
+	return editRole(ctx, committer, a.role.name, func(req *engine.Request, r *role) error {
+		if a.pending != "" && a.pending == r.Pending {
+			if a.discard && a.role.Next == 0 {
+				r.erase(req)
+				return nil
+			}
+			if r.Probed = a.probed; a.discard {
+				r.Pending, r.Probed = "", false
+			}
+		}
+		r.Tries++
+		return r.save(req, time.Now().Add(rotation.Backoff(r.Tries)).Unix())
+	})
+}

@@ -1,0 +1,180 @@
+package ldap
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf16"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/auth/ldapconn"
+	"github.com/strongroom/strongroom/engine"
+)
+
+const (
+	// dialSeconds is the part of attemptTimeout that the servers in url share for connecting.
+	dialSeconds = 30
+	// rejectedPause is how long background work does not bind after the directory rejected the bind account.
+	rejectedPause = time.Hour
+)
+
+// A trigger says who started a rotation.
+type trigger int
+
+const (
+	byRequest trigger = iota
+	byWorker
+)
+
+// session is a connection for one rotation.
+type session struct {
+	*ldapconn.Conn
+	config *config
+	// usedPending: the bind succeeded with the bind account's pending password.
+	usedPending bool
+}
+
+// open connects and binds as the bind account.
+func (b *backend) open(ctx context.Context, committer engine.Committer, by trigger) (*session, error) {
+	s, unlock, err := b.openLocked(ctx, committer, by)
+	if err == nil {
+		unlock()
+	}
+	return s, err
+}
+
+// openLocked is open, but keeps others from binding until unlock is called.
+func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by trigger) (_ *session, unlock func(), err error) {
+	c, err := currentConfig(ctx, committer)
+	if err != nil {
+		return nil, nil, err
+	}
+	server := c.Server
+	server.ConnectTimeout = min(server.ConnectTimeout, int64(max(dialSeconds/(strings.Count(c.URL, ",")+1), 1)))
+	conn, err := server.Dial(ctx)
+	if err != nil {
+		return nil, nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check url, starttls and certificate in the config", err)
+	}
+	s := &session{Conn: conn, config: c}
+	if unlock, err = b.locks.Take(ctx, bindLock); err != nil {
+		s.Close()
+		return nil, nil, engine.Errorf(engine.Upstream, "timed out waiting for the directory to respond to another rotation: try again")
+	}
+	if err := s.authenticate(ctx, committer, by); err != nil {
+		unlock()
+		s.Close()
+		return nil, nil, err
+	}
+	return s, unlock, nil
+}
+
+// authenticate binds with the credentials that are stored now, and records whether the directory rejected them.
+func (s *session) authenticate(ctx context.Context, committer engine.Committer, by trigger) error {
+	c, err := currentConfig(ctx, committer)
+	switch {
+	case err != nil:
+		return err
+	case c.Server != s.config.Server: // the new password must not go to the old server
+		return engine.Errorf(engine.Upstream, "the config changed while connecting to the directory: try again")
+	case by == byWorker && time.Since(time.Unix(c.Rejected, 0)) < rejectedPause:
+		return engine.Errorf(engine.Upstream, "the directory rejected bindpass, so it is tried only once an hour: write the valid bindpass to the config")
+	}
+	s.config = c
+	ok, err := s.tryBind(c.bindName(), c.Root.Pending)
+	if s.usedPending = ok; !ok && err == nil {
+		ok, err = s.tryBind(c.bindName(), c.BindPass)
+	}
+	if err != nil || ok && c.Rejected == 0 {
+		return err
+	}
+	err = editConfig(ctx, committer, func(_ *engine.Request, stored *config) {
+		if ok {
+			stored.Rejected = 0
+		} else if stored.sameCredentials(c) && stored.Server == c.Server {
+			stored.Rejected = time.Now().Unix()
+		}
+	})
+	if !ok {
+		return &engine.Error{Kind: engine.Upstream, Err: err,
+			Text: "the directory rejects binddn and bindpass: check that the account is not locked, and write its valid password to the config"}
+	}
+	return err
+}
+
+// tryBind reports whether the directory accepts the password. An error means that this is unknown.
+func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
+	if name == "" || password == "" { // an anonymous bind succeeds, and proves nothing
+		return false, nil
+	}
+	err := s.Bind(name, string(password))
+	if err == nil || ldapconn.BindRefused(err) {
+		return err == nil, nil
+	}
+	return false, engine.Errorf(engine.Upstream, "cannot bind to the directory: %s", describe(err, password))
+}
+
+// setPassword changes the password of an entry. old is empty unless the entry is the bind account.
+func (s *session) setPassword(dn string, old, password auth.Secret) error {
+	modify := ldap.NewModifyRequest(dn, nil)
+	if s.config.Schema == schemaAD {
+		modify.Replace("unicodePwd", []string{unicodePwd(password)})
+		return s.Modify(modify)
+	}
+	// With the operation of RFC 3062 the directory hashes the password. A plain modify may store it as it is.
+	_, err := s.PasswordModify(ldap.NewPasswordModifyRequest(dn, string(old), string(password)))
+	if !hasCode(err, ldap.LDAPResultProtocolError) { // the response to an unknown operation
+		return err
+	}
+	modify.Replace("userPassword", []string{string(password)})
+	return s.Modify(modify)
+}
+
+// unicodePwd encodes a password for Active Directory: quoted, in UTF-16LE.
+func unicodePwd(password auth.Secret) string {
+	var out []byte
+	for _, unit := range utf16.Encode([]rune(`"` + string(password) + `"`)) {
+		out = binary.LittleEndian.AppendUint16(out, unit)
+	}
+	return string(out)
+}
+
+func hasCode(err error, codes ...uint16) bool {
+	code, ok := ldapconn.ResultCode(err)
+	return ok && slices.Contains(codes, code)
+}
+
+// refused reports whether a write surely had no effect. A proxy returns the excluded codes when it loses its backend.
+func refused(err error) bool {
+	_, responded := ldapconn.ResultCode(err)
+	return responded && !hasCode(err, ldap.LDAPResultOperationsError, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded,
+		ldap.LDAPResultUnavailable, ldap.LDAPResultOther)
+}
+
+// describe returns the text of a directory's error. It omits a diagnostic that has four consecutive bytes of a password.
+func describe(err error, passwords ...auth.Secret) string {
+	code, responded := ldapconn.ResultCode(err)
+	e, _ := errors.AsType[*ldap.Error](err)
+	if !responded {
+		return "the connection broke or timed out"
+	}
+	text := fmt.Sprintf("result %d, %s", code, ldap.LDAPResultCodeMap[code])
+	if e.Err == nil || e.Err.Error() == "" {
+		return text
+	}
+	diagnostic := e.Err.Error()
+	for _, p := range passwords {
+		n := min(len(p), 4)
+		for i := 0; n > 0 && i+n <= len(p); i++ {
+			if strings.Contains(diagnostic, string(p[i:i+n])) {
+				return text
+			}
+		}
+	}
+	return fmt.Sprintf("%s (%.200q)", text, diagnostic)
+}
