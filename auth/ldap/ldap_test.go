@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/ldaptest"
 )

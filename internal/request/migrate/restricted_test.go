@@ -244,13 +244,13 @@ func TestMountTypes(t *testing.T) {
 		for _, m := range report.Mounts {
 			got = append(got, m.Path+"="+m.Type)
 		}
-		want := "auth/approle/=approle auth/site/=userpass auth/sso/=oidc auth/strict/=userpass auth/userpass/=userpass generic/=kv kv/=kv plugged/=kv two/=kv"
+		want := "auth/approle/=approle auth/site/=userpass auth/sso/=oidc auth/strict/=userpass auth/userpass/=userpass generic/=kv kv/=kv ldap/=ldap plugged-ldap/=ldap plugged/=kv two/=kv"
 		if strings.Join(got, " ") != want {
 			t.Errorf("the mounts are %q", got)
 		}
 		s.Must(s.Root, engine.Read, "two/config", "")
-		s.Fails(engine.Invalid, "an auth method", s.Root, engine.Update, "sys/mounts/ldap", `{"type":"ldap"}`)
-		s.Fails(engine.Invalid, "an auth method", s.Root, engine.Update, "sys/mounts/ldap", `{"plugin_name":"ldap"}`)
+		s.Fails(engine.Invalid, "an auth method", s.Root, engine.Update, "sys/mounts/cert", `{"type":"cert"}`)
+		s.Fails(engine.Invalid, "an auth method", s.Root, engine.Update, "sys/mounts/cert", `{"plugin_name":"cert"}`)
 		s.Fails(engine.Invalid, "a secrets engine", s.Root, engine.Update, "sys/auth/ssh", `{"type":"ssh"}`)
 	})
 }
@@ -369,11 +369,11 @@ func TestUnknownRecordsAreFolded(t *testing.T) {
 }
 
 func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
-	c := restricted(t)
+	c := restricted(t, patch{"core/mounts/1", "", `{"table":"mounts","path":"lost/","type":"unknown","uuid":"1"}`})
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
-		s.Must(s.Root, engine.Update, "sys/mounts/ldap", `{"type":"kv"}`)
-		s.Must(s.Root, engine.Update, "ldap/creds/app", `{"a":"b"}`)
-		if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "mounted at ldap/") {
+		s.Must(s.Root, engine.Update, "sys/mounts/lost", `{"type":"kv"}`)
+		s.Must(s.Root, engine.Update, "lost/creds/app", `{"a":"b"}`)
+		if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "mounted at lost/") {
 			t.Errorf("the import returns %v", err)
 		}
 	})
