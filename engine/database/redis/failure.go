@@ -34,7 +34,7 @@ func connectFailure(err error) error {
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
 		return &dbms.Failure{Text: "the server has reached maxclients"}
 	}
-	return &dbms.Failure{Text: "the server refuses the HELLO command: it must be Redis 6.2 or later, or Valkey, and not behind a proxy that blocks HELLO"}
+	return &dbms.Failure{Text: "the server refuses the HELLO command: it must be Redis 6 or later, or Valkey, and not behind a proxy that blocks HELLO"}
 }
 
 // commandFailure explains a failed command. No command after the login contains a password.
