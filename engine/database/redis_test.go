@@ -1,6 +1,7 @@
 package database
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -359,6 +360,16 @@ func TestRedisSettings(t *testing.T) {
 	m.must(engine.Update, "config/url", object{"plugin_name": valkeyPlugin, "connection_url": "valkeys://u:p%40ss@[::1]/0", "verify_connection": false})
 	if got := fmt.Sprint(m.must(engine.Read, "config/url", nil)["connection_details"]); got != "map[host:::1 port:6379 tls:true username:u]" || m.connection("url").Password != "p@ss" {
 		t.Errorf("details %s", got)
+	}
+}
+
+// A write stores the vector of docs/format/database.md.
+func TestRedisFormat(t *testing.T) {
+	m := newEmptyMount(t)
+	m.must(engine.Update, "config/r", object{"plugin_name": redisPlugin, "host": "cache", "port": 6379, "username": "admin", "password": "p", "allowed_roles": "*",
+		"tls": true, "insecure_tls": true, "persistence_mode": "rewrite", "single_node": true, "verify_connection": false})
+	if stored := string(must(json.Marshal(m.connection("r")))); !strings.Contains(string(must(os.ReadFile("../../docs/format/database.md"))), "\n"+stored+"\n") {
+		t.Errorf("the page does not have %s", stored)
 	}
 }
 
