@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
 	"github.com/strongroom/strongroom/engine/database/postgres"
+	"github.com/strongroom/strongroom/engine/rotation"
 )
 
 // operation is how long one thing may take that a database is asked for.
@@ -78,14 +79,14 @@ type backend struct {
 	logger  hclog.Logger
 	kinds   map[string]kind
 	servers *servers
-	locks   *locks
+	locks   rotation.Locks
 }
 
 // Factory makes the engine of a database mount.
 func Factory(env engine.Env) (engine.Engine, error) { return newBackend(env, kinds()), nil }
 
 func newBackend(env engine.Env, kinds map[string]kind) *backend {
-	return &backend{id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers(), locks: newLocks()}
+	return &backend{id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers()}
 }
 
 // Routes serves Vault's database API.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
@@ -70,7 +71,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	a := old.account
 	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
-	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < minPeriod) {
+	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < rotation.MinPeriod) {
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
 		into.Lost("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule again")
 	}

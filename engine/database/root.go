@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/rotation"
 )
 
 // refused says whether err is a database's that does not take the password.
@@ -20,7 +21,7 @@ func refused(err error) bool {
 // rotateRoot gives the connection's own user a password that nobody else knows.
 func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
-	release, err := b.locks.take(ctx, rootWork+name)
+	release, err := b.locks.Take(ctx, rootWork+name)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +144,7 @@ func postpone(ctx context.Context, committer engine.Committer, c *connection) er
 			return err
 		}
 		now.Root.Tries++
-		return now.later(req, time.Now().Add(backoff(now.Root.Tries)))
+		return now.later(req, time.Now().Add(rotation.Backoff(now.Root.Tries)))
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/rotation"
 )
 
 // What stands in the queue of the mount: static/<static role>, root/<connection>.
@@ -20,7 +21,7 @@ const (
 // interrupted. It deals with failures itself, but for those of the store. Implements
 // engine.Worker.
 func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
-	release, err := b.locks.take(ctx, id)
+	release, err := b.locks.Take(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -200,14 +201,14 @@ func failed(ctx context.Context, committer engine.Committer, name, pending strin
 		if s.Tries++; pending != "" && !doubt {
 			s.Doubt--
 		}
-		return s.save(req, time.Now().Add(backoff(s.Tries)).Unix())
+		return s.save(req, time.Now().Add(rotation.Backoff(s.Tries)).Unix())
 	})
 }
 
 // rotateRole changes the password of a static role now.
 func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
-	release, err := b.locks.take(ctx, staticWork+name)
+	release, err := b.locks.Take(ctx, staticWork+name)
 	if err != nil {
 		return nil, err
 	}

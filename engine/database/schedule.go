@@ -8,16 +8,10 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-const (
-	minPeriod = 5 * time.Second
-	minWindow = time.Hour
-	// A rotation that failed is tried again after retryFirst, doubled each time up to
-	// retryLast.
-	retryFirst = 10 * time.Second
-	retryLast  = 10 * time.Minute
-)
+const minWindow = time.Hour
 
 // schedule is when a password is changed: every Period, or by Cron (minute, hour, day
 // of the month, month, day of the week; UTC unless it names a zone), then no later than Window after the
@@ -76,7 +70,7 @@ func (s *schedule) take(d engine.Data) error {
 		return engine.Invalidf("rotation_window needs a rotation_schedule: give one, or leave the window out")
 	case s.Period == 0:
 		return engine.Invalidf("say when the password changes: give rotation_period, such as 24h, or rotation_schedule")
-	case s.Period < int64(minPeriod.Seconds()):
+	case s.Period < int64(rotation.MinPeriod.Seconds()):
 		return engine.Invalidf("rotation_period must be 5 seconds or more")
 	}
 	return nil
@@ -89,12 +83,7 @@ func (s schedule) next(t time.Time) int64 {
 	}
 	c, err := parseCron(s.Cron)
 	if err != nil { // it was checked when it was stored
-		return t.Add(retryLast).Unix()
+		return t.Add(rotation.MaxBackoff).Unix()
 	}
 	return c.Next(t.UTC()).Unix()
-}
-
-// backoff is how long to wait after so many failures.
-func backoff(tries int) time.Duration {
-	return min(retryFirst<<min(max(tries-1, 0), 10), retryLast)
 }

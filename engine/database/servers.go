@@ -1,7 +1,6 @@
 package database
 
 import (
-	"context"
 	"sync"
 	"time"
 
@@ -83,37 +82,3 @@ func (s *servers) closeAll() {
 // pendingOf names the pool with the password that is being set; no connection is
 // called so.
 func pendingOf(name string) string { return name + "/pending" }
-
-// locks let one at a time change the password of a user. Waiting for one ends with
-// its context.
-type locks struct {
-	mu   sync.Mutex
-	held map[string]chan struct{}
-}
-
-func newLocks() *locks { return &locks{held: map[string]chan struct{}{}} }
-
-// take waits for the lock called name, and returns what gives it back.
-func (l *locks) take(ctx context.Context, name string) (release func(), err error) {
-	for {
-		l.mu.Lock()
-		busy := l.held[name]
-		if busy == nil {
-			mine := make(chan struct{})
-			l.held[name] = mine
-			l.mu.Unlock()
-			return func() {
-				l.mu.Lock()
-				defer l.mu.Unlock()
-				delete(l.held, name)
-				close(mine)
-			}, nil
-		}
-		l.mu.Unlock()
-		select {
-		case <-busy:
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
-}

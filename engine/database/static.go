@@ -120,7 +120,7 @@ func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, er
 // writeStatic stores the settings; a new static role's password is set at once.
 func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
-	release, err := b.locks.take(ctx, staticWork+d.String("name"))
+	release, err := b.locks.Take(ctx, staticWork+d.String("name"))
 	if err != nil {
 		return nil, err
 	}
