@@ -55,7 +55,7 @@ func (b *backend) connectionRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "config", Help: "The names of all connections.", Fields: listFields(), Answers: lists(), List: list(connectionPrefix)},
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(Connection{}), Exists: exists(connectionPrefix), External: true,
-			Read: b.readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
+			Read: readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
 		{Path: "reset/{name}", Help: "Close a connection's pool and connect anew.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
 		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections of a plugin. They reconnect on their next use.", External: true, Write: b.servers.reload,
 			Fields: []engine.Field{{Name: "plugin_name", Required: true, Help: "Name of the plugin."}}, Answers: engine.Answers{engine.Update: Reloaded{}}},
@@ -151,7 +151,7 @@ func (b *backend) server(ctx context.Context, c *connection) (srv server, pendin
 	return srv, true, nil
 }
 
-func (b *backend) readConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func readConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	c, err := loadConnection(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
@@ -175,7 +175,7 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if c == nil {
 		c = &connection{name: d.String("name"), poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}
 	}
-	k, err := b.takeKind(c, d)
+	k, err := c.takeKind(b.kinds, d)
 	if err != nil {
 		return nil, err
 	}

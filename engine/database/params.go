@@ -73,15 +73,15 @@ func pluginNames(kinds map[string]kind) string {
 
 // takeKind stores plugin_name in c and returns its kind. A connection keeps its type of database,
 // because its stored TLS settings and its leases would mean nothing to another.
-func (b *backend) takeKind(c *connection, d engine.Data) (kind, error) {
+func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error) {
 	before := c.Plugin
 	takeStrings(d, map[string]*string{"plugin_name": &c.Plugin})
-	k, ok := b.kinds[c.Plugin]
+	k, ok := kinds[c.Plugin]
 	switch {
 	case c.Plugin == "":
-		return k, engine.Invalidf("plugin_name is missing: give one of %s", pluginNames(b.kinds))
+		return k, engine.Invalidf("plugin_name is missing: give one of %s", pluginNames(kinds))
 	case !ok:
-		return k, engine.Invalidf("plugin_name %q: this server knows %s only", c.Plugin, pluginNames(b.kinds))
+		return k, engine.Invalidf("plugin_name %q: this server knows %s only", c.Plugin, pluginNames(kinds))
 	case before != "" && paramsOf(before) != c.params():
 		return k, engine.Invalidf("the connection %q uses %s: delete it first, or choose another name", c.name, before)
 	}

@@ -127,7 +127,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	if connected {
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
 	}
-	if connected && err != nil && !doubtful(err) && s.Doubt > 1 && b.works(acting, c, s.Username, s.Pending) {
+	if connected && err != nil && !doubtful(err) && s.Doubt > 1 && b.kinds[c.Plugin].works(acting, c, s.Username, s.Pending) {
 		err = nil // an earlier attempt has set it, and the database does not take the same one twice
 	}
 	if err != nil {
@@ -166,14 +166,14 @@ func rotated(name string) engine.Event {
 
 // works reports whether user can log in to the database of c with that password. It is false for a connection
 // without a URL: with Redis, a login does not show that the password is saved.
-func (b *backend) works(ctx context.Context, c *connection, user, password string) bool {
+func (k kind) works(ctx context.Context, c *connection, user, password string) bool {
 	if !strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}") {
 		return false
 	}
 	settings := c.settings(password)
 	settings.Username = user
 	settings.Certificate, settings.Key = "", "" // these are the connection's own
-	srv, err := b.kinds[c.Plugin].open(settings)
+	srv, err := k.open(settings)
 	if err != nil {
 		return false
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -154,14 +156,14 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		return nil, err
 	}
 	if err := b.rotate(ctx, req.Committer, d.String("name")); err != nil {
-		return nil, b.abandon(ctx, req.Committer, d.String("name"), err)
+		return nil, abandon(ctx, b.logger, req.Committer, d.String("name"), err)
 	}
 	return b.warnOfDurability(ctx, c), nil
 }
 
 // abandon deletes a new static role whose first rotation failed with cause, and returns the error for the client.
 // The role stays if the database may have its password, which would otherwise be lost.
-func (b *backend) abandon(ctx context.Context, committer engine.Committer, name string, cause error) error {
+func abandon(ctx context.Context, logger hclog.Logger, committer engine.Committer, name string, cause error) error {
 	stays := false
 	err := committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, name)
@@ -174,7 +176,7 @@ func (b *backend) abandon(ctx context.Context, committer engine.Committer, name 
 		return nil
 	})
 	if err != nil {
-		b.logger.Warn("a static role whose password could not be set stays, and will be tried again", "role", name, "error", err)
+		logger.Warn("a static role whose password could not be set stays, and will be tried again", "role", name, "error", err)
 	}
 	if stays && engine.KindOf(cause) == engine.Upstream {
 		return engine.Errorf(engine.Upstream, "%v. The database may have the new password, so the role is kept and the rotation is retried", cause)
