@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// testRealEngines has the operator deal out what our own engines make: certificates, and users of a real PostgreSQL.
+// testRealEngines has the operator sync what our own engines issue: certificates, and users of a real PostgreSQL and MariaDB.
 func testRealEngines(t *testing.T, p *plane) {
 	const namespace = "engines"
 	r := newRealServer(t, p)
@@ -27,12 +27,14 @@ path "pki/issuer/default/issue/web" { capabilities = ["update"] }
 path "pki/revoke"         { capabilities = ["update"] }
 path "db/creds/app"       { capabilities = ["read"] }
 path "db/static-creds/app" { capabilities = ["read"] }
+path "maria/creds/app"    { capabilities = ["read"] }
 path "manual/static-creds/app" { capabilities = ["read"] }
 path "sys/leases/revoke"  { capabilities = ["update"] }`})
 	w.apply(t, resource("VaultConnection", namespace, "server", "{address: 'http://vault.vault:8200'}"))
 	w.apply(t, resource("VaultAuth", namespace, "auth", "{vaultConnectionRef: server, kubernetes: {role: "+namespace+"}}"))
 	t.Run("pki", func(t *testing.T) { t.Parallel(); testRealPKI(t, w, r.root, r.writer(t)) })
 	t.Run("database", func(t *testing.T) { t.Parallel(); testRealDatabase(t, w, r.writer(t)) })
+	t.Run("mariadb", func(t *testing.T) { t.Parallel(); testRealMariaDB(t, w, r.writer(t)) })
 	t.Run("manual rotation", func(t *testing.T) { t.Parallel(); testManualRotation(t, w, r) })
 }
 
