@@ -1,9 +1,13 @@
 package database
 
 import (
+	"net"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/redistest"
 )
 
 // realDatabase is a running database with the administrator keeper and the user app. Both have the password "first".
@@ -17,7 +21,12 @@ type realDatabase struct {
 
 // realDatabases start one server of each kind. A new kind adds its own here.
 func realDatabases() map[string]func(*testing.T) realDatabase {
-	return map[string]func(*testing.T) realDatabase{"mysql": startMySQL, "postgresql": startPostgres}
+	return map[string]func(*testing.T) realDatabase{
+		"mysql":      startMySQL,
+		"postgresql": startPostgres,
+		"redis":      func(t *testing.T) realDatabase { return startRedis(t, redistest.Options{}) },
+		"valkey":     func(t *testing.T) realDatabase { return startRedis(t, redistest.Options{Valkey: true}) },
+	}
 }
 
 func startPostgres(t *testing.T) realDatabase {
@@ -29,5 +38,21 @@ func startPostgres(t *testing.T) realDatabase {
 			return object{"plugin_name": plugin, "connection_url": "postgresql://{{username}}:{{password}}@" + addr + "/postgres?sslmode=disable"}
 		},
 		dynamicUsers: func() []string { return roles(t, pg) },
+	}
+}
+
+func startRedis(t *testing.T, options redistest.Options) realDatabase {
+	db := redistest.New(t, options)
+	db.Do(t, "ACL", "SETUSER", "keeper", "on", ">first", "+@all", "~*")
+	db.Do(t, "ACL", "SETUSER", "app", "on", ">first", "+@all", "~app:*")
+	return realDatabase{
+		addr: db.Addr(), login: db.Login, creation: `["~*", "+@read"]`,
+		config: func(addr string) object {
+			host, port, _ := net.SplitHostPort(addr)
+			return object{"plugin_name": "redis-database-plugin", "host": host, "port": port}
+		},
+		dynamicUsers: func() []string {
+			return slices.DeleteFunc(db.Users(t), func(name string) bool { return !strings.HasPrefix(name, "V_") })
+		},
 	}
 }
