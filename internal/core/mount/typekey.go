@@ -1,6 +1,9 @@
 package mount
 
-import "strings"
+import (
+	"encoding/json"
+	"strings"
+)
 
 const secretsPrefix = "secret/"
 
@@ -26,4 +29,23 @@ func findType(types map[string]Type, name string, auth bool) (Type, bool) {
 	}
 	t, ok := types[second]
 	return t, ok
+}
+
+// storedEntry is an Entry without its JSON methods.
+type storedEntry Entry
+
+// MarshalJSON stores the secrets engines kubernetes and ldap by their SecretsKey. A build that lacks them then refuses
+// the table. By name alone, it would serve the auth method's login there, with the engine's configuration.
+func (e Entry) MarshalJSON() ([]byte, error) {
+	if !e.Auth() && (e.Type == "kubernetes" || e.Type == "ldap") {
+		e.Type = SecretsKey(e.Type)
+	}
+	return json.Marshal(storedEntry(e))
+}
+
+// UnmarshalJSON reads what MarshalJSON writes.
+func (e *Entry) UnmarshalJSON(data []byte) error {
+	err := json.Unmarshal(data, (*storedEntry)(e))
+	e.Type = TypeName(e.Type)
+	return err
 }
