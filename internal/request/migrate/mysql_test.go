@@ -1,0 +1,44 @@
+package migrate_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/test/mysqltest"
+	"github.com/strongroom/strongroom/test/vaultdata"
+)
+
+// The database gets the users and passwords that Vault left in its own. The imported lease and passwords work there.
+func TestMySQLOfVault(t *testing.T) {
+	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
+	user := old.Value(t, "user")
+	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT ALL ON *.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
+	old.Run(t, func(t *testing.T, s *activetest.Server) {
+		if lost := old.Import(t, s).Lost; len(lost) > 0 {
+			t.Errorf("lost %v", lost)
+		}
+		read := func(path string) map[string]any { return activetest.Data(t, s.Must(s.Root, engine.Read, path, "")) }
+		details := read("database/config/tls")["connection_details"].(map[string]any)
+		if details["tls_server_name"] != "db" || details["tls_skip_verify"] != true || details["tls_ca"] == nil || details["tls_certificate_key"] != nil {
+			t.Errorf("connection details %v", details)
+		}
+		s.Must(s.Root, engine.Update, "database/config/my", fmt.Sprintf(`{"connection_url":%q}`, db.URL())) // only the port differs
+		s.Must(s.Root, engine.Update, "sys/leases/renew", fmt.Sprintf(`{"lease_id":%q}`, old.Value(t, "lease")))
+		s.Must(s.Root, engine.Update, "sys/leases/revoke", fmt.Sprintf(`{"lease_id":%q,"sync":true}`, old.Value(t, "lease")))
+		if hosts := db.Hosts(t, user); len(hosts) > 0 {
+			t.Errorf("the user of the imported lease remains on %q", hosts)
+		}
+		if got := read("database/static-creds/app")["password"]; got != old.Value(t, "static") {
+			t.Errorf("the static role has the password %v", got)
+		}
+		s.Must(s.Root, engine.Update, "database/rotate-root/my", "")
+		s.Must(s.Root, engine.Update, "database/rotate-role/app", "")
+		for name, creds := range map[string]map[string]any{"static": read("database/static-creds/app"), "dynamic": read("database/creds/reader")} {
+			if err := db.Login(fmt.Sprint(creds["username"]), fmt.Sprint(creds["password"])); err != nil || creds["password"] == old.Value(t, "static") {
+				t.Errorf("the %s user has no new password that logs in: %v", name, err)
+			}
+		}
+	})
+}
