@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -122,7 +123,6 @@ func testMySQLPartialRotation(t *testing.T, db *mysqltest.Server) {
 
 	m.must(engine.Update, "config/my", object{"username": "half", "root_rotation_statements": partial})
 	m.fails(engine.Update, "rotate-root/my", nil, engine.Upstream, "is not known")
-	m.must(engine.Update, "reset/my", nil)
 	m.must(engine.Update, "rotate-root/my", nil)
 	if c := m.connection("my"); c.Root.Pending != "" || db.Login("half", c.Password) != nil {
 		t.Error("the stored password does not log in")
@@ -179,9 +179,9 @@ func TestMySQLParameters(t *testing.T) {
 		t.Errorf("details %v", details)
 	}
 	m.must(engine.Update, "config/my", details) // what was read can be written back
-	const stored = `{"plugin":"mysql-database-plugin","url":"` + url + `","allowed_roles":[],"max_open":4,"max_idle":0,"mysql":{"tls_server_name":"db","tls_skip_verify":true},"verify":false}`
-	if got := string(must(json.Marshal(m.connection("my")))); got != stored {
-		t.Errorf("stored %s", got)
+	page := string(must(os.ReadFile("../../docs/format/database.md")))
+	if got := string(must(json.Marshal(m.connection("my")))); !strings.Contains(page, "\n"+got+"\n") {
+		t.Errorf("stored %s, which is not the vector", got)
 	}
 	for why, change := range map[string]object{
 		"does not take private_key":     {"private_key": "x"},
