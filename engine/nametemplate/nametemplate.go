@@ -1,0 +1,87 @@
+// Package nametemplate owns the templates from which engines generate the names of users and service accounts.
+//
+// https://developer.hashicorp.com/vault/docs/concepts/username-templating
+package nametemplate
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"text/template"
+	"text/template/parse"
+	"time"
+
+	"github.com/google/uuid"
+)
+
+const maxRandom = 256 // characters
+
+// Parse reads a template of text and function calls. It refuses loops, which might never finish.
+func Parse(text string) (*template.Template, error) {
+	if len(text) > 4096 {
+		return nil, errors.New("it is over 4096 bytes long")
+	}
+	t, err := template.New("name").Funcs(functions()).Option("missingkey=error").Parse(text)
+	if err != nil {
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "template: name:"))
+	}
+	for _, n := range t.Root.Nodes {
+		if n.Type() != parse.NodeText && n.Type() != parse.NodeAction {
+			return nil, errors.New("it may hold texts and calls of functions only")
+		}
+	}
+	return t, nil
+}
+
+func functions() template.FuncMap {
+	return template.FuncMap{
+		"random": func(n int) (string, error) {
+			if n < 1 || n > maxRandom {
+				return "", fmt.Errorf("random: 1 to %d", maxRandom)
+			}
+			var out strings.Builder
+			for out.Len() < n {
+				out.WriteString(strings.ReplaceAll(strings.ReplaceAll(base64.RawURLEncoding.EncodeToString(noise(n)), "-", ""), "_", ""))
+			}
+			return out.String()[:n], nil
+		},
+		"truncate": func(n int, s string) (string, error) {
+			if n < 1 {
+				return "", errors.New("truncate: 1 or more")
+			}
+			return s[:min(n, len(s))], nil
+		},
+		"truncate_sha256": func(n int, s string) (string, error) {
+			if n < 9 {
+				return "", errors.New("truncate_sha256: 9 or more")
+			}
+			if len(s) <= n {
+				return s, nil
+			}
+			sum := sha256.Sum256([]byte(s[n-8:]))
+			return s[:n-8] + hex.EncodeToString(sum[:])[:8], nil
+		},
+		"uppercase": strings.ToUpper,
+		"lowercase": strings.ToLower,
+		"replace":   func(old, instead, s string) string { return strings.ReplaceAll(s, old, instead) },
+		"sha256":    func(s string) string { sum := sha256.Sum256([]byte(s)); return hex.EncodeToString(sum[:]) },
+		"base64":    func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) },
+		"unix_time": func() string { return strconv.FormatInt(time.Now().Unix(), 10) },
+		"unix_time_millis": func() string {
+			return strconv.FormatInt(time.Now().UnixMilli(), 10)
+		},
+		"timestamp": func(layout string) string { return time.Now().UTC().Format(layout) },
+		"uuid":      uuid.NewString,
+	}
+}
+
+func noise(n int) []byte {
+	b := make([]byte, n)
+	rand.Read(b)
+	return b
+}
