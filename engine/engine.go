@@ -194,11 +194,13 @@ type Lease struct {
 	// for a lease that only informs. It holds no more than ending needs.
 	Revoke []byte
 	// Act has the effect that the lease is the life of, such as making a user of a
-	// database; it may complete the Response. It runs once, after the lease is
+	// database. It runs once, after the lease is
 	// durable and before the answer leaves, so that a crash leaves at most a lease
 	// whose end finds nothing to end. If it fails, the lease ends and the caller
 	// gets the error; after a NothingDone nothing is revoked. A handler that lends has no other effect, and is not External.
 	Act func(ctx context.Context) error
+	// Completes says that the secret comes from the other system: Act fills in what Response.Data points to, and may lower TTL.
+	Completes bool
 }
 
 // NothingDone is why a Lease's Act has had no effect, for sure.

@@ -223,6 +223,15 @@ func (b *Book) Extend(tx *storage.Tx, l *Lease, now time.Time, ttl time.Duration
 	return b.put(tx, l, l.Expires)
 }
 
+// Shorten lowers the lifetime of l, counted from its issue, to ttl seconds. It never extends l, which may have been revoked.
+func (b *Book) Shorten(tx *storage.Tx, l *Lease, ttl int64) error {
+	if l.Issued+ttl >= l.Expires {
+		return nil
+	}
+	l.TTL, l.Expires, l.ExpiresEarly = ttl, l.Issued+ttl, l.IssuedEarly
+	return b.put(tx, l, l.Expires)
+}
+
 // End has l ended as soon as may be, by whoever works its mount's queue off.
 func (b *Book) End(tx *storage.Tx, l *Lease) error {
 	now := time.Now()

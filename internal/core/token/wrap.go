@@ -30,6 +30,15 @@ func (s *Store) Wrap(ctx context.Context, tx *storage.Tx, payload []byte, path s
 	return t, raw, warnings, nil
 }
 
+// ReplaceWrapped replaces the payload of the wrapping token with that ID, unless the token is gone.
+func (s *Store) ReplaceWrapped(ctx context.Context, tx *storage.Tx, id string, payload []byte) error {
+	e, err := tx.Get(ctx, s.wrapKey(id))
+	if err == nil && e.Exists() {
+		tx.Put(s.wrapKey(id), payload)
+	}
+	return err
+}
+
 // Wrapping returns the wrapping token that raw is, or ErrNotWrapping.
 func (s *Store) Wrapping(ctx context.Context, tx *storage.Tx, raw string, mounts Mounts) (*Token, error) {
 	t, err := s.Lookup(ctx, tx, raw, mounts)

@@ -64,6 +64,9 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	out.LeaseID = rec.ID
 	out.Lease = &engine.Lease{TTL: ttl, MaxTTL: limit, Renewable: asked.Renewable}
 	out.act = asked.Act
+	if asked.Completes {
+		out.completion = &completion{asked: asked, granted: out.Lease}
+	}
 	return nil
 }
 
@@ -97,6 +100,9 @@ func (l *lender) act(ctx context.Context, resp *Response) error {
 		defer resp.acted() // also after a panic: the end of the lease waits for it
 		return resp.act(ctx)
 	}()
+	if err == nil && resp.completion != nil {
+		err = l.complete(ctx, resp)
+	}
 	if _, nothing := errors.AsType[engine.NothingDone](err); nothing {
 		l.forget(ctx, resp)
 	} else if err != nil {

@@ -60,5 +60,7 @@ type Response struct {
 	act   func(ctx context.Context) error // the effect of a lease, once it is durable
 	acted func()                          // to be called once it is over
 
+	completion *completion // nil unless act completes the response
+
 	settled func(context.Context) (bool, error) // see call.Call
 }

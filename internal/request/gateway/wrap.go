@@ -130,6 +130,9 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c := out.completion; c != nil {
+		c.wrapped, c.tokens, c.wrapperID = new(*out), v.Realm.Tokens, t.ID
+	}
 	out.WrapInfo = &call.WrapInfo{Token: raw, Accessor: t.Accessor, TTL: time.Duration(t.TTL) * time.Second, Created: t.CreatedAt().UTC(), Path: t.Path,
 		WrappedAccessor: out.Accessor}
 	if out.Auth != nil {
