@@ -6,13 +6,13 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/usertext"
 )
@@ -92,20 +92,9 @@ func (c *config) validate() error {
 	if c.Host == "" {
 		return engine.Invalidf("no host provided: give kubernetes_host, such as \"https://kubernetes.default.svc\"")
 	}
-	u, err := url.Parse(c.Host)
-	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-		return engine.Invalidf("kubernetes_host must be the URL of the API server, such as \"https://kubernetes.default.svc\" or \"https://10.0.0.1:6443\"")
-	}
-	if u.User != nil {
-		return engine.Invalidf("kubernetes_host must not hold a user or password; the API server is asked with token_reviewer_jwt")
-	}
-	if c.CACert != "" {
-		if _, err := usertext.Certificates(c.CACert, usertext.Servers); err != nil {
-			return engine.Invalidf("kubernetes_ca_cert: %v; give the whole PEM file, such as kubernetes_ca_cert=@ca.crt", err)
-		}
-	}
-	if strings.ContainsFunc(string(c.ReviewerJWT), func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return engine.Invalidf("token_reviewer_jwt holds spaces or control characters; give the token alone, on one line")
+	err := kube.CheckSettings(c.Host, c.CACert, string(c.ReviewerJWT), "token_reviewer_jwt")
+	if err != nil {
+		return engine.Invalidf("%v", err)
 	}
 	if c.keys, err = parseKeys(c.PEMKeys); err != nil {
 		return engine.Invalidf("pem_keys: %v; give PEM public keys or certificates", err)

@@ -3,12 +3,10 @@ package kubernetes
 import (
 	"context"
 	"crypto/sha256"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -202,7 +200,7 @@ func (m *Method) explain(host string, w whose, err error) error {
 	if _, ours := errors.AsType[*fs.PathError](err); ours {
 		return err
 	}
-	return unreachable(host, err)
+	return &engine.Error{Kind: engine.Upstream, Err: err, Text: "lookup failed: " + kube.Unreachable(host, err)}
 }
 
 // judgeStatus turns an HTTP status into an error that says what to mend.
@@ -219,27 +217,4 @@ func judgeStatus(host string, status int, w whose) error {
 		return engine.Errorf(engine.Upstream, "lookup failed: %s redirects (status %d), which is not followed; set kubernetes_host to the API server itself", host, status)
 	}
 	return engine.Errorf(engine.Upstream, "lookup failed: %s answered with status %d; check that kubernetes_host is a Kubernetes API server and that it is healthy", host, status)
-}
-
-// unreachable says what to check when there was no answer.
-func unreachable(host string, err error) error {
-	if ue, ok := errors.AsType[*url.Error](err); ok {
-		err = ue.Err
-	}
-	hint := "check kubernetes_host, and that the network lets this server reach it"
-	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
-	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
-	_, name := errors.AsType[x509.HostnameError](err)
-	if unknown || invalid || name {
-		hint = "check kubernetes_ca_cert, and that kubernetes_host is a name in the API server's certificate"
-	}
-	if unknown {
-		hint += ". After a restore on a new Kubernetes cluster, write the config again"
-	}
-	cause := err.Error()
-	if errors.Is(err, context.DeadlineExceeded) {
-		cause = "no answer in time"
-	}
-	return &engine.Error{Kind: engine.Upstream, Err: err,
-		Text: fmt.Sprintf("lookup failed: the Kubernetes API server at %s cannot be asked: %s; %s", host, cause, hint)}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/kube"
 )
 
 const (
@@ -54,7 +55,7 @@ func (r *role) update(d engine.Data) error {
 	if err := param.Update(d, r); err != nil {
 		return err
 	}
-	if _, err := parseSelector(r.Selector); r.Selector != "" && err != nil {
+	if _, err := kube.ParseSelector(r.Selector, namespacesParam); r.Selector != "" && err != nil {
 		return engine.Invalidf(`invalid bound_service_account_namespace_selector: %v; an example is {"matchLabels":{"team":"a"}}`, err)
 	}
 	switch {

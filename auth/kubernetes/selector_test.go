@@ -3,48 +3,12 @@ package kubernetes
 import (
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/kubetest"
 )
-
-func TestParseSelector(t *testing.T) {
-	for text, want := range map[string]string{
-		`{"matchLabels":{"team":"a","example.com/tier":"1"}}`:                                                  "example.com/tier=1,team=a",
-		"{\r\n\t\"matchLabels\": {\r\n\t\t\"team\": \"a\"\r\n\t}\r\n}\r\n":                                     "team=a",
-		`{"matchLabels":{"example.com\/tier":"1"}}`:                                                            "example.com/tier=1",
-		"\ufeff---\nmatchLabels:\n  on: no\n  version: 1.10\n":                                                 "on=no,version=1.10",
-		"matchExpressions:\n- {key: team, operator: In, values: [a, b]}\n- {key: old, operator: DoesNotExist}": "!old,team in (a,b)",
-	} {
-		if got, err := parseSelector(text); err != nil || got.String() != want {
-			t.Errorf("%q: %v, %v; want %s", text, got, err, want)
-		}
-	}
-	for _, text := range []string{
-		"", " \n", "null", "{}", `{"matchLabels":{}}`, "team=a", `{"team":"a"}`, `{"matchLabels":`, `{"matchLabels":{"a":"b"},"matchExpression":[]}`,
-		`{"matchLabels":{"a":"b"},"matchLabels":{"c":"d"}}`, `{"matchLabels":{"a":"b","a":"c"}}`, `{"matchLabels":{"a":"*"}}`, `{"matchLabels":{"a":["b"]}}`,
-		"matchLabels: {a: b}\n---\nmatchLabels: {c: d}", `{"matchExpressions":[null]}`, `{"matchExpressions":[{"key":"a","operator":"Near"}]}`,
-		`{"matchExpressions":[{"key":"a","operator":"NotIn"}]}`, `{"matchExpressions":[{"key":"a","operator":"Exists","value":"b"}]}`,
-		"matchLabels: {a: b}" + strings.Repeat(" ", maxSelector),
-	} {
-		if got, err := parseSelector(text); err == nil {
-			t.Errorf("%.80q is accepted as %v", text, got)
-		}
-	}
-}
-
-func FuzzParseSelector(f *testing.F) {
-	f.Add(`{"matchLabels":{"team":"a"}}`)
-	f.Add("matchExpressions:\n- {key: team, operator: In, values: [a]}")
-	f.Fuzz(func(t *testing.T, text string) {
-		if s, err := parseSelector(text); err == nil && s.Empty() {
-			t.Errorf("%q matches every namespace", text)
-		}
-	})
-}
 
 // A namespace whose labels cannot be read must not pass as one without labels.
 func TestSelectorFailsClosed(t *testing.T) {

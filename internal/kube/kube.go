@@ -1,6 +1,6 @@
 // Package kube owns the few things that the server asks of the Kubernetes API:
 // whose a service account's token is, which pods there are, a pod's labels, how
-// many pods its StatefulSet wants, and Secrets with certificates. It speaks plain HTTPS and
+// many pods its StatefulSet wants, Secrets with certificates, and the service accounts and RBAC objects of leases. It speaks plain HTTPS and
 // keeps no answer. What an answer means is its callers' affair.
 package kube
 
@@ -132,6 +132,8 @@ type StatusError struct {
 	What   string // that was asked for, such as "create TokenReviews"
 	Role   string // RBAC that allows it
 	Status int
+	// Reason and Message are from the Status object in the body, if there is one. A proxy's error page has neither.
+	Reason, Message string
 }
 
 // Error says what to mend.
@@ -157,6 +159,7 @@ type question struct {
 	bearer       string // who asks; "": Config's Token
 	limit        int64  // bytes of the answer
 	what, role   string // see StatusError
+	once         bool   // never send it again after a broken connection
 }
 
 // ask sends q and decodes the answer into out. Errors: StatusError, ErrNotKube,
@@ -192,14 +195,16 @@ func (c *Client) ask(ctx context.Context, q question, out any) error {
 	req.Header.Set("Accept", cmp.Or(q.accept, "application/json"))
 	// What a question changes is the same if it comes twice, or is refused then, so net/http may
 	// send it again when an idle connection turns out dead; the empty key says so and is not sent.
-	req.Header["Idempotency-Key"] = []string{}
+	if !q.once {
+		req.Header["Idempotency-Key"] = []string{}
+	}
 	resp, err := patient(ctx, client, req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated {
-		return &StatusError{URL: c.config.URL, What: q.what, Role: q.role, Status: resp.StatusCode}
+		return c.statusError(q, resp)
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, q.limit)).Decode(out); err != nil {
 		if ctx.Err() != nil {
@@ -208,6 +213,19 @@ func (c *Client) ask(ctx context.Context, q question, out any) error {
 		return fmt.Errorf("%w: %w", ErrNotKube, err)
 	}
 	return nil
+}
+
+// statusError describes the failure that resp reports. It drops a message that quotes the token.
+func (c *Client) statusError(q question, resp *http.Response) error {
+	e := &StatusError{URL: c.config.URL, What: q.what, Role: q.role, Status: resp.StatusCode}
+	var status struct{ Kind, Reason, Message string }
+	if json.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&status) == nil && status.Kind == "Status" {
+		e.Reason = status.Reason
+		if q.bearer == "" || !strings.Contains(status.Message, q.bearer) {
+			e.Message = cut(status.Message, 600)
+		}
+	}
+	return e
 }
 
 // patient sends req, and again while the API server is too busy (429) and says when to come back, as long as ctx has time for it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"time"
 )
 
 // BoundPod is a pod whose service account somebody else acts for.
@@ -19,6 +20,7 @@ type tokenRequest struct {
 
 type tokenSpec struct {
 	Audiences []string  `json:"audiences,omitempty"`
+	Seconds   int64     `json:"expirationSeconds,omitempty"`
 	Bound     *boundRef `json:"boundObjectRef,omitempty"`
 }
 
@@ -36,19 +38,37 @@ type tokenStatus struct {
 // CreateToken makes a token of the pod's service account, which ends with the pod. Without an audience it is for the API server. It needs the verb
 // create on serviceaccounts/token.
 func (c *Client) CreateToken(ctx context.Context, pod BoundPod, audience string) (string, error) {
-	in := tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: tokenSpec{Bound: &boundRef{"v1", "Pod", pod.Name, pod.UID}}}
+	spec := tokenSpec{Bound: &boundRef{"v1", "Pod", pod.Name, pod.UID}}
 	if audience != "" {
-		in.Spec.Audiences = []string{audience}
+		spec.Audiences = []string{audience}
 	}
+	out, err := c.requestToken(ctx, Account{Namespace: pod.Namespace, Name: pod.ServiceAccount}, spec)
+	return out.Status.Token, err
+}
+
+// MinTokenTTL is the shortest lifetime that Kubernetes gives a token.
+const MinTokenTTL = 10 * time.Minute
+
+// CreateAccountToken creates a token that is valid until it expires or its service account is deleted. granted is its lifetime, which the API
+// server may have shortened. It needs the verb create on serviceaccounts/token.
+func (c *Client) CreateAccountToken(ctx context.Context, of Account, ttl time.Duration, audiences []string) (token string, granted time.Duration, err error) {
+	out, err := c.requestToken(ctx, of, tokenSpec{Audiences: audiences, Seconds: int64(ttl / time.Second)})
+	if s := out.Spec.Seconds; s > 0 && s < int64(ttl/time.Second) {
+		ttl = time.Duration(s) * time.Second
+	}
+	return out.Status.Token, ttl, err
+}
+
+func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (tokenRequest, error) {
 	var out tokenRequest
 	err := c.ask(ctx, question{
-		method: http.MethodPost, body: in, limit: maxReview,
-		path: "/api/v1/namespaces/" + url.PathEscape(pod.Namespace) + "/serviceaccounts/" + url.PathEscape(pod.ServiceAccount) + "/token",
-		what: "create a token of the service account " + pod.Namespace + "/" + pod.ServiceAccount,
+		method: http.MethodPost, body: tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: spec}, limit: maxReview,
+		path: "/api/v1/namespaces/" + url.PathEscape(of.Namespace) + "/serviceaccounts/" + url.PathEscape(of.Name) + "/token",
+		what: "create a token of the service account " + of.Namespace + "/" + of.Name,
 		role: "bind a ClusterRole with the verb create on serviceaccounts/token to its service account",
 	}, &out)
 	if err == nil && out.Status.Token == "" {
 		err = ErrNotKube
 	}
-	return out.Status.Token, err
+	return out, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/auth/ldap"
 	"github.com/strongroom/strongroom/auth/userpass"
 	"github.com/strongroom/strongroom/engine/database"
+	kubeengine "github.com/strongroom/strongroom/engine/kubernetes"
 	"github.com/strongroom/strongroom/engine/kv"
 	ldapengine "github.com/strongroom/strongroom/engine/ldap"
 	"github.com/strongroom/strongroom/engine/pki"
@@ -36,7 +37,8 @@ func builtin() map[string]mount.Type {
 		"oidc":       {Factory: jwt.Factory, Auth: true},
 		"userpass":   {Factory: userpass.Factory, Auth: true},
 
-		mount.SecretsKey("ldap"): {Factory: ldapengine.Factory},
-		"openldap":               {Factory: ldapengine.Factory},
+		mount.SecretsKey("ldap"):       {Factory: ldapengine.Factory},
+		"openldap":                     {Factory: ldapengine.Factory},
+		mount.SecretsKey("kubernetes"): {Factory: kubeengine.Factory},
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/auth/ldap"
 	"github.com/strongroom/strongroom/auth/userpass"
 	"github.com/strongroom/strongroom/engine/database"
+	kubeengine "github.com/strongroom/strongroom/engine/kubernetes"
 	"github.com/strongroom/strongroom/engine/kv"
 	ldapengine "github.com/strongroom/strongroom/engine/ldap"
 	"github.com/strongroom/strongroom/engine/pki"
@@ -119,5 +120,6 @@ func Types() map[string]mount.Type {
 		"approle": {Factory: approle.Factory, Auth: true}, "cert": {Factory: cert.Factory, Auth: true}, "jwt": {Factory: jwt.Factory, Auth: true},
 		"kubernetes": {Factory: kubernetes.Factory, Auth: true}, "ldap": {Factory: ldap.Factory, Auth: true}, "oidc": {Factory: jwt.Factory, Auth: true},
 		"userpass": {Factory: userpass.Factory, Auth: true}, "github": {Factory: github.Factory, Auth: true},
+		mount.SecretsKey("kubernetes"): {Factory: kubeengine.Factory},
 	}
 }

@@ -1,0 +1,144 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// endpoint is a configuration with the pod's defaults filled in.
+type endpoint struct {
+	url, ca string
+	jwt     auth.Secret // "": the pod's token
+}
+
+// clusterID tells whether two configurations are for the same cluster. The address alone does not: most clusters give pods the same one.
+type clusterID struct {
+	Host string `json:"host"`
+	CA   string `json:"ca"` // SHA-256 of the CA certificates, in hex
+}
+
+// cluster is the client of an endpoint.
+type cluster struct {
+	*kube.Client
+	endpoint endpoint
+	id       clusterID
+}
+
+// host is the configured API server, or else the pod's.
+func (b *backend) host(c *config) (string, error) {
+	host := strings.TrimRight(c.Host, "/")
+	if host == "" {
+		host = b.pod.Host()
+	}
+	if host == "" {
+		return "", engine.Invalidf("kubernetes_host is missing, and this server is not in a pod: write the config with the URL of the API server")
+	}
+	return host, nil
+}
+
+// isOwnCluster reports whether host is the pod's API server, by its address or by the name of its Service.
+func (b *backend) isOwnCluster(host string) bool {
+	const service = "https://kubernetes.default"
+	own := strings.TrimSuffix(b.pod.Host(), ":443")
+	return own != "" && slices.Contains([]string{own, service, service + ".svc", service + ".svc.cluster.local"}, strings.TrimSuffix(host, ":443"))
+}
+
+// resolve fills in the pod's token and CA, for the pod's own cluster only. It then uses the address that the kubelet gave the pod, so
+// neither the config nor DNS decides where that token goes.
+func (b *backend) resolve(c *config) (endpoint, error) {
+	host, err := b.host(c)
+	if err != nil {
+		return endpoint{}, err
+	}
+	e := endpoint{url: host, ca: c.CACert, jwt: c.JWT}
+	if c.DisableLocal || !b.isOwnCluster(host) {
+		if c.JWT == "" {
+			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. The pod's own token is used only for the pod's own cluster, and only without disable_local_ca_jwt", host)
+		}
+		return e, nil
+	}
+	e.url = b.pod.Host()
+	if e.ca == "" {
+		ca, err := os.ReadFile(b.pod.CAFile)
+		if err != nil {
+			return e, engine.Invalidf("cannot read the pod's CA (%v): write the config with kubernetes_ca_cert", err)
+		}
+		e.ca = string(ca)
+	}
+	return e, nil
+}
+
+// configuredCluster returns the client for the mount's configuration. It sends nothing.
+func (b *backend) configuredCluster(ctx context.Context, v storage.View) (*cluster, error) {
+	var c config
+	if found, err := storage.GetJSON(ctx, v, configKey, &c); err != nil || !found {
+		return nil, cmp.Or(err, engine.Invalidf("the engine is not configured: write its config first"))
+	}
+	e, err := b.resolve(&c)
+	if err != nil {
+		return nil, err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.cluster != nil {
+		if b.cluster.endpoint == e {
+			return b.cluster, nil
+		}
+		b.cluster.Close()
+	}
+	token := func() (string, error) { return string(e.jwt), nil }
+	if e.jwt == "" {
+		token = kube.TokenFile(b.pod.TokenFile)
+	}
+	client := kube.New(kube.Config{URL: e.url, Token: token, CA: func() ([]byte, error) { return []byte(e.ca), nil }})
+	b.cluster = &cluster{client, e, e.clusterID()}
+	return b.cluster, nil
+}
+
+func (e endpoint) clusterID() clusterID {
+	sum := sha256.New()
+	certs, _ := usertext.Certificates(e.ca, usertext.Servers) // the client reports an unusable CA
+	for _, cert := range certs {
+		sum.Write(cert.Raw)
+	}
+	return clusterID{e.url, hex.EncodeToString(sum.Sum(nil))}
+}
+
+// explain turns an error of package kube into one that says what to correct.
+func (c *cluster) explain(err error) error {
+	var text string
+	status, _ := errors.AsType[*kube.StatusError](err)
+	_, file := errors.AsType[*fs.PathError](err)
+	switch {
+	case status != nil && status.Status == http.StatusUnauthorized:
+		text = c.URL() + " does not accept the engine's token, which may have expired or belong to another cluster: write the config with a valid service_account_jwt"
+	case status != nil && status.Status == http.StatusForbidden:
+		text = fmt.Sprintf("%s does not let the engine %s: check its RBAC. Kubernetes says: %s", c.URL(), status.What, cmp.Or(status.Message, "forbidden"))
+	case status != nil && status.Message != "":
+		text = fmt.Sprintf("%s failed to %s (status %d): %s", c.URL(), status.What, status.Status, status.Message)
+	case status != nil:
+		text = fmt.Sprintf("%s responded with status %d to the request to %s: check that kubernetes_host is a healthy API server", c.URL(), status.Status, status.What)
+	case errors.Is(err, kube.ErrNotKube):
+		text = c.URL() + " did not respond like a Kubernetes API server: check kubernetes_host"
+	case file:
+		text = fmt.Sprintf("%v: mount the pod's token, or write the config with service_account_jwt", err)
+	default:
+		text = kube.Unreachable(c.URL(), err)
+	}
+	return &engine.Error{Kind: engine.Upstream, Text: text, Err: err}
+}

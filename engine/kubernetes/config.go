@@ -1,0 +1,75 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const configKey = "config"
+
+// config is the stored configuration.
+type config struct {
+	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. In a pod, the default is the pod's own cluster."`
+	CACert       string      `json:"kubernetes_ca_cert" help:"PEM CA of the API server. The default is the pod's ca.crt for its own cluster, and the system's CAs for others."`
+	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token with which the engine manages service accounts. For the pod's own cluster, the default is the pod's token."`
+	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the pod's own ca.crt and token."`
+}
+
+// engineConfig names the configuration's response in the OpenAPI document.
+type engineConfig config
+
+func readConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	var c config
+	if found, err := storage.GetJSON(ctx, req.Storage, configKey, &c); err != nil || !found {
+		return nil, cmp.Or(err, engine.ErrNotFound)
+	}
+	return &engine.Response{Data: param.Show(&c)}, nil
+}
+
+// writeConfig changes the parameters that are given and keeps the others, as Vault does.
+func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	var c config
+	if _, err := storage.GetJSON(ctx, req.Storage, configKey, &c); err != nil {
+		return nil, err
+	}
+	oldHost := strings.TrimRight(c.Host, "/")
+	if err := param.Update(req.Data, &c); err != nil {
+		return nil, err
+	}
+	host, err := b.host(&c)
+	if err != nil {
+		return nil, err
+	}
+	if err := kube.CheckSettings(host, c.CACert, string(c.JWT), "service_account_jwt"); err != nil {
+		return nil, engine.Invalidf("%v", err)
+	}
+	// Otherwise whoever may write the config could have the stored token sent to a host of their own.
+	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
+		return nil, engine.Invalidf(`the stored service_account_jwt is not sent to a new kubernetes_host: give the token again, or service_account_jwt="" to remove it`)
+	}
+	var warnings []string
+	if strings.HasPrefix(host, "http://") {
+		warnings = append(warnings, "kubernetes_host is not https: tokens cross the network in the clear.")
+	}
+	return auth.Warn(warnings), storage.PutJSON(req.Storage, configKey, &c)
+}
+
+func deleteConfig(_ context.Context, req *engine.Request) (*engine.Response, error) {
+	req.Storage.Delete(configKey)
+	return nil, nil
+}
+
+// check looks at the environment only, as in Vault.
+func (b *backend) check(context.Context, *engine.Request) (*engine.Response, error) {
+	if b.pod.Host() == "" {
+		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: give kubernetes_host in the config")
+	}
+	return nil, nil
+}

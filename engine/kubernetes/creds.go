@@ -1,0 +1,135 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"k8s.io/apimachinery/pkg/api/validate/content"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/kube"
+)
+
+// credsRequest has the parameters of a request for a token.
+type credsRequest struct {
+	Namespace   string   `json:"kubernetes_namespace" help:"Namespace of the service account. Optional if the role allows exactly one."`
+	ClusterWide bool     `json:"cluster_role_binding" help:"Bind the ClusterRole in every namespace, with a ClusterRoleBinding."`
+	TTL         int64    `json:"ttl" param:",seconds" help:"Lifetime of the token. 0 uses the role's default."`
+	Audiences   []string `json:"audiences" help:"Audiences of the token. The default is the role's."`
+}
+
+// Credentials is the response with a token.
+type Credentials struct {
+	Name      string `json:"service_account_name"`
+	Namespace string `json:"service_account_namespace"`
+	Token     string `json:"service_account_token"`
+}
+
+// creds plans a lease. Nothing is sent to Kubernetes before that lease is durable.
+func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	name := req.Data.String("name")
+	r, err := b.roles.Load(ctx, req, name)
+	if err != nil || r == nil {
+		return nil, cmp.Or(err, engine.Invalidf("role %q does not exist", name))
+	}
+	in, err := param.Decode[credsRequest](req.Data)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.admit(in); err != nil {
+		return nil, err
+	}
+	lease, warnings, err := r.newLease(in, req.Mount)
+	if err != nil {
+		return nil, err
+	}
+	c, err := b.configuredCluster(ctx, req.Storage)
+	if err != nil {
+		return nil, err
+	}
+	is := &issuance{cluster: c, role: r, request: in, lease: lease, creds: &Credentials{Name: r.ServiceAccount, Namespace: in.Namespace}}
+	if r.ServiceAccount == "" {
+		if is.creds.Name, err = r.generateName(req.Caller.DisplayName, name); err != nil {
+			return nil, err
+		}
+		is.record = leaseRecord{
+			Objects: r.objects(in, is.creds.Name), Cluster: c.id, Mark: uuid.NewString(), Creator: b.id, Deadline: b.now().Add(b.timeout).Unix() + 1,
+		}
+	}
+	if lease.Revoke, err = json.Marshal(is.record); err != nil {
+		return nil, err
+	}
+	lease.Act = func(ctx context.Context) error { return b.issue(ctx, is) }
+	return &engine.Response{Data: is.creds, Warnings: warnings, Lease: lease}, nil
+}
+
+// admit fills in the role's defaults, and refuses what the role does not allow. The selector needs Kubernetes, and is checked later.
+func (r *role) admit(in *credsRequest) error {
+	if in.Namespace == "" && len(r.Namespaces) == 1 && r.Selector == "" && !r.lists("*") {
+		in.Namespace = r.Namespaces[0]
+	}
+	if len(in.Audiences) == 0 {
+		in.Audiences = r.Audiences
+	}
+	switch {
+	case in.Namespace == "":
+		return engine.Invalidf("kubernetes_namespace is required, because the role allows more than one namespace")
+	case len(content.IsDNS1123Label(in.Namespace)) > 0:
+		return engine.Invalidf("kubernetes_namespace %.100q is not a valid name of a namespace", in.Namespace)
+	case !r.lists(in.Namespace) && r.Selector == "":
+		return errNamespace(in.Namespace)
+	case in.ClusterWide && r.RoleType != kube.ClusterRole:
+		return engine.Invalidf("cluster_role_binding needs a role with kubernetes_role_type=ClusterRole")
+	case in.ClusterWide && r.restrictsClusterBinding():
+		return engine.Invalidf("cluster_role_binding grants rights in every namespace, but the role allows only some: leave it out, or write the role with allow_cluster_role_binding=true")
+	}
+	return nil
+}
+
+// restrictsClusterBinding reports whether a ClusterRoleBinding would exceed the role's namespaces without the role's consent.
+func (r *role) restrictsClusterBinding() bool {
+	return r.RoleType == kube.ClusterRole && r.ServiceAccount == "" && !r.lists("*") && !r.AllowCluster
+}
+
+func errNamespace(name string) error {
+	return engine.Invalidf("the role does not allow the namespace %q: see its allowed_kubernetes_namespaces and allowed_kubernetes_namespace_selector", name)
+}
+
+// newLease returns a lease with the requested lifetime, within the limits of the role and the mount.
+func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, warnings []string, err error) {
+	limit := m.MaxTTL
+	if r.MaxTTL > 0 {
+		limit = min(limit, time.Duration(r.MaxTTL)*time.Second)
+	}
+	ttl := cmp.Or(time.Duration(cmp.Or(in.TTL, r.DefaultTTL))*time.Second, min(m.DefaultTTL, limit))
+	if ttl > limit {
+		warnings = append(warnings, fmt.Sprintf("the TTL is capped at %s instead of %s, because of the maximum TTL of the role or mount", limit, ttl))
+		ttl = limit
+	}
+	if r.ServiceAccount != "" && ttl < kube.MinTokenTTL {
+		return nil, nil, engine.Invalidf("a TTL of %s is too short: Kubernetes issues tokens for at least 10 minutes, and a token of an existing service account cannot be revoked", ttl)
+	}
+	return &engine.Lease{TTL: ttl, MaxTTL: limit, Completes: true}, warnings, nil
+}
+
+// objects lists what a lease creates, in order. The binding is last, so it never grants rights to an account of the same name that
+// somebody else has created.
+func (r *role) objects(in *credsRequest, name string) []kube.Ref {
+	var refs []kube.Ref
+	if r.Rules != "" {
+		refs = append(refs, kube.NewRef(r.RoleType, in.Namespace, name))
+	}
+	return append(refs, kube.NewRef(kube.ServiceAccount, in.Namespace, name), kube.NewRef(bindingKind(in.ClusterWide), in.Namespace, name))
+}
+
+func bindingKind(clusterWide bool) string {
+	if clusterWide {
+		return kube.ClusterRoleBinding
+	}
+	return kube.RoleBinding
+}

@@ -1,0 +1,89 @@
+package kubernetes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	// importedKey holds the clusterID of the imported config. Vault's leases do not name their cluster.
+	importedKey = "imported-cluster"
+	// Vault puts this label on all objects that it creates.
+	vaultLabel      = "app.kubernetes.io/created-by"
+	vaultLabelValue = "vault-plugin-secrets-kubernetes"
+)
+
+// Import implements takeover.Importer. It sends nothing to Kubernetes.
+func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record { return r }); err != nil {
+		return err
+	}
+	if err := b.recordImportedCluster(ctx, into); err != nil {
+		return err
+	}
+	generates := false
+	if err := takeover.Each(ctx, from, "roles/", func(name string, r takeover.Record) error {
+		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
+		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the route refuses a malformed list
+		generates = generates || old.ServiceAccount == ""
+		if old.restrictsClusterBinding() {
+			r.Set("allow_cluster_role_binding", true)
+			into.Note("roles/"+name, "as in Vault, callers can get rights in every namespace with cluster_role_binding: write allow_cluster_role_binding=false unless they need that")
+		}
+		return into.Write(ctx, "roles/"+name, r.Drop("name"))
+	}); err != nil {
+		return err
+	}
+	if generates {
+		into.Note("config", "grant the engine's service account the verb get on the service accounts, roles and bindings that it creates: Vault did not need it")
+	}
+	return takeover.Each(ctx, from, "wal/", func(_ string, r takeover.Record) error {
+		r.Lift("data")
+		into.Lost("creds/", "Vault had not finished with the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
+		return nil
+	})
+}
+
+// recordImportedCluster stores which cluster the imported leases belong to, and reports a config that cannot reach it from here.
+func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
+	var unusable error
+	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
+		if version, err := req.Storage.Version(ctx, configKey); err != nil || version == 0 {
+			return err
+		}
+		c, err := b.configuredCluster(ctx, req.Storage)
+		if engine.KindOf(err) == engine.Invalid {
+			unusable = err
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return storage.PutJSON(req.Storage, importedKey, c.id)
+	})
+	if unusable != nil {
+		into.Alert("config", "tokens can be neither issued nor revoked yet: "+unusable.Error())
+	}
+	return err
+}
+
+// Lent implements takeover.Lender.
+func (*backend) Lent(internal takeover.Record) ([]byte, error) {
+	namespace, roleType := internal.Text("service_account_namespace"), internal.Text("created_role_type")
+	if namespace == "" || !internal.Blank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
+		return nil, errors.New("it does not say which objects of Kubernetes it is for")
+	}
+	objects := slices.DeleteFunc([]kube.Ref{
+		kube.NewRef(roleType, namespace, internal.Text("created_role")),
+		kube.NewRef(kube.ServiceAccount, namespace, internal.Text("created_service_account")),
+		kube.NewRef(bindingKind(!internal.Blank("cluster_role_binding")), namespace, internal.Text("created_role_binding")),
+	}, func(ref kube.Ref) bool { return ref.Name == "" })
+	return json.Marshal(leaseRecord{Objects: objects, Imported: true})
+}

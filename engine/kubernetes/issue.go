@@ -1,0 +1,154 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"time"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/kube"
+)
+
+// The labels of generated objects. They take precedence over extra_labels.
+const (
+	managedByLabel = "app.kubernetes.io/managed-by"
+	markLabel      = "strongroom/lease"
+)
+
+// issuance is the work in Kubernetes for one lease.
+type issuance struct {
+	cluster *cluster
+	role    *role
+	request *credsRequest
+	record  leaseRecord
+	lease   *engine.Lease
+	creds   *Credentials
+}
+
+// issue creates the lease's objects and its token. After an error the lease is revoked, which deletes what exists by then.
+func (b *backend) issue(ctx context.Context, is *issuance) error {
+	ctx, cancel := context.WithTimeout(ctx, b.timeout)
+	defer cancel()
+	if err := is.checkNamespace(ctx); err != nil {
+		return engine.NothingDone{Err: err}
+	}
+	if err := is.checkNamesFree(ctx); err != nil {
+		return engine.NothingDone{Err: err}
+	}
+	if err := b.createObjects(ctx, is); err != nil {
+		return err
+	}
+	// A shorter lease still holds: its revocation deletes the generated account, and that invalidates the token.
+	ttl := max(is.lease.TTL, kube.MinTokenTTL)
+	token, granted, err := is.cluster.CreateAccountToken(ctx, kube.Account{Namespace: is.creds.Namespace, Name: is.creds.Name}, ttl, is.request.Audiences)
+	if err != nil {
+		return is.cluster.explain(err)
+	}
+	is.creds.Token, is.lease.TTL = token, min(is.lease.TTL, granted)
+	return nil
+}
+
+// checkNamespace applies the role's selector to a namespace that the role does not list.
+func (is *issuance) checkNamespace(ctx context.Context) error {
+	namespace := is.request.Namespace
+	if is.role.lists(namespace) {
+		return nil
+	}
+	selector, err := kube.ParseSelector(is.role.Selector, namespacesParam)
+	if err != nil {
+		return errNamespace(namespace)
+	}
+	set, err := is.cluster.NamespaceLabels(ctx, "", namespace)
+	if err != nil && !errors.Is(err, kube.ErrNotFound) {
+		return is.cluster.explain(err)
+	}
+	if err != nil || !selector.Matches(labels.Set(set)) {
+		return errNamespace(namespace)
+	}
+	return nil
+}
+
+// checkNamesFree also proves that the engine may read the objects. Without that right it could create them, but never revoke them.
+func (is *issuance) checkNamesFree(ctx context.Context) error {
+	for _, ref := range is.record.Objects {
+		existing, err := is.cluster.Get(ctx, ref)
+		if err != nil {
+			return is.cluster.explain(err)
+		}
+		if existing != nil {
+			return engine.Invalidf("the %s already exists: use a name_template that generates unique names, such as with (random 8 | lowercase)", ref)
+		}
+	}
+	return nil
+}
+
+// createObjects creates the objects in order. The first owns the others where Kubernetes allows that, so its garbage collector
+// removes an object that arrives even after the lease is gone.
+func (b *backend) createObjects(ctx context.Context, is *issuance) error {
+	var owners []kube.Object
+	for i, ref := range is.record.Objects {
+		m, err := is.manifest(ref)
+		if err != nil {
+			return err
+		}
+		if first := is.record.Objects[0]; first.Namespace == "" || ref.Namespace != "" {
+			m.Metadata.Owners = owners
+		}
+		// The wall clock, unlike the context's timer, advances while a machine is suspended.
+		if b.now().Unix() >= is.record.Deadline {
+			return engine.Errorf(engine.Unavailable, "the request took too long to create the %s: try again", ref)
+		}
+		b.markInFlight(&is.record)
+		uid, err := is.cluster.Create(ctx, ref, m)
+		if err == nil || isRefusal(err) {
+			b.clearInFlight(&is.record)
+		}
+		if err != nil {
+			return is.cluster.explain(err)
+		}
+		if i == 0 {
+			owners = []kube.Object{{APIVersion: ref.APIVersion(), Kind: ref.Kind, Name: ref.Name, UID: uid}}
+		}
+	}
+	return nil
+}
+
+// isRefusal reports whether a request surely had no effect. After a timeout or a server error it may still have one.
+func isRefusal(err error) bool {
+	e, ok := errors.AsType[*kube.StatusError](err)
+	return ok && e.Reason != "" && e.Status < http.StatusInternalServerError
+}
+
+func (is *issuance) manifest(ref kube.Ref) (m kube.Manifest, err error) {
+	m.Metadata = kube.Metadata{Labels: map[string]string{}, Annotations: is.role.Annotations}
+	maps.Copy(m.Metadata.Labels, is.role.Labels)
+	m.Metadata.Labels[managedByLabel], m.Metadata.Labels[markLabel] = "strongroom", is.record.Mark
+	switch ref.Kind {
+	case kube.Role, kube.ClusterRole:
+		m.Rules, err = kube.ParseRules(is.role.Rules)
+	case kube.RoleBinding, kube.ClusterRoleBinding:
+		m.RoleRef = &kube.Ref{Kind: is.role.RoleType, Name: cmp.Or(is.role.RoleName, ref.Name)}
+		m.Subjects = []kube.Ref{kube.NewRef(kube.ServiceAccount, is.creds.Namespace, is.creds.Name)}
+	}
+	return m, err
+}
+
+// markInFlight notes that a create for l may still arrive. It also drops the notes that are too old to matter.
+func (b *backend) markInFlight(l *leaseRecord) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := b.now()
+	maps.DeleteFunc(b.inFlight, func(_ string, until time.Time) bool { return now.After(until) })
+	b.inFlight[l.Mark] = l.lastArrival()
+}
+
+func (b *backend) clearInFlight(l *leaseRecord) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.inFlight, l.Mark)
+}

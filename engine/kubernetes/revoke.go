@@ -1,0 +1,93 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// arrivalMargin is how long after a lease's deadline a create may still take effect: the API server's own timeout, and 30 s for clock skew.
+const arrivalMargin = kube.Timeout + 30*time.Second
+
+// leaseRecord is what a lease stores for its revocation (engine.Lease.Revoke). It is empty for an existing service account.
+type leaseRecord struct {
+	Objects  []kube.Ref `json:"objects,omitempty"` // in the order of their creation
+	Cluster  clusterID  `json:"cluster,omitzero"`
+	Mark     string     `json:"mark,omitempty"`     // the value of markLabel on the objects
+	Creator  string     `json:"creator,omitempty"`  // the backend that creates them
+	Deadline int64      `json:"deadline,omitempty"` // Unix time from which it sends no create
+	Imported bool       `json:"imported,omitempty"` // Vault created the objects
+}
+
+func (l *leaseRecord) lastArrival() time.Time { return time.Unix(l.Deadline, 0).Add(arrivalMargin) }
+
+// owns reports whether an object with one of the lease's names was created for this lease.
+func (l *leaseRecord) owns(m *kube.Metadata) bool {
+	if l.Imported {
+		return m.Labels[vaultLabel] == vaultLabelValue && m.Labels[markLabel] == ""
+	}
+	return l.Mark != "" && m.Labels[markLabel] == l.Mark
+}
+
+// Revoke implements engine.Revoker. It deletes every object itself, and does not rely on the garbage collector.
+func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte) error {
+	var l leaseRecord
+	if err := json.Unmarshal(revoke, &l); err != nil {
+		return fmt.Errorf("kubernetes: decode the lease: %w", err)
+	}
+	if len(l.Objects) == 0 {
+		return nil
+	}
+	if l.Imported {
+		if _, err := storage.GetJSON(ctx, req.Storage, importedKey, &l.Cluster); err != nil {
+			return err
+		}
+	}
+	c, err := b.configuredCluster(ctx, req.Storage)
+	if err != nil {
+		return err
+	}
+	pending := b.mayStillCreate(&l) // before the reads: a create could arrive between a read and a later check
+	ctx, cancel := context.WithTimeout(ctx, b.timeout)
+	defer cancel()
+	deleted, err := c.deleteOwned(ctx, &l)
+	switch {
+	case err != nil:
+		return c.explain(err)
+	case len(deleted) == 0 && c.id != l.Cluster:
+		return engine.Errorf(engine.Upstream, "the lease's objects were not found, but kubernetes_host or the CA has changed: restore the config for %s, or delete the %s and its binding and role there, and revoke with -force",
+			cmp.Or(l.Cluster.Host, "Vault's cluster"), l.Objects[max(len(l.Objects)-2, 0)])
+	case pending && !slices.Contains(deleted, l.Objects[len(l.Objects)-1]): // the last object proves that all creates have arrived
+		return engine.Errorf(engine.Unavailable, "a request that creates an object of this lease may still be in flight: the revocation is retried, and completes within about three minutes")
+	}
+	return nil
+}
+
+// deleteOwned deletes the lease's objects, the binding first. It continues after an error, because deleting any of them takes the rights away.
+func (c *cluster) deleteOwned(ctx context.Context, l *leaseRecord) (deleted []kube.Ref, first error) {
+	for _, ref := range slices.Backward(l.Objects) {
+		m, err := c.Get(ctx, ref)
+		if err == nil && m != nil && l.owns(m) {
+			err = c.Delete(ctx, ref, m.UID)
+			deleted = append(deleted, ref)
+		}
+		first = cmp.Or(first, err)
+	}
+	return deleted, first
+}
+
+// mayStillCreate reports whether an object of l may yet appear. This backend knows its own requests. Another node may have been paused,
+// or have died with a request in flight.
+func (b *backend) mayStillCreate(l *leaseRecord) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	_, inFlight := b.inFlight[l.Mark]
+	return (inFlight || l.Creator != b.id) && b.now().Before(l.lastArrival())
+}

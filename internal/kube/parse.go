@@ -1,0 +1,85 @@
+package kube
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+// decodeStrict reads one JSON or YAML object of at most limit bytes. It refuses unknown fields, because a misspelled restriction would widen
+// access. Scalars keep their spelling: "1.10" and "no" are strings, not a number and a boolean. fields describes out in the error.
+func decodeStrict(text string, limit int, out any, fields string) error {
+	if len(text) > limit {
+		return fmt.Errorf("it is over %d bytes", limit)
+	}
+	if json.Valid([]byte(text)) { // some encoders escape slashes, which the YAML parser refuses; no label or resource has a backslash
+		text = strings.ReplaceAll(text, `\/`, "/")
+	}
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	decoder.KnownFields(true)
+	if decoder.Decode(out) != nil || !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF) {
+		return errors.New("it must be one JSON or YAML object, with " + fields)
+	}
+	return nil
+}
+
+// ParseSelector reads a LabelSelector for namespaces. It refuses an empty one, and points to listParam, the role's list of namespaces.
+func ParseSelector(text, listParam string) (labels.Selector, error) {
+	var in struct {
+		Labels      map[string]string                  `yaml:"matchLabels"`
+		Expressions []*metav1.LabelSelectorRequirement `yaml:"matchExpressions"`
+	}
+	if err := decodeStrict(text, 16<<10, &in, "no fields but matchLabels and matchExpressions"); err != nil {
+		return nil, err
+	}
+	if len(in.Labels)+len(in.Expressions) == 0 {
+		return nil, fmt.Errorf(`it has no condition (to allow every namespace, set %s="*")`, listParam)
+	}
+	selector := metav1.LabelSelector{MatchLabels: in.Labels}
+	for _, e := range in.Expressions {
+		if e == nil {
+			return nil, errors.New("matchExpressions has an empty item")
+		}
+		selector.MatchExpressions = append(selector.MatchExpressions, *e)
+	}
+	return metav1.LabelSelectorAsSelector(&selector)
+}
+
+// Rule is a PolicyRule of RBAC.
+type Rule struct {
+	APIGroups []string `json:"apiGroups,omitempty" yaml:"apiGroups"`
+	Resources []string `json:"resources,omitempty" yaml:"resources"`
+	// ResourceNames are pointers because the parser would skip a null string, and an empty list allows every name.
+	ResourceNames   []*string `json:"resourceNames,omitempty" yaml:"resourceNames"`
+	NonResourceURLs []string  `json:"nonResourceURLs,omitempty" yaml:"nonResourceURLs"`
+	Verbs           []string  `json:"verbs" yaml:"verbs"`
+}
+
+// ParseRules reads an object with a list of rules. It may be the whole manifest of a Role, of which only the rules are used.
+func ParseRules(text string) ([]*Rule, error) {
+	var in struct {
+		Rules      []*Rule   `yaml:"rules"`
+		APIVersion string    `yaml:"apiVersion"`
+		Kind       string    `yaml:"kind"`
+		Metadata   yaml.Node `yaml:"metadata"`
+	}
+	if err := decodeStrict(text, 256<<10, &in, "a list of rules that have no fields but apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
+		return nil, err
+	}
+	for i, r := range in.Rules {
+		if r == nil || len(r.Verbs) == 0 {
+			return nil, fmt.Errorf("rule %d has no verbs", i+1)
+		}
+		if slices.Contains(r.ResourceNames, nil) {
+			return nil, fmt.Errorf("rule %d has an empty item in resourceNames", i+1)
+		}
+	}
+	return in.Rules, nil
+}

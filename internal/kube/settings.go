@@ -1,0 +1,54 @@
+package kube
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// CheckSettings validates a mount's kubernetes_host, kubernetes_ca_cert and token. tokenParam names the token in errors.
+func CheckSettings(host, ca, token, tokenParam string) error {
+	u, err := url.Parse(host)
+	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
+		return errors.New(`kubernetes_host must be the URL of the API server, such as "https://kubernetes.default.svc" or "https://10.0.0.1:6443"`)
+	}
+	if u.User != nil {
+		return fmt.Errorf("kubernetes_host must not hold a user or password; the API server is asked with %s", tokenParam)
+	}
+	if ca != "" {
+		if _, err := usertext.Certificates(ca, usertext.Servers); err != nil {
+			return fmt.Errorf("kubernetes_ca_cert: %w; give the whole PEM file, such as kubernetes_ca_cert=@ca.crt", err)
+		}
+	}
+	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return fmt.Errorf("%s holds spaces or control characters; give the token alone, on one line", tokenParam)
+	}
+	return nil
+}
+
+// Unreachable says which setting of a mount to check after a request to host got no response.
+func Unreachable(host string, err error) string {
+	if ue, ok := errors.AsType[*url.Error](err); ok {
+		err = ue.Err
+	}
+	hint := "check kubernetes_host, and that the network lets this server reach it"
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
+	_, name := errors.AsType[x509.HostnameError](err)
+	if unknown || invalid || name {
+		hint = "check kubernetes_ca_cert, and that kubernetes_host is a name in the API server's certificate"
+	}
+	if unknown {
+		hint += ". After a restore on a new Kubernetes cluster, write the config again"
+	}
+	cause := err.Error()
+	if errors.Is(err, context.DeadlineExceeded) {
+		cause = "no answer in time"
+	}
+	return fmt.Sprintf("the Kubernetes API server at %s cannot be asked: %s; %s", host, cause, hint)
+}
