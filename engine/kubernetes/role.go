@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	rolePrefix      = "roles/"
+	rolePrefix      = "role/"
 	namespacesParam = "allowed_kubernetes_namespaces"
 	// defaultTemplate generates names of the same form as Vault's.
 	defaultTemplate = `{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (unix_time) (random 24) | truncate 62 | lowercase }}`

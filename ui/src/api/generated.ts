@@ -541,6 +541,37 @@ export interface components {
         Keys: {
             keys: string[];
         };
+        KubernetesCredentials: {
+            service_account_name: string;
+            service_account_namespace: string;
+            service_account_token: string;
+        };
+        KubernetesEngineConfig: {
+            disable_local_ca_jwt: boolean;
+            kubernetes_ca_cert: string;
+            kubernetes_host: string;
+        };
+        KubernetesEngineRole: {
+            allow_cluster_role_binding?: boolean;
+            allowed_kubernetes_namespace_selector: string;
+            allowed_kubernetes_namespaces: string[];
+            extra_annotations: {
+                [key: string]: string;
+            };
+            extra_labels: {
+                [key: string]: string;
+            };
+            generated_role_rules: string;
+            kubernetes_role_name: string;
+            /** @enum {string} */
+            kubernetes_role_type: "Role" | "ClusterRole";
+            name: string;
+            name_template: string;
+            service_account_name: string;
+            token_default_audiences: string[];
+            token_default_ttl: number;
+            token_max_ttl: number;
+        };
         KvAttributedVersion: {
             created_by: components["schemas"]["KvAuthor"] | null;
             created_time: string;
@@ -1595,6 +1626,15 @@ export interface components {
             };
             "identity/persona/id/{id}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysEntityAlias"];
+            };
+            "kubernetes/config": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["KubernetesEngineConfig"];
+            };
+            "kubernetes/roles": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Keys"];
+            };
+            "kubernetes/roles/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["KubernetesEngineRole"];
             };
             "kv-v2/config": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["KvSettings"];
@@ -4867,6 +4907,49 @@ export interface components {
                     name?: string;
                 };
             };
+            "kubernetes/config": {
+                answers: null;
+                takes: {
+                    disable_local_ca_jwt?: boolean;
+                    kubernetes_ca_cert?: string;
+                    kubernetes_host?: string;
+                    service_account_jwt?: string;
+                };
+            };
+            "kubernetes/creds/{name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["KubernetesCredentials"];
+                };
+                takes: {
+                    audiences?: string[];
+                    cluster_role_binding?: boolean;
+                    kubernetes_namespace?: string;
+                    ttl?: string;
+                };
+            };
+            "kubernetes/roles/{name}": {
+                answers: null;
+                takes: {
+                    allow_cluster_role_binding?: boolean;
+                    allowed_kubernetes_namespace_selector?: string;
+                    allowed_kubernetes_namespaces?: string[];
+                    extra_annotations?: {
+                        [key: string]: unknown;
+                    };
+                    extra_labels?: {
+                        [key: string]: unknown;
+                    };
+                    generated_role_rules?: string;
+                    kubernetes_role_name?: string;
+                    /** @enum {string} */
+                    kubernetes_role_type?: "Role" | "ClusterRole";
+                    name_template?: string;
+                    service_account_name?: string;
+                    token_default_audiences?: string[];
+                    token_default_ttl?: string;
+                    token_max_ttl?: string;
+                };
+            };
             "kv-v2/config": {
                 answers: null;
                 takes: {
@@ -7427,6 +7510,9 @@ export type DatabaseStaticRole = components['schemas']['DatabaseStaticRole'];
 export type Envelope = components['schemas']['Envelope'];
 export type InspectFlight = components['schemas']['InspectFlight'];
 export type Keys = components['schemas']['Keys'];
+export type KubernetesCredentials = components['schemas']['KubernetesCredentials'];
+export type KubernetesEngineConfig = components['schemas']['KubernetesEngineConfig'];
+export type KubernetesEngineRole = components['schemas']['KubernetesEngineRole'];
 export type KvAttributedVersion = components['schemas']['KvAttributedVersion'];
 export type KvAuthor = components['schemas']['KvAuthor'];
 export type KvMetadata = components['schemas']['KvMetadata'];
