@@ -474,7 +474,7 @@ func TestSnapshotsOnEveryRoute(t *testing.T) {
 	r := startRecovering(t)
 	served := regexp.MustCompile(`^((kv|cubbyhole)/\{path\}|secret/(config|(data/|metadata/|subkeys/)?\{path\})|` +
 		`(sys/polic(y|ies/acl)|auth/(approle|kubernetes|jwt|oidc)/role|auth/cert/certs|auth/(userpass|ldap)/users|auth/ldap/groups|auth/github/map/(teams|users)|identity/oidc/role|` +
-		`(auth/token|pki|ssh|database)/roles|database/static-roles)(/\{\w+\})?)$`)
+		`(auth/token|pki|ssh|database|kubernetes)/roles|database/static-roles)(/\{\w+\})?)$`)
 	reached := 0
 	for _, o := range r.operations() {
 		query := "?read_snapshot_id=unknown"

@@ -32,6 +32,7 @@ type fullServer struct {
 
 func startFullServer(t *testing.T) *fullServer {
 	t.Helper()
+	t.Setenv("KUBERNETES_SERVICE_HOST", "") // the routes must not find the cluster that the tests may run in
 	logger := hclog.NewNullLogger()
 	n := node.New(node.Config{NodeID: "full", StorageType: "inmem", Logger: logger,
 		Session: active.Config{Types: builtin(), Limits: mount.Limits{Default: time.Hour, Max: 24 * time.Hour}}})

@@ -34,6 +34,7 @@ var contents = map[string]content{
 	"auth/userpass":   {objects: []string{"users/"}},
 	"database":        {objects: []string{"config/", "roles/"}, lost: map[string]string{"static-roles": "a new server would change the password at once: create the role after the switch"}},
 	"generic":         {},
+	"kubernetes":      {objects: []string{"config", "roles/"}, secret: map[string]string{"kubernetes_host": "service_account_jwt cannot be read: if the old server has one, write it to the new server"}},
 	"kv":              {},
 	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, lost: map[string]string{
 		"keys":                    "private keys cannot be read: import a snapshot, or create a new issuer",

@@ -244,7 +244,7 @@ func TestMountTypes(t *testing.T) {
 		for _, m := range report.Mounts {
 			got = append(got, m.Path+"="+m.Type)
 		}
-		want := "auth/approle/=approle auth/site/=userpass auth/sso/=oidc auth/strict/=userpass auth/userpass/=userpass generic/=kv kv/=kv ldap/=ldap plugged-ldap/=ldap plugged/=kv two/=kv"
+		want := "auth/approle/=approle auth/site/=userpass auth/sso/=oidc auth/strict/=userpass auth/userpass/=userpass generic/=kv k8s/=kubernetes kv/=kv ldap/=ldap plugged-ldap/=ldap plugged/=kv two/=kv"
 		if strings.Join(got, " ") != want {
 			t.Errorf("the mounts are %q", got)
 		}

@@ -476,6 +476,8 @@ export interface components {
             tls?: boolean;
             tls_ca?: string;
             tls_certificate?: string;
+            tls_server_name?: string;
+            tls_skip_verify?: boolean;
             username?: string;
             username_template?: string;
         };
@@ -4353,6 +4355,9 @@ export interface components {
                     tls?: boolean;
                     tls_ca?: string;
                     tls_certificate?: string;
+                    tls_certificate_key?: string;
+                    tls_server_name?: string;
+                    tls_skip_verify?: boolean;
                     username?: string;
                     username_template?: string;
                     verify_connection?: boolean;
