@@ -110,7 +110,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	defer cancel()
 	set, sure, err := b.trySetRoot(acting, c)
 	if !sure && err != nil {
-		b.servers.close(name) // an open connection would hide that the old password no longer logs in
+		b.servers.close(name)                                 // an open connection would hide that the old password no longer logs in
 		if lerr := postpone(ctx, committer, c); lerr != nil { // it stands in the queue as it is
 			b.logger.Warn("when to go on with the change of a connection's password could not be noted", "connection", name, "error", lerr)
 		}
