@@ -26,7 +26,7 @@ func playCommands(t *testing.T, s *scenario, client, binary string) []result {
 	if err := os.Symlink(client, filepath.Join(bin, "vault")); err != nil {
 		t.Fatal(err)
 	}
-	env := append(environment(server.home), "VAULT_ADDR="+server.address, "VAULT_TOKEN=root", "MOCK="+server.mock, "FREE="+freeAddress(t))
+	env := append(environment(server.home), "VAULT_ADDR="+server.address, "VAULT_TOKEN=root", "MOCK="+server.mock, "GITHUB="+server.github, "FREE="+freeAddress(t))
 	vars, start := server.variables(), time.Now()
 	var results []result
 	for _, step := range s.compared() {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/githubtest"
 )
 
 // A server is a development server on loopback, whose root token is "root".
@@ -19,6 +20,7 @@ type server struct {
 	address string
 	home    string // an empty directory for the scenario's files
 	mock    string // host:port of a socket that closes every connection
+	github  string // the base_url of a stand-in for GitHub
 	stop    func()
 }
 
@@ -41,7 +43,7 @@ func startServer(t *testing.T, binary string, useTLS bool) *server {
 		cmd.Dir, cmd.Env = dir, environment(dir)
 		process = must(supervisor.Start(cmd, filepath.Join(dir, "log")))(t)
 		if s.waitUntilReady(t, process) {
-			s.mock, s.stop = startMock(t), process.Kill
+			s.mock, s.github, s.stop = startMock(t), githubtest.New(t).URL, process.Kill
 			return s
 		}
 		process.Kill()
@@ -94,8 +96,8 @@ func startMock(t *testing.T) string {
 func (s *server) variables() *variables {
 	_, host, _ := strings.Cut(s.address, "://")
 	return &variables{
-		values: map[string]string{"ADDR": s.address, "HOST": host, "MOCK": s.mock, "TMP": s.home},
-		places: [][2]string{{host, "$HOST"}, {s.mock, "$MOCK"}, {s.home, "$TMP"}},
+		values: map[string]string{"ADDR": s.address, "HOST": host, "MOCK": s.mock, "GITHUB": s.github, "TMP": s.home},
+		places: [][2]string{{s.github, "$GITHUB"}, {host, "$HOST"}, {s.mock, "$MOCK"}, {s.home, "$TMP"}},
 		names:  map[string]string{},
 	}
 }
