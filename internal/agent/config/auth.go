@@ -115,7 +115,7 @@ func (d *decoder) method(f settings.Field, m *Method) error {
 	*m = Method{Type: kind, Mount: "auth/" + kind, MinWait: time.Second, MaxWait: 5 * time.Minute}
 	way, check := d.way(m)
 	if way == nil {
-		return f.Errorf("the server has no method %q: it has kubernetes, approle, jwt, cert, ldap and userpass, and token_file uses a token that is there", kind)
+		return f.Errorf("auto-auth has no method %q: it has kubernetes, approle, jwt, cert, ldap and userpass, and token_file uses a token that is there", kind)
 	}
 	err = d.Decode(body, settings.Setters{
 		"config":      d.Nested(way),

@@ -214,7 +214,7 @@ func TestErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      "is empty (of a folder, *.hcl and *.json files are read)",
 		auth:                                    "nothing to do: add a sink to auto_auth, or a template or listener block",
-		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: the server has no method "aws"`,
+		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: auto-auth has no method "aws"`,
 		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing in its config block",
 		"auto_auth {\n" + method + method + "}": "a second method block: keep one",
 		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: "disk" is no type of a cache on disk: it is "kubernetes"`,

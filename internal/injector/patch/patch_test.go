@@ -351,7 +351,7 @@ func TestRefused(t *testing.T) {
 		`vault.hashicorp.com/agent-inject-containers: the pod has no container "web"`:                                     {"agent-inject-containers": "web"},
 		`vault.hashicorp.com/agent-copy-volume-mounts: the pod has no container "web"`:                                    {"agent-copy-volume-mounts": "web"},
 		`vault.hashicorp.com/agent-service-account-token-volume-name: the pod has no projected volume "data"`:             {"agent-service-account-token-volume-name": "data"},
-		`the agent cannot do what the annotations say: method: the server has no method "aws"`:                            {"auth-type": "aws"},
+		`the agent cannot do what the annotations say: method: auto-auth has no method "aws"`:                             {"auth-type": "aws"},
 		"the annotations say: unknown or unsupported field rol":                                                           {"auth-config-rol": "x"},
 		"a mode such as 0640 is needed here":                                                                              {"agent-inject-perms-db": "rw"},
 		"two templates write to /vault/secrets/db":                                                                        {"agent-inject-secret-DB": "y"},
