@@ -1,0 +1,52 @@
+package kubernetes_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/kubernetes"
+	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/test/vaultdata"
+)
+
+// The import runs at the time of the recording, when no lease is due, so the recorded host is never dialled.
+func TestImportFromVault(t *testing.T) {
+	recorded := vaultdata.Load(t, "kubernetes")
+	var roles []map[string]any
+	if err := json.Unmarshal([]byte(recorded.Value(t, "roles")), &roles); err != nil {
+		t.Fatal(err)
+	}
+	var leases [][]byte
+	recorded.Run(t, func(t *testing.T, s *activetest.Server) {
+		report := recorded.Import(t, s)
+		if notes := fmt.Sprint(report.Notes); !report.Whole() || !strings.Contains(notes, "roles/wide") || !strings.Contains(notes, "the verb get") {
+			t.Errorf("lost %v, notes %s", report.Lost, notes)
+		}
+		for _, want := range roles {
+			got := activetest.Data(t, s.Must(recorded.RootToken, engine.Read, fmt.Sprint("kubernetes/roles/", want["name"]), ""))
+			for name, value := range want {
+				if value != nil && !reflect.DeepEqual(got[name], value) {
+					t.Errorf("%s: %s is %v, want %v", want["name"], name, got[name], value)
+				}
+			}
+			if (got["allow_cluster_role_binding"] == true) != (want["name"] == "wide") {
+				t.Errorf("%v", got)
+			}
+		}
+		for key := range activetest.Keys(t, s.Store) {
+			var l lease.Lease
+			if e, err := s.Store.Get(t.Context(), key); err == nil && json.Unmarshal(e.Value, &l) == nil && l.Revoke != nil {
+				leases = append(leases, l.Revoke)
+			}
+		}
+	})
+	if len(leases) != 4 {
+		t.Fatalf("imported %q", leases)
+	}
+	kubernetes.RevokeImported(t, recorded.Value(t, "objects"), leases)
+}
