@@ -204,7 +204,7 @@ func (c *Client) ask(ctx context.Context, q question, out any) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated {
-		return c.statusError(q, resp)
+		return statusError(c.config.URL, q, resp)
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, q.limit)).Decode(out); err != nil {
 		if ctx.Err() != nil {
@@ -216,8 +216,8 @@ func (c *Client) ask(ctx context.Context, q question, out any) error {
 }
 
 // statusError describes the failure that resp reports. It drops a message that quotes the token.
-func (c *Client) statusError(q question, resp *http.Response) error {
-	e := &StatusError{URL: c.config.URL, What: q.what, Role: q.role, Status: resp.StatusCode}
+func statusError(host string, q question, resp *http.Response) error {
+	e := &StatusError{URL: host, What: q.what, Role: q.role, Status: resp.StatusCode}
 	var status struct{ Kind, Reason, Message string }
 	if json.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&status) == nil && status.Kind == "Status" {
 		e.Reason = status.Reason

@@ -82,7 +82,7 @@ func (c *Client) Create(ctx context.Context, ref Ref, m Manifest) (uid string, e
 	m.Metadata.Name = ref.Name
 	q := ref.request(http.MethodPost, "create")
 	q.body, q.once, q.query = m, true, url.Values{"timeout": {Timeout.String()}}
-	got, err := c.metadata(ctx, ref, q)
+	got, err := askMetadata(ctx, c, ref, q)
 	if err != nil {
 		return "", err
 	}
@@ -91,7 +91,7 @@ func (c *Client) Create(ctx context.Context, ref Ref, m Manifest) (uid string, e
 
 // Get returns the metadata of an object, or nil if the API server says that it does not exist.
 func (c *Client) Get(ctx context.Context, ref Ref) (*Metadata, error) {
-	got, err := c.metadata(ctx, ref, ref.request(http.MethodGet, "get"))
+	got, err := askMetadata(ctx, c, ref, ref.request(http.MethodGet, "get"))
 	if hasReason(err, "NotFound") {
 		return nil, nil
 	}
@@ -109,7 +109,7 @@ func (c *Client) Delete(ctx context.Context, ref Ref, uid string) error {
 	return nil
 }
 
-func (c *Client) metadata(ctx context.Context, ref Ref, q question) (*Metadata, error) {
+func askMetadata(ctx context.Context, c *Client, ref Ref, q question) (*Metadata, error) {
 	var out struct {
 		Kind     string
 		Metadata Metadata
