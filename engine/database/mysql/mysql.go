@@ -109,8 +109,11 @@ func (s *Server) Drop(ctx context.Context, statements []string, name string) (fo
 // remove is one pass of Drop.
 func (c *session) remove(ctx context.Context, statements []string) (found bool, err error) {
 	hosts, err := c.hosts(ctx)
-	if err != nil || len(hosts) == 0 {
+	if err != nil {
 		return false, err
+	}
+	if len(hosts) == 0 {
+		return false, c.cleanUp(ctx, statements)
 	}
 	// The statements may fail, or miss a host. Servers before MySQL 5.7 and MariaDB 10.4 refuse this one.
 	if err := c.run(ctx, []string{"ALTER USER " + accounts(hosts, "") + " ACCOUNT LOCK"}, nil); err != nil && errorNumber(err) == 0 {
@@ -135,6 +138,21 @@ func (c *session) remove(ctx context.Context, statements []string) (found bool, 
 		return true, err
 	}
 	return true, skipped
+}
+
+// cleanUp runs the revocation statements of a user that has no account. They may drop more than that: an account with a
+// derived name, or a schema that an interrupted attempt left. A refusal is expected, and does not keep the lease.
+func (c *session) cleanUp(ctx context.Context, statements []string) error {
+	if len(statements) == 0 {
+		return nil
+	}
+	err := c.run(ctx, statements, alreadyGone)
+	_, malformed := errors.AsType[*dbms.Failure](err)
+	if n := errorNumber(err); malformed || n != 0 && !interrupted(n) {
+		c.stateful = true // a transaction may be open
+		return nil
+	}
+	return err
 }
 
 // accounts lists the user's account on each host, with suffix after each. Backticks work under every sql_mode.

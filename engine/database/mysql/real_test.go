@@ -30,6 +30,7 @@ func TestRealServer(t *testing.T) {
 	t.Run("passwords stay text", d.passwordsStayText)
 	t.Run("connection password", d.connectionPassword)
 	t.Run("drop", d.drop)
+	t.Run("drop without an account", d.dropWithoutAccount)
 	t.Run("late create", d.lateCreate)
 	t.Run("doubt", d.doubt)
 	t.Run("errors hide the password", d.errorsHidePassword)
@@ -137,6 +138,23 @@ func (d db) drop(t *testing.T) {
 	if len(d.Hosts(t, "GONE"))+len(d.Hosts(t, "gone2")) != 2 {
 		t.Error("a user with a similar name was dropped")
 	}
+}
+
+// Revocation statements run even if no account has the name of the lease.
+func (d db) dropWithoutAccount(t *testing.T) {
+	srv := d.admin(t, "")
+	d.Query(t, "CREATE USER app_left; CREATE DATABASE `left`")
+	statements := []string{"DROP USER '{{name}}'; DROP USER 'app_{{name}}'; DROP DATABASE `{{name}}`"}
+	for range 2 { // the second time, the server refuses all three
+		if found, err := srv.Drop(t.Context(), statements, "left"); found || err != nil {
+			t.Fatalf("found %t, %v", found, err)
+		}
+		if left := append(d.Hosts(t, "app_left"), d.Query(t, "SHOW DATABASES LIKE 'left'")...); len(left) > 0 {
+			t.Errorf("%q remain", left)
+		}
+	}
+	_, err := srv.Drop(t.Context(), []string{"KILL CONNECTION_ID()"}, "left")
+	failure(t, err, "the database")
 }
 
 // A creation is held up between its two accounts. A Drop must not report success before the second is gone too.
