@@ -192,3 +192,12 @@ func TestMySQLParameters(t *testing.T) {
 		m.fails(engine.Update, "config/my", change, engine.Invalid, why)
 	}
 }
+
+// PostgreSQL has always ignored tls_skip_verify, and ignoring it weakens nothing.
+func TestPostgreSQLIgnoresSkipVerify(t *testing.T) {
+	resp, err := newMount(t).Do(engine.Update, "config/pg", object{"plugin_name": "postgresql-database-plugin", "connection_url": "postgresql://u:p@127.0.0.1:1/app",
+		"verify_connection": false, "tls_skip_verify": true})
+	if err != nil || !strings.Contains(fmt.Sprint(resp.Warnings), "tls_skip_verify is ignored") {
+		t.Errorf("got %v, %v", resp, err)
+	}
+}

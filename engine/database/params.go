@@ -122,7 +122,7 @@ func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) 
 		if slices.Contains(own, f.Name) || !isSet(d, f) {
 			continue
 		}
-		if strings.HasPrefix(f.Name, "tls") || f.Name == "ca_cert" || f.Name == "private_key" {
+		if strings.HasPrefix(f.Name, "tls") && f.Name != "tls_skip_verify" || f.Name == "ca_cert" || f.Name == "private_key" {
 			return nil, engine.Invalidf("%s does not take %s: its own parameters are %s", c.Plugin, f.Name, strings.Join(own, ", "))
 		}
 		warnings = append(warnings, fmt.Sprintf("%s is ignored, because %s does not take it", f.Name, c.Plugin))
