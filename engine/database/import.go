@@ -71,6 +71,9 @@ func importConnection(ctx context.Context, into takeover.Target, name string, r 
 		into.Alert(at, "this server cannot drop the users that the old one has created in this database: revoke their leases there before the switch")
 		return false, nil
 	}
+	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
+		into.Note(at, "its user needs GRANT SELECT (User, Host) ON mysql.user, which the old server did not: without it, no user is created or revoked")
+	}
 	if scheduled {
 		into.Alert(at, "imported without the scheduled rotation of its own password: write to rotate-root on your own schedule")
 	}
@@ -79,7 +82,7 @@ func importConnection(ctx context.Context, into takeover.Target, name string, r 
 		if err != nil {
 			return err
 		}
-		c.Verify = verify
+		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})
 }

@@ -15,7 +15,8 @@ import (
 
 // oldStatic is a static role as the old server stores it. Durations are nanoseconds.
 type oldStatic struct {
-	name string
+	name   string
+	plugin string // of its connection, if that was refused
 	takeover.Record
 
 	account struct {
@@ -51,6 +52,9 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 		case c != nil:
 			into.Alert(at, "imported with its password, which is not rotated until you write its connection again")
 		}
+		if c != nil {
+			old.plugin = c.Plugin
+		}
 		all = append(all, old)
 		return nil
 	}); err != nil {
@@ -79,7 +83,13 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 		Rotation []string `json:"rotation"`
 	}
 	_ = json.Unmarshal(old.Record["statements"], &statements) // null has none
-	s.Rotation = statements.Rotation
+	plugin := old.plugin
+	if c, err := loadConnection(ctx, req.Storage, s.Connection); err != nil {
+		return err
+	} else if c != nil {
+		plugin = c.Plugin
+	}
+	s.Rotation = importedRotation(plugin, statements.Rotation)
 	var config struct {
 		Policy string `json:"password_policy"`
 	}

@@ -28,6 +28,15 @@ func mysqlKind(template string) kind {
 	}
 }
 
+// importedRotation returns the rotation statements of an imported connection or static role of that plugin. Vault's
+// default for MySQL changes only the host %. Ours would overwrite the passwords of the user's other accounts too.
+func importedRotation(plugin string, statements []string) []string {
+	if len(statements) > 0 || paramsOf(plugin) != (mysqlParams{}) {
+		return statements
+	}
+	return []string{`ALTER USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'`}
+}
+
 // mysqlConfig is the stored form of the parameters that only MySQL has. tls_certificate_key is stored as the connection's Key.
 type mysqlConfig struct {
 	ServerName string `json:"tls_server_name,omitempty"`

@@ -2,6 +2,8 @@ package migrate_test
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
@@ -15,9 +17,12 @@ func TestMySQLOfVault(t *testing.T) {
 	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
 	user := old.Value(t, "user")
 	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT ALL ON *.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
+	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // Vault never changed these
+	const otherHosts = "SELECT authentication_string FROM mysql.user WHERE Host = '10.%' ORDER BY User"
+	before := db.Query(t, otherHosts)
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
-		if lost := old.Import(t, s).Lost; len(lost) > 0 {
-			t.Errorf("lost %v", lost)
+		if report := old.Import(t, s); len(report.Lost) > 0 || !strings.Contains(fmt.Sprint(report.Notes), "GRANT SELECT (User, Host)") {
+			t.Errorf("lost %v, notes %v", report.Lost, report.Notes)
 		}
 		read := func(path string) map[string]any { return activetest.Data(t, s.Must(s.Root, engine.Read, path, "")) }
 		details := read("database/config/tls")["connection_details"].(map[string]any)
@@ -35,6 +40,9 @@ func TestMySQLOfVault(t *testing.T) {
 		}
 		s.Must(s.Root, engine.Update, "database/rotate-root/my", "")
 		s.Must(s.Root, engine.Update, "database/rotate-role/app", "")
+		if after := db.Query(t, otherHosts); !slices.Equal(after, before) {
+			t.Errorf("the passwords on another host changed from %q to %q", before, after)
+		}
 		for name, creds := range map[string]map[string]any{"static": read("database/static-creds/app"), "dynamic": read("database/creds/reader")} {
 			if err := db.Login(fmt.Sprint(creds["username"]), fmt.Sprint(creds["password"])); err != nil || creds["password"] == old.Value(t, "static") {
 				t.Errorf("the %s user has no new password that logs in: %v", name, err)
