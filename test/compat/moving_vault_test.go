@@ -119,7 +119,7 @@ func TestMirrorWithholds(t *testing.T) {
 	if got := v.copied("auth/jwt/role/held"); fmt.Sprint(got["alias_metadata"]) != "map[team:a]" {
 		t.Errorf("the role is not copied with its alias_metadata: %v", got)
 	}
-	for _, at := range []string{"sys/mounts/ldap", "database/roles/mysql"} {
+	for _, at := range []string{"database/roles/mysql"} {
 		if v.copied(at) != nil || !strings.Contains(report.Losses(100), strings.TrimPrefix(at, "sys/mounts/")) {
 			t.Errorf("%s is copied, or not reported", at)
 		}

@@ -21,6 +21,12 @@ type content struct {
 
 var jwtContent = content{objects: []string{"config", "role/"}, secret: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read: write it to the new server"}}
 
+var ldapContent = content{objects: []string{"config"}, lost: map[string]string{
+	"static-role": "both servers would rotate the password: create the role after the switch",
+	"role":        "dynamic roles are not supported",
+	"library":     "libraries of service accounts are not supported",
+}}
+
 // contents are the types of mounts that the new server has. TestMirrorCoversVault compares them with Vault's paths.
 var contents = map[string]content{
 	"auth/approle":    {objects: []string{"role/"}},
@@ -36,6 +42,8 @@ var contents = map[string]content{
 	"generic":         {},
 	"kubernetes":      {objects: []string{"config", "roles/"}, secret: map[string]string{"kubernetes_host": "service_account_jwt cannot be read: if the old server has one, write it to the new server"}},
 	"kv":              {},
+	"ldap":            ldapContent,
+	"openldap":        ldapContent,
 	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, lost: map[string]string{
 		"keys":                    "private keys cannot be read: import a snapshot, or create a new issuer",
 		"issuers":                 "issuers are not copied without their keys: import a snapshot, or create a new issuer",
@@ -206,6 +214,10 @@ func (m *mount) single(ctx context.Context, name string) (bool, error) {
 		if !isZero(data[parameter]) {
 			m.lose(at, why)
 		}
+	}
+	if class := m.class(); class == "ldap" || class == "openldap" {
+		m.lose(at, "bindpass cannot be read, and the config is not valid without it: write the config to the new server, or import a snapshot")
+		return false, nil
 	}
 	switch name {
 	case "config/ca":
