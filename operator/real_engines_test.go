@@ -29,12 +29,14 @@ path "db/creds/app"       { capabilities = ["read"] }
 path "db/static-creds/app" { capabilities = ["read"] }
 path "maria/creds/app"    { capabilities = ["read"] }
 path "manual/static-creds/app" { capabilities = ["read"] }
+path "ldap/static-cred/team/ada" { capabilities = ["read"] }
 path "sys/leases/revoke"  { capabilities = ["update"] }`})
 	w.apply(t, resource("VaultConnection", namespace, "server", "{address: 'http://vault.vault:8200'}"))
 	w.apply(t, resource("VaultAuth", namespace, "auth", "{vaultConnectionRef: server, kubernetes: {role: "+namespace+"}}"))
 	t.Run("pki", func(t *testing.T) { t.Parallel(); testRealPKI(t, w, r.root, r.writer(t)) })
 	t.Run("database", func(t *testing.T) { t.Parallel(); testRealDatabase(t, w, r.writer(t)) })
 	t.Run("mariadb", func(t *testing.T) { t.Parallel(); testRealMariaDB(t, w, r.writer(t)) })
+	t.Run("ldap", func(t *testing.T) { t.Parallel(); testLDAPRotation(t, w, r) })
 	t.Run("manual rotation", func(t *testing.T) { t.Parallel(); testManualRotation(t, w, r) })
 }
 

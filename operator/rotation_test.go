@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/plugin"
+	"github.com/strongroom/strongroom/test/ldaptest"
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
@@ -95,4 +96,21 @@ func testManualRotation(t *testing.T, shared *world, r *realServer) {
 	defer proxy.allow(t)()
 	w.eventuallyHolds(t, namespace, name, works)
 	updates(v1beta1.UpdatesEvents)
+}
+
+// The Secret of a static LDAP role follows a manual rotation by its event.
+func testLDAPRotation(t *testing.T, w *world, r *realServer) {
+	const namespace, name = "engines", "ldap"
+	directory, dn := ldaptest.StaticRole(t, name, r.writer(t))
+	w.apply(t, resource("VaultDynamicSecret", namespace, name,
+		"{vaultAuthRef: auth, mount: ldap, path: static-cred/team/ada, allowStaticCreds: true, refreshAfter: 12h, destination: {name: ldap, create: true}}"))
+	for range 3 {
+		r.write(t, "ldap/rotate-role/team/ada", nil)
+		w.eventuallyHolds(t, namespace, name, func(secret *corev1.Secret) string {
+			if directory.Login(dn, string(secret.Data["password"])) != nil {
+				return "the directory refuses the Secret's password"
+			}
+			return ""
+		})
+	}
 }

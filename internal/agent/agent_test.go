@@ -193,6 +193,7 @@ func TestAgent(t *testing.T) {
 	}{
 		{"a file follows a secret", testFollows},
 		{"a file follows a static role", testStaticRole},
+		{"a file follows a static LDAP role", testStaticLDAPRole},
 		{"file modes", testModes},
 		{"a server that goes and comes back", testOutage},
 		{"exit after auth", testOnce},

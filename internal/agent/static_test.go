@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/strongroom/strongroom/test/ldaptest"
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
@@ -45,4 +46,29 @@ template {
 		t.Fatal(err)
 	}
 	rotate()
+}
+
+func testStaticLDAPRole(t *testing.T, w *world) {
+	directory, dn := ldaptest.StaticRole(t, "ldap", func(path string, body map[string]any) { w.write(t, path, body) })
+	w.write(t, "sys/policies/acl/ldap", map[string]any{"policy": `path "ldap/static-cred/team/ada" { capabilities = ["read"] }`})
+	w.write(t, "auth/approle/role/app", map[string]any{"token_policies": "app,ldap"})
+	a := start(t, "-log-level=debug", "-config="+w.configure(t, `}
+template_config { static_secret_render_interval = "24h" }
+template {
+  contents    = "{{ with secret \"ldap/static-cred/team/ada\" }}{{ .Data.password }}{{ end }}"
+  destination = "DIR/password"
+}`))
+	a.says(t, "following changes")
+	for range 3 {
+		w.write(t, "ldap/rotate-role/team/ada", nil)
+		creds, err := w.root.Logical().ReadWithContext(t.Context(), "ldap/static-cred/team/ada")
+		if err != nil {
+			t.Fatal(err)
+		}
+		password := fmt.Sprint(creds.Data["password"])
+		await(t, w.path("password"), password)
+		if err := directory.Login(dn, password); err != nil {
+			t.Error(err)
+		}
+	}
 }
