@@ -29,6 +29,7 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("ldap/config", "openldap/config"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "write to rotate-root on your own schedule"},
 		{on("ldap/config", "openldap/config"), []string{"userfilter"}, "({{.UserAttr}}={{.Username}})", "narrow userdn, or give each static role a dn"},
 		{on("ldap", "openldap"), []string{"rotation_schedule", "rotation_window", "rotation_policy"}, "", "give the static role a rotation_period"},
+		{on("ldap/config", "openldap/config"), []string{"ttl", "max_ttl"}, "", "give each static role a rotation_period"},
 		{on("ldap/config", "openldap/config"), []string{"self_managed"}, "", "binddn changes all passwords"},
 		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "write to rotate-root on your own schedule"},
 		{on("database"), []string{"skip_import_rotation", "skip_static_role_import_rotation"}, "", "a new static role always gets a new password"},
