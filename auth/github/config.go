@@ -103,6 +103,9 @@ func (c *config) complete() error {
 
 func (c *config) warnings(mount engine.Mount, old *config) []string {
 	warnings := c.Token.Warnings(mount, old.Token)
+	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) { // a private server cannot confirm a rename
+		warnings = append(warnings, "organization changed but organization_id did not, so the same members can log in. Unless the organization was renamed, write the new one's ID.")
+	}
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
 		warnings = append(warnings, "base_url is not https: GitHub tokens cross the network unencrypted.")
 	}

@@ -76,6 +76,11 @@ func TestChangedOrganizationDropsTheID(t *testing.T) {
 	f.replace("/Umbrella", response(401, "")) // a server in private mode
 	f.fails(engine.Invalid, "organization_id")(f.Do(engine.Update, "config", object{"base_url": f.github.URL}))
 	f.must(engine.Update, "config", object{"base_url": f.github.URL, "organization_id": 7})
+	f.replace("/Acme", response(401, ""))
+	resp, err := f.Do(engine.Update, "config", object{"organization": "Acme", "organization_id": 7})
+	if err != nil || resp == nil || !strings.Contains(fmt.Sprint(resp.Warnings), "same members") {
+		t.Errorf("a new name with the old ID: %v, %v", resp, err)
+	}
 }
 
 func TestServerTokenGoesOnlyToThePublicAPI(t *testing.T) {
