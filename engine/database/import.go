@@ -82,6 +82,9 @@ func importConnection(ctx context.Context, into takeover.Target, name string, r 
 		if err != nil {
 			return err
 		}
+		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
+			into.Note(at, "every change of a user is now followed by ACL SAVE, and fails if that fails: set persistence_mode=none if the server has an ACL file that it cannot write")
+		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})

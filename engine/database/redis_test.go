@@ -165,6 +165,17 @@ func TestRedisRoleRules(t *testing.T) {
 		if user := m.server.Do(t, "ACL", "GETUSER", creds.Username); !slices.Contains(user, "-@all +@read") || !slices.Contains(user, "~*") {
 			t.Errorf("the default rules: %q", user)
 		}
+
+		for _, rules := range []string{`[]`, `[""]`, `+get`} { // the last is also valid base64
+			m.must(engine.Update, "roles/narrow", object{"db_name": "r", "creation_statements": rules})
+			if got := fmt.Sprint(m.must(engine.Read, "roles/narrow", nil)["creation_statements"]); got != "["+rules+"]" {
+				t.Errorf("%s is read back as %s", rules, got)
+			}
+			creds, _ := m.issue("narrow")
+			if user := m.server.Do(t, "ACL", "GETUSER", creds.Username); slices.Contains(user, "~*") {
+				t.Errorf("%s gives the default rules: %q", rules, user)
+			}
+		}
 	})
 }
 
@@ -281,6 +292,8 @@ func TestRedisWithoutACLFile(t *testing.T) {
 		m.wantWarning("config/r", object{"password": redistest.Password, "persistence_mode": "rewrite"}, "")
 		m.wantWarning("rotate-root/r", nil, "")
 		kept, _ := m.issue("reader")
+		m.must(engine.Update, "roles/quoted", object{"db_name": "r", "creation_statements": `["~it's", "+get"]`})
+		m.fails(engine.Read, "creds/quoted", nil, engine.Upstream, "contains a quote")
 		_, lease := m.issue("reader")
 		if err := m.Revoke(lease.Revoke); err != nil {
 			t.Fatal(err)
@@ -377,10 +390,13 @@ func TestRedisFormat(t *testing.T) {
 func TestImportRedisSettings(t *testing.T) {
 	m := newEmptyMount(t)
 	const stored = `{"plugin_name":"redis-database-plugin","allowed_roles":["*"],"connection_details":{"host":%q,"port":"1","tls":"false","ca_cert":"x","username":"u","password":"p","username_template":"x","connection_url":"x"}}`
-	takeovertest.Report(t, m.Mounted, map[string]string{
+	report := takeovertest.Report(t, m.Mounted, map[string]string{
 		"config/r": fmt.Sprintf(stored, "127.0.0.1"), "config/pg": fmt.Sprintf(stored, "not a host"),
 		"static-role/app": oldStaticRole("app", "old", "2020-01-01T00:00:00Z", `"rotation_period":60000000000`),
 	})
+	if len(report.Notes) != 1 || !strings.Contains(fmt.Sprint(report.Notes), "persistence_mode=none") {
+		t.Errorf("notes %v", report.Notes)
+	}
 	if got := fmt.Sprint(m.must(engine.Read, "config/r", nil)["connection_details"]); got != "map[host:127.0.0.1 port:1 single_node:true username:u]" {
 		t.Errorf("details %s", got)
 	}

@@ -2,6 +2,7 @@ package database
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/url"
 	"slices"
 	"strconv"
@@ -132,8 +133,13 @@ func checkRandomNames(c *connection) error {
 	return nil
 }
 
-// checkRedisRole validates the ACL rules of a role, and warns of statements that have no effect.
-func checkRedisRole(r *role) (warnings []string, err error) {
+// takeRedisRole validates the ACL rules of a role, and warns of statements that have no effect.
+// Rules in a string are stored as written: unpacked like SQL statements, "[]" would become no statements, which allows reading all keys.
+func takeRedisRole(r *role, d engine.Data) (warnings []string, err error) {
+	var rules string
+	if json.Unmarshal(d.Raw("creation_statements"), &rules) == nil && strings.TrimSpace(rules) != "" {
+		r.Creation = []string{rules}
+	}
 	if _, err := redis.ParseRules(r.Creation); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}

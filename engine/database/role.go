@@ -126,7 +126,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	var warnings []string
 	usesRules := c != nil && c.params() == redisParams{}
 	if usesRules {
-		if warnings, err = checkRedisRole(r); err != nil {
+		if warnings, err = takeRedisRole(r, d); err != nil {
 			return nil, err
 		}
 	}

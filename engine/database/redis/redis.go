@@ -49,6 +49,10 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 	if err != nil {
 		return &dbms.Failure{Text: err.Error()}
 	}
+	if s.settings.Redis.Persistence == PersistRewrite && strings.ContainsAny(strings.Join(rules, ""), `"'`) {
+		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, and after CONFIG REWRITE the server could not read its configuration file: " +
+			"remove the quote, or use an ACL file and persistence_mode=aclfile"}
+	}
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
 		user, err := c.do("ACL GETUSER", v.Name)
 		if err != nil {
