@@ -134,6 +134,7 @@ func setting(t *testing.T, s3 buckets, modules map[string]string) string {
 		"database": map[string]string{"url": pg.URL("postgres", ""), "password": pg.Password},
 		"ldap": map[string]any{"url": directory.Secure, "ca": directory.CA, "people": ldaptest.People, "groups": ldaptest.Groups, "reader": ldaptest.Reader,
 			"password": map[string]string{"ada": ldaptest.Password("ada"), "reader": ldaptest.Password("reader")}},
+		"services":   services(t, directory),
 		"buckets":    s3,
 		"owners":     newOwners(t, 5),
 		"reporter":   reporter(t, tokens[1]),

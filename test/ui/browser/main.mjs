@@ -20,6 +20,7 @@ import * as signin from './signin.mjs'
 import * as seals from './seals.mjs'
 import * as search from './search.mjs'
 import * as secrets from './secrets.mjs'
+import * as services from './services.mjs'
 import * as start from './start.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
@@ -116,6 +117,11 @@ const parts = {
     ['users of a database', database.day],
     ['a narrow policy, users of a database', database.narrow],
     ['360 pixels, users of a database', database.small],
+    ['services: MariaDB users', services.mariadb],
+    ['services: Redis users', services.redisUsers],
+    ['services: LDAP passwords', services.ldapEngine],
+    ['services: Kubernetes tokens', services.kubernetesEngine],
+    ['services: GitHub sign-in', services.githubMethod],
     ['certificates', pki.day],
     ['an intermediate, certificates', pki.intermediate],
     ['a narrow policy, certificates', pki.narrow],

@@ -27,10 +27,14 @@ export class NameTaken extends Error {
   }
 }
 
+/** Whether a successful read means that there is no record. Like Vault, the GitHub method returns no fields for a team or user without a mapping. */
+export const isAbsent = (path: string, data: Fields) => /^auth\/.+\/map\/(teams|users)\/[^/]+$/.test(path) && Object.keys(data).length === 0
+
 /** The record at `path`, or undefined. Some routes, such as SSH's config/ca, report a missing record with status 400. */
 export async function find(path: string): Promise<Fields | undefined> {
   try {
-    return (await readFields(path, { exact: true })).data
+    const { data } = await readFields(path, { exact: true })
+    return isAbsent(path, data) ? undefined : data
   } catch (e) {
     if (isMissing(e) || (e instanceof ApiError && e.status === 400)) return undefined
     throw e

@@ -6,6 +6,8 @@ import { request } from './client'
 export interface Property {
   type?: 'string' | 'integer' | 'boolean' | 'array' | 'object'
   format?: string
+  /** The label, if it is not the field's name. */
+  title?: string
   description?: string
   default?: unknown
   items?: { type: string }

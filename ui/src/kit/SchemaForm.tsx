@@ -2,7 +2,8 @@ import './parts.css'
 import { lazy, Suspense, use } from 'react'
 import type { Schema } from '../api/schema'
 import { Check, SecretField, Select, TextArea, TextField } from '.'
-import { isPem, isSecret, type Values, words } from './fields'
+import { isPem, isPrivateKey, isSecret, type Values, words } from './fields'
+import { SecretArea } from './SecretArea'
 import { Wrong } from './wrong'
 
 export { current, duration, initial, isSecret, toBody, type Values, words } from './fields'
@@ -42,7 +43,7 @@ export function SchemaForm({
         const p = schema.properties[name]
         if (!p) return null
         const problem = wrong?.field === name ? wrong.message : undefined
-        const common = { label: words(name), hint: p.description, value: values[name] ?? '', onChange: set(name), required: required(name), problem }
+        const common = { label: p.title ?? words(name), hint: p.description, value: values[name] ?? '', onChange: set(name), required: required(name), problem }
         if (p.type === 'boolean')
           return (
             <div key={name} className="field">
@@ -63,6 +64,7 @@ export function SchemaForm({
             </div>
           )
         if (isSecret(name)) return <SecretField key={name} {...common} />
+        if (isPrivateKey(name)) return <SecretArea key={name} {...common} />
         if (p.enum) return <Select key={name} {...common} options={choices(p.enum, common.value, p.default)} />
         if (isPem(name)) return <TextArea key={name} {...common} rows={3} code placeholder="-----BEGIN CERTIFICATE-----" />
         if (p.type === 'array' && /(^|_)policies$/.test(name))

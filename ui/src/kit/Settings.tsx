@@ -129,17 +129,25 @@ export function Fold({
   )
 }
 
-interface Of {
-  one: string // what it is called: "role"
-  under: string // where such are written: "pki/roles/"
-  name: string // '' for a new one
-  replaces: boolean // whether a write resets the fields that it omits
+/** Which fields the form of a record shows, and how. */
+export interface FormLayout {
+  above?: ReactNode // shown between the name and the fields
   first: string[]
   needs?: string[] // of a new one
   skip: string[]
   tall?: (field: string) => boolean
   begin?: Record<string, unknown> // values that a new one begins with
   fixed?: Record<string, unknown> // what is sent with a new one besides
+  hints?: Record<string, string> // replace the server's descriptions of these fields
+  nested?: boolean // the name may contain slashes
+  onEdit?: (values: Values) => void
+}
+
+interface Of extends FormLayout {
+  one: string // what it is called: "role"
+  under: string // where such are written: "pki/roles/"
+  name: string // '' for a new one
+  replaces: boolean // whether a write resets the fields that it omits
   saved: (name: string, isNew: boolean) => Promise<unknown>
 }
 
@@ -185,11 +193,16 @@ function Form({
   tall,
   begin,
   fixed,
+  above,
+  nested,
+  hints,
+  onEdit,
   saved,
   schema: described,
   had,
 }: Of & { schema: Schema; had: Record<string, unknown> }) {
-  const schema = name ? described : { ...described, required: needs }
+  const properties = Object.fromEntries(Object.entries(described.properties).map(([f, p]) => [f, { ...p, description: hints?.[f] ?? p.description }]))
+  const schema = { properties, required: name ? described.required : needs }
   const edits = useEdits()
   const [called, setCalled] = useState('')
   const to = name || called.trim()
@@ -198,6 +211,10 @@ function Form({
   const { data: may } = useQuery({ ...capabilities([path]), select: (c) => allows(c[path], what) })
   const form = edits.of(schema, name ? had : { ...fixed, ...begin })
   const known = current(schema).filter((f) => !skip.includes(f))
+  const change = (values: Values) => {
+    form.props.onChange(values)
+    onEdit?.(values)
+  }
   const update = async () => {
     const { current, checked } = await reread(path)
     return writeFields(path, replaces ? form.replacing(current) : form.changes(), checked)
@@ -213,7 +230,7 @@ function Form({
         onSubmit={async (guard) => {
           const answer = await (name
             ? update()
-            : guard.create({ kind: one, under, name: to }, (checked) => writeFields(path, { ...fixed, ...form.all(known) }, checked)))
+            : guard.create({ kind: one, under, name: to, nested }, (checked) => writeFields(path, { ...fixed, ...form.all(known) }, checked)))
           warn(answer?.warnings)
           toast(`${to} ${name ? 'saved' : 'created'}.`)
           await saved(to, !name)
@@ -224,7 +241,8 @@ function Form({
         {!name && may === false && (
           <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with every name`} what="create" path={to ? path : `${under}NAME`} />
         )}
-        <Fold {...form.props} first={first.filter((f) => known.includes(f))} skip={skip} tall={tall} />
+        {above}
+        <Fold {...form.props} onChange={change} first={first.filter((f) => known.includes(f))} skip={skip} tall={tall} />
       </ActForm>
     </div>
   )

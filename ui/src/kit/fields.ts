@@ -43,8 +43,10 @@ const shown = (v: unknown) =>
   v === undefined || v === null ? '' : Array.isArray(v) ? v.join('\n') : typeof v === 'object' ? JSON.stringify(v, null, 2) : String(v)
 
 /** Fields whose values are masked. */
-export const isSecret = (name: string) => /(^|_)(password|password_hash|secret|reviewer_jwt|bindpass)$/.test(name)
-export const isPem = (name: string) => /(_ca_cert|_ca_pem|^certificate|^tls_ca|^tls_certificate|^private_key|^client_tls_cert|^client_tls_key)$/.test(name)
+export const isSecret = (name: string) => /(^|_)(password|password_hash|secret|reviewer_jwt|service_account_jwt|bindpass)$/.test(name)
+/** Fields with a private key in PEM. They are masked too, but have several lines. */
+export const isPrivateKey = (name: string) => /^(private_key|client_tls_key|tls_certificate_key)$/.test(name)
+export const isPem = (name: string) => /((^|_)ca_cert|_ca_pem|^certificate|^tls_ca|^tls_certificate|^client_tls_cert)$/.test(name)
 
 /** Fields that are worth asking for: not those that are there for old clients only, or for what this server has not. */
 export const current = (schema: Schema): string[] =>

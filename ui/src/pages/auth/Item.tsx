@@ -3,7 +3,7 @@ import { useNavigate, useParams } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, writeFields } from '../../api/client'
 import { allows, capabilities } from '../../api/queries'
-import { useRequestSchema } from '../../api/schema'
+import { type Schema, useRequestSchema } from '../../api/schema'
 import { Button, Confirm, Empty, Loading, Note, PageHead, Problem, TextField, toast, warn } from '../../kit'
 import type { Guard } from '../../kit/guard'
 import { ActForm, Trail } from '../../kit/parts'
@@ -23,6 +23,10 @@ export function CreateItem() {
   return <Item at={mount} of={of} />
 }
 
+const withLabels = (schema: Schema, labels: Record<string, string> = {}): Schema => ({
+  properties: Object.fromEntries(Object.entries(schema.properties).map(([field, p]) => [field, { ...p, title: labels[field] }])),
+})
+
 function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
@@ -35,7 +39,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const described = useRequestSchema(`/${base}/${items?.param}`, !!items)
   const found = useQuery({ ...settings(`${base}/${name}`), enabled: !!items && !!name })
   const { data: caps } = useQuery({ ...capabilities([`${base}/${name ?? (called.trim() || 'new')}`]), enabled: !!items, select: (c) => Object.values(c)[0] })
-  const schema = described.data && { ...described.data, required: name ? [] : items?.needs }
+  const schema = described.data && { ...withLabels(described.data, items?.labels), required: name ? [] : items?.needs }
   const now = found.data
   if (!loading && !items)
     return (
@@ -99,7 +103,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
             disabled={!may || (!name && !called.trim()) || (!!name && !edits.dirty)}
             onSubmit={save}
           >
-            {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
+            {!name && <TextField label="Name" hint={items.nameHint} value={called} onChange={setCalled} code required autoFocus />}
             <Fields {...form.props} first={first} rest={rest} />
             {name && caps && !may && <Note>Your token may read this {items.one} but not change it.</Note>}
           </ActForm>

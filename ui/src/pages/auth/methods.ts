@@ -2,6 +2,7 @@ import { queryOptions, useQuery } from '@tanstack/react-query'
 import { list, readFields } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { mounts } from '../../api/queries'
+import { isAbsent } from '../../api/records'
 
 /** Something that a method keeps by name; `deleted` is what it means when one goes, if not that nobody logs in by it. */
 export interface Items {
@@ -13,6 +14,10 @@ export interface Items {
   /** What a new one cannot do without. */
   needs?: string[]
   deleted?: string
+  /** The hint of the name field. */
+  nameHint?: string
+  /** Labels for fields whose API name says too little. */
+  labels?: Record<string, string>
 }
 /** What a type of method has. `settings` are those of its configuration that are shown at once; `merges`: a write leaves alone what it does not name; `login`: a test logs in with a role and a token. */
 export interface Kind {
@@ -26,6 +31,19 @@ export interface Kind {
 
 const role = (first: string[], needs: string[] = []): Items => ({ path: 'role', param: '{name}', one: 'role', many: 'roles', first, needs })
 const roles = (first: string[], needs: string[]) => [role(first, needs)]
+
+/** A GitHub team or user, with the policies that it gets. */
+const mapping = (one: string, nameHint: string, deleted: string): Items => ({
+  path: `map/${one}s`,
+  param: '{key}',
+  one,
+  many: `${one}s`,
+  first: ['value'],
+  needs: ['value'],
+  labels: { value: 'Policies' },
+  nameHint,
+  deleted,
+})
 
 export const kinds: Record<string, Kind> = {
   kubernetes: {
@@ -76,6 +94,20 @@ export const kinds: Record<string, Kind> = {
       },
     ],
   },
+  github: {
+    about: 'Members of a GitHub organization sign in with a personal access token.',
+    config: true,
+    merges: true,
+    settings: ['organization', 'organization_id', 'base_url', 'token_policies', 'token_ttl', 'token_max_ttl'],
+    items: [
+      mapping(
+        'team',
+        'The slug of the team, as in its URL on GitHub. “default” applies to every member of the organization.',
+        'Its members can still sign in, without these policies.',
+      ),
+      mapping('user', 'The username on GitHub.', 'They can still sign in, without these policies.'),
+    ],
+  },
   cert: {
     about: 'Clients sign in with a TLS certificate.',
     config: true,
@@ -120,7 +152,8 @@ export const settings = (path: string) =>
     refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => {
       try {
-        return (await readFields(path, { signal })).data
+        const { data } = await readFields(path, { signal })
+        return isAbsent(path, data) ? null : data
       } catch (e) {
         if (isMissing(e)) return null
         throw e

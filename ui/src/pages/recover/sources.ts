@@ -10,7 +10,7 @@ export interface Source extends Kv {
 }
 
 const authRoles: Record<string, string> = { kubernetes: 'role', jwt: 'role', oidc: 'role', approle: 'role', token: 'roles' }
-const engineRoles: Record<string, string> = { pki: 'roles', database: 'roles', ssh: 'roles' }
+const engineRoles: Record<string, string> = { pki: 'roles', database: 'roles', ssh: 'roles', kubernetes: 'roles' }
 
 /** The sources of the live mounts. The server reads a snapshot only through a mount that exists. */
 export function sourcesOf({ secret, auth }: Mounts): Source[] {

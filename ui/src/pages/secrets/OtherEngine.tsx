@@ -5,11 +5,17 @@ import { Empty, Loading, PageHead } from '../../kit'
 import { Crumbs } from './Crumbs'
 import { Requests } from './Requests'
 
-const Database = lazy(() => import('../database/Database'))
-const Pki = lazy(() => import('../pki/Pki'))
-const Transit = lazy(() => import('../transit/Transit'))
+/** The pages of secrets engines, by type. Auth methods with the same type names have theirs in pages/auth. */
+const pages = new Map([
+  ['database', lazy(() => import('../database/Database'))],
+  ['kubernetes', lazy(() => import('../kubernetes-engine/KubernetesEngine'))],
+  ['ldap', lazy(() => import('../ldap/Ldap'))],
+  ['openldap', lazy(() => import('../ldap/Ldap'))],
+  ['pki', lazy(() => import('../pki/Pki'))],
+  ['transit', lazy(() => import('../transit/Transit'))],
+])
 
-/** What is known of an engine that has no pages of its own. */
+/** An engine other than KV: its own pages, or a form for each of its requests. */
 export function OtherEngine({ mount }: { mount: string }) {
   const { data } = useQuery(mounts)
   const found = data?.secret[mount]
@@ -19,22 +25,11 @@ export function OtherEngine({ mount }: { mount: string }) {
         <p>Nothing is mounted at {mount}, or your policies give no access to it.</p>
       </Empty>
     )
-  if (found.type === 'database')
+  const Page = pages.get(found.type)
+  if (Page)
     return (
       <Suspense fallback={<Loading />}>
-        <Database mount={mount} />
-      </Suspense>
-    )
-  if (found.type === 'pki')
-    return (
-      <Suspense fallback={<Loading />}>
-        <Pki mount={mount} />
-      </Suspense>
-    )
-  if (found.type === 'transit')
-    return (
-      <Suspense fallback={<Loading />}>
-        <Transit mount={mount} />
+        <Page key={mount} mount={mount} />
       </Suspense>
     )
   return (

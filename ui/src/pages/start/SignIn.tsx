@@ -69,6 +69,9 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         case 'ldap':
           await signIn(`${at}/login/${value('username')}`, { password: values.password ?? '' }, where, prove)
           break
+        case 'github':
+          await signIn(`${at}/login`, { token: value('github_token') }, where, prove)
+          break
         case 'approle':
           await signIn(`${at}/login`, { role_id: value('role_id'), secret_id: value('secret_id') }, where, prove)
           break
@@ -208,6 +211,11 @@ function Credentials({
           <TextField {...field('username', { label: 'Username', autoComplete: 'username' })} autoFocus />
           <SecretField key="password" {...field('password', { label: 'Password', autoComplete: 'current-password' })} />
         </>
+      )
+    case 'github':
+      // Not named "token": a token of this server that was typed for the other method must not be sent to GitHub.
+      return (
+        <SecretField key="github" {...field('github_token', { label: 'GitHub token', hint: 'A personal access token with the scope read:org.' })} autoFocus />
       )
     case 'approle':
       return (

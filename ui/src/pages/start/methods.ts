@@ -3,7 +3,7 @@ import { read } from '../../api/client'
 
 // The ways to sign in that this UI knows, and those that the server says it has.
 
-export type Kind = 'token' | 'userpass' | 'ldap' | 'oidc' | 'jwt' | 'approle' | 'kubernetes' | 'cert'
+export type Kind = 'token' | 'userpass' | 'ldap' | 'github' | 'oidc' | 'jwt' | 'approle' | 'kubernetes' | 'cert'
 
 /** One way to sign in: `mount` is where its method is, below auth/. */
 export interface Way {
@@ -17,6 +17,7 @@ const kinds: Record<Exclude<Kind, 'token'>, string> = {
   userpass: 'Username and password',
   ldap: 'LDAP',
   oidc: 'Single sign-on (OIDC)',
+  github: 'GitHub',
   approle: 'AppRole',
   kubernetes: 'Kubernetes service account',
   jwt: 'JWT',

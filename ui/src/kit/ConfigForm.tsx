@@ -1,0 +1,93 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { writeFields } from '../api/client'
+import { useMay } from '../api/queries'
+import { reread, type Fields as Stored } from '../api/records'
+import type { Schema } from '../api/schema'
+import { Note, toast } from '.'
+import type { Guard } from './guard'
+import { ActForm } from './parts'
+import { current, Fields, isSecret, words } from './SchemaForm'
+import { useEdits } from './useEdits'
+
+/** Splits the fields into those that are shown at once and the rest. Without `wanted`, all are shown. */
+function split(schema: Schema, wanted: string[] = []) {
+  const all = current(schema),
+    first = wanted.filter((f) => all.includes(f))
+  return first.length > 0 ? { first, rest: all.filter((f) => !first.includes(f)) } : { first: all, rest: [] }
+}
+
+/** The secrets in a stored configuration. The server never returns them, and says at most that one is set. */
+const storedSecrets = (schema: Schema, stored: Stored) =>
+  Object.keys(stored).length === 0
+    ? []
+    : Object.keys(schema.properties).filter((f) => isSecret(f) && stored[`${f}_set`] !== false && (f !== 'oidc_client_secret' || stored.oidc_client_id))
+
+/** The form of the single configuration record of an auth method or a secrets engine. */
+export function ConfigForm({
+  of,
+  path,
+  queryKey,
+  schema,
+  stored,
+  first,
+  merges,
+  savedText = 'Configuration saved.',
+}: {
+  of: 'method' | 'engine'
+  path: string
+  /** The queries that a save invalidates. */
+  queryKey: string[]
+  schema: Schema
+  /** null: not configured yet. */
+  stored: Stored | null
+  /** The fields that are shown at once. */
+  first?: string[]
+  /** A write keeps the fields that it omits. */
+  merges?: boolean
+  savedText?: string
+}) {
+  const client = useQueryClient()
+  const edits = useEdits()
+  const [warnings, setWarnings] = useState<string[]>([]) // of the last save
+  const may = useMay(path, 'update')
+  const form = edits.of(schema, stored ?? {})
+  const save = async (guard: Guard) => {
+    const { current: now, checked } = await reread(path, { optional: true })
+    const lost = merges ? [] : storedSecrets(schema, now).filter((f) => !form.props.values[f]?.trim())
+    for (const field of lost)
+      await guard.confirm({
+        title: `Delete the stored ${field}?`,
+        text: `Saving replaces the whole configuration, and “${words(field)}” is empty. Sign-ins that need it will fail. To keep it, cancel and enter it again.`,
+        action: 'Save without it',
+      })
+    const answer = await writeFields(path, merges ? form.changes() : form.replacing(now), checked)
+    await client.invalidateQueries({ queryKey })
+    edits.reset()
+    setWarnings(answer?.warnings ?? [])
+    toast(savedText)
+  }
+  return (
+    <div className="card pad">
+      <ActForm action="Save configuration" unsaved={edits.dirty} fields={current(schema)} disabled={!may} onSubmit={save}>
+        {stored === null && <Note>This {of} is not configured yet.</Note>}
+        {storedSecrets(schema, stored ?? {}).map((k) =>
+          merges ? (
+            <Note key={k}>{k} is never shown. Leave it empty to keep it.</Note>
+          ) : (
+            <Note key={k} kind="warn">
+              {k} is never shown. Enter it again when you save; otherwise it is deleted.
+            </Note>
+          ),
+        )}
+        <Fields {...form.props} {...split(schema, first)} />
+        {warnings.map((w) => (
+          <Note key={w} kind="warn">
+            {w}
+          </Note>
+        ))}
+        {!may && <Note>Your token may read this configuration but not change it.</Note>}
+      </ActForm>
+    </div>
+  )
+}

@@ -1,0 +1,92 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { readIn, writeIn } from '../../api/client'
+import { useMay } from '../../api/queries'
+import { Hidden } from '../../kit/Hidden'
+import type { Values } from '../../kit/SchemaForm'
+import { Copyable, LeasedCredentials, StaticCredentials } from '../engines/Credentials'
+import { RecordPage, RotateButton } from '../engines/RecordPage'
+import { record, recordNames } from '../engines/records'
+import { connections, isStatements, roles, staticRoles, toFields } from './database'
+import { TypeSelect } from './TypeSelect'
+import { defaultType, hiddenFields, typeOf } from './types'
+
+/** The type of the connection that a role's form names; undefined if there is none, or the token may not read it. Pass `onEdit` to the form. */
+function useConnectionType(mount: string, collection: string, role: string) {
+  const [typed, setTyped] = useState<string>()
+  const { data: stored } = useQuery(record(mount, collection, role))
+  const { data: names } = useQuery({ ...recordNames(mount, connections.id), enabled: useMay(`${mount}${connections.id}/`, 'list') })
+  const wanted = typed ?? stored?.db_name
+  const name = names?.find((n) => n === wanted) ?? ''
+  const mayRead = useMay(name && `${mount}${connections.id}/${name}`, 'read')
+  const { data: connection } = useQuery({ ...record(mount, connections.id, name), enabled: mayRead })
+  return { type: typeOf(connection?.plugin_name), onEdit: (values: Values) => setTyped(values.db_name) }
+}
+
+/** A role, or without a name the form that creates one, with example statements for the type of its connection. */
+export function Role({ mount, name }: { mount: string; name: string }) {
+  const { type, onEdit } = useConnectionType(mount, roles.id, name)
+  const [chosen, choose] = useState(defaultType)
+  const mayGenerate = useMay(name && `${mount}creds/${name}`, 'read')
+  const example = type ?? chosen
+  return (
+    <RecordPage
+      mount={mount}
+      of={roles}
+      name={name}
+      toFields={toFields}
+      form={{
+        above: !name && (
+          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. It follows the connection in “DB name”." />
+        ),
+        first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
+        needs: ['db_name', 'creation_statements'],
+        skip: hiddenFields(name ? type : example),
+        tall: isStatements,
+        hints: example.roleHints,
+        begin: { creation_statements: example.creation, default_ttl: '1h', max_ttl: '24h' },
+        onEdit,
+      }}
+    >
+      {mayGenerate && (
+        <LeasedCredentials
+          about="Creates a database user for you. It is deleted when its lease expires."
+          generate={() => readIn('database', mount, `creds/${name}`)}
+          facts={(c) => [
+            ['User', <Copyable text={c.username} what="user" />],
+            ['Password', <Hidden text={c.password} what="password" />],
+          ]}
+          revocation={(c) => ({ text: `The database user ${c.username} is deleted.`, done: 'Revoked. The database user was deleted.' })}
+        />
+      )}
+    </RecordPage>
+  )
+}
+
+/** A static role, or without a name the form that creates one. */
+export function StaticRole({ mount, name }: { mount: string; name: string }) {
+  const { type, onEdit } = useConnectionType(mount, staticRoles.id, name)
+  return (
+    <RecordPage
+      mount={mount}
+      of={staticRoles}
+      name={name}
+      toFields={toFields}
+      form={{
+        first: ['db_name', 'username', 'rotation_period', 'rotation_schedule', 'rotation_window'],
+        needs: ['db_name', 'username'],
+        skip: hiddenFields(type),
+        tall: isStatements,
+        begin: { rotation_period: '24h' },
+        onEdit,
+      }}
+      actions={
+        <RotateButton mount={mount} path={`rotate-role/${name}`} account={name} rotate={(ok) => writeIn('database', mount, `rotate-role/${name}`, {}, ok)}>
+          The user gets a new password. Programs with the old one must read the new one.
+        </RotateButton>
+      }
+    >
+      <StaticCredentials mount={mount} path={`static-creds/${name}`} read={(signal) => readIn('database', mount, `static-creds/${name}`, { signal })} />
+    </RecordPage>
+  )
+}

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { isPrivateKey, isSecret } from '../../kit/fields'
+import { toFields } from './database'
+import { databaseTypes, typeOf } from './types'
+
+test('statements become one string that means the same', () => {
+  const joined = (creation_statements: string[]) => toFields({ creation_statements }).creation_statements
+  expect(joined(['-- first\nSELECT 1;', 'SELECT 2'])).toBe('-- first\nSELECT 1;\nSELECT 2')
+  expect(joined(['~app:*', '+@read'])).toBe('~app:*\n+@read')
+  expect(joined(['["~a;b", "+get"]'])).toBe('["~a;b", "+get"]')
+})
+
+test('variants of a plugin have its type', () => {
+  const plugins = ['mysql-aurora-database-plugin', 'valkey-database-plugin', 'mongodb-database-plugin']
+  expect(plugins.map((p) => typeOf(p)?.plugin)).toEqual(['mysql-database-plugin', 'redis-database-plugin', undefined])
+})
+
+test('the secrets of all types are masked', () => {
+  const fields = new Set(databaseTypes.flatMap((t) => [...t.first, ...t.own]))
+  expect([...fields].filter((f) => isSecret(f) || isPrivateKey(f)).sort()).toEqual(['password', 'private_key', 'tls_certificate_key'])
+})

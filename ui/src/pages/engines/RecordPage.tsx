@@ -1,0 +1,142 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
+import { type ReactNode, useState } from 'react'
+import { remove } from '../../api/client'
+import { isMissing } from '../../api/errors'
+import type { Confirmed } from '../../api/permits'
+import { useMay } from '../../api/queries'
+import type { Fields } from '../../api/records'
+import { Button, Confirm, capital, Empty, PageHead, toast } from '../../kit'
+import { seconds, Trail } from '../../kit/parts'
+import { type FormLayout, Settings } from '../../kit/Settings'
+import { type Collection, engineKey, overviewLink, pageLink, record } from './records'
+
+export function EngineTrail({ mount }: { mount: string }) {
+  return (
+    <Trail
+      steps={[
+        { label: 'Secrets', link: { to: '/secrets' } },
+        { label: mount, link: overviewLink(mount) },
+      ]}
+    />
+  )
+}
+
+/** A record with its `actions`, then `children`, then its form. Without a name, only the form that creates one. */
+export function RecordPage({
+  mount,
+  of,
+  name,
+  form,
+  toFields,
+  actions,
+  children,
+}: {
+  mount: string
+  of: Collection
+  name: string
+  form: FormLayout
+  /** Converts what a read returns to the fields of a write, if they differ. */
+  toFields?: (read: Fields) => Fields
+  actions?: ReactNode
+  children?: ReactNode
+}) {
+  const client = useQueryClient()
+  const navigate = useNavigate()
+  const found = useQuery({ ...record(mount, of.id, name), select: toFields })
+  if (isMissing(found.error))
+    return (
+      <Empty icon="server" title={`There is no such ${of.one}`}>
+        <p>It may have been deleted.</p>
+      </Empty>
+    )
+  const saved = async (savedName: string, isNew: boolean) => {
+    await client.invalidateQueries({ queryKey: engineKey(mount) })
+    if (isNew) void navigate({ ...pageLink(mount, `${of.id}/${savedName}`), ignoreBlocker: true })
+  }
+  return (
+    <div>
+      <PageHead above={<EngineTrail mount={mount} />} title={name || `Create a ${of.one}`} about={name ? capital(of.one) : of.about}>
+        {name && (
+          <>
+            {actions}
+            <DeleteButton mount={mount} of={of} name={name} />
+          </>
+        )}
+      </PageHead>
+      <div className="stack">
+        {name && children}
+        <Settings {...form} one={of.one} under={`${mount}${of.id}/`} name={name} replaces={false} found={found} shown={readOnlyValue} saved={saved} />
+      </div>
+    </div>
+  )
+}
+
+function readOnlyValue(field: string, value: unknown) {
+  if (value === null || value === '') return undefined
+  if (Array.isArray(value)) return value.join(', ')
+  if (typeof value === 'object') return Object.keys(value).length > 0 && <code className="break">{JSON.stringify(value)}</code>
+  if (/_(statements|url|rules|selector)$/.test(field)) return <code className="break">{String(value)}</code>
+  return /_(ttl|period|window)$/.test(field) && typeof value === 'number' ? seconds(value) : String(value)
+}
+
+function DeleteButton({ mount, of, name }: { mount: string; of: Collection; name: string }) {
+  const client = useQueryClient()
+  const navigate = useNavigate()
+  const [asking, setAsking] = useState(false)
+  const path = `${mount}${of.id}/${name}`
+  if (!useMay(path, 'delete')) return null
+  const run = async (confirmed: Confirmed) => {
+    await remove(path, confirmed)
+    await client.invalidateQueries({ queryKey: engineKey(mount), refetchType: 'none' })
+    void navigate({ ...overviewLink(mount), ignoreBlocker: true })
+  }
+  return (
+    <>
+      <Button icon="trash" onPress={() => setAsking(true)}>
+        Delete
+      </Button>
+      {asking && (
+        <Confirm title={`Delete ${name}?`} action="Delete" typed={name} onClose={() => setAsking(false)} run={run}>
+          {of.deleted}
+        </Confirm>
+      )}
+    </>
+  )
+}
+
+/** Rotates the password of `account` after a confirmation, whose text is `children`. `path` is the route below the mount that `rotate` calls. */
+export function RotateButton({
+  mount,
+  path,
+  account,
+  rotate,
+  children,
+}: {
+  mount: string
+  path: string
+  account: string
+  rotate: (confirmed: Confirmed) => Promise<unknown>
+  children: ReactNode
+}) {
+  const client = useQueryClient()
+  const [asking, setAsking] = useState(false)
+  if (!useMay(mount + path, 'update')) return null
+  const run = async (confirmed: Confirmed) => {
+    await rotate(confirmed)
+    await client.invalidateQueries({ queryKey: engineKey(mount) })
+    toast('Rotated.')
+  }
+  return (
+    <>
+      <Button icon="refresh" onPress={() => setAsking(true)}>
+        Rotate password…
+      </Button>
+      {asking && (
+        <Confirm title={`Rotate the password of ${account}?`} action="Rotate" look="primary" onClose={() => setAsking(false)} run={run}>
+          {children}
+        </Confirm>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,22 @@
+import { ConfigPage, ConfigSummary } from '../engines/EngineConfig'
+import { Overview, useRecordAddress } from '../engines/Overview'
+import { Role, roles } from './Role'
+
+/** A Kubernetes secrets engine: its overview, or the page that the address names. */
+export default function KubernetesEngine({ mount }: { mount: string }) {
+  const { path, id, name } = useRecordAddress()
+  if (path === 'config')
+    return (
+      <ConfigPage
+        mount={mount}
+        about="The Kubernetes API and the token that creates service accounts. In a pod, empty fields use the pod’s own."
+        first={['kubernetes_host', 'kubernetes_ca_cert', 'service_account_jwt', 'disable_local_ca_jwt']}
+      />
+    )
+  if (id === roles.id) return <Role key={path} mount={mount} name={name} />
+  return (
+    <Overview mount={mount} about="Short-lived tokens of Kubernetes service accounts." collections={[roles]}>
+      <ConfigSummary mount={mount} fields={['kubernetes_host']} unset="No Kubernetes host is set. A server in a pod can use its own cluster." />
+    </Overview>
+  )
+}

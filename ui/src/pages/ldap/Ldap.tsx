@@ -1,0 +1,67 @@
+import { readIn, writeIn } from '../../api/client'
+import { Note } from '../../kit'
+import { StaticCredentials } from '../engines/Credentials'
+import { ConfigPage, ConfigSummary } from '../engines/EngineConfig'
+import { Overview, useRecordAddress } from '../engines/Overview'
+import { RecordPage, RotateButton } from '../engines/RecordPage'
+import type { Collection } from '../engines/records'
+
+const staticRoles: Collection = {
+  id: 'static-role',
+  many: 'Static roles',
+  one: 'static role',
+  about: 'Existing directory accounts with rotated passwords.',
+  deleted: 'Its account keeps the current password, which can no longer be read here.',
+}
+
+/** An LDAP secrets engine: its overview, or the page that the address names. */
+export default function Ldap({ mount }: { mount: string }) {
+  const { path, id, name } = useRecordAddress()
+  if (path === 'config') return <Config mount={mount} />
+  if (id === staticRoles.id) return <StaticRole key={path} mount={mount} name={name} />
+  return (
+    <Overview mount={mount} about="Rotates the passwords of directory accounts." collections={[staticRoles]}>
+      <ConfigSummary mount={mount} fields={['url', 'binddn', 'userdn', 'schema']} unset="Not configured yet. Enter the directory and the bind account first." />
+    </Overview>
+  )
+}
+
+function Config({ mount }: { mount: string }) {
+  return (
+    <ConfigPage
+      mount={mount}
+      about="The address of the directory and the account that changes passwords."
+      first={['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'schema', 'password_policy']}
+      actions={
+        <RotateButton mount={mount} path="rotate-root" account="the bind account" rotate={(ok) => writeIn('ldap', mount, 'rotate-root', {}, ok)}>
+          The bind account gets a new password that only this engine knows. Other programs and auth methods that use this account lose access.
+        </RotateButton>
+      }
+    />
+  )
+}
+
+function StaticRole({ mount, name }: { mount: string; name: string }) {
+  return (
+    <RecordPage
+      mount={mount}
+      of={staticRoles}
+      name={name}
+      form={{
+        above: !name && <Note kind="warn">Creating the role changes the password of the account at once, unless the import rotation is skipped.</Note>,
+        first: ['username', 'dn', 'rotation_period', 'skip_import_rotation'],
+        needs: ['username', 'rotation_period'],
+        skip: name ? ['name', 'skip_import_rotation'] : ['name'],
+        nested: true,
+        begin: { rotation_period: '24h' },
+      }}
+      actions={
+        <RotateButton mount={mount} path={`rotate-role/${name}`} account={name} rotate={(ok) => writeIn('ldap', mount, `rotate-role/${name}`, {}, ok)}>
+          The account gets a new password. Programs with the old one must read the new one.
+        </RotateButton>
+      }
+    >
+      <StaticCredentials mount={mount} path={`static-cred/${name}`} read={(signal) => readIn('ldap', mount, `static-cred/${name}`, { signal })} />
+    </RecordPage>
+  )
+}
