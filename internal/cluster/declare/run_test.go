@@ -3,6 +3,9 @@ package declare_test
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,8 +13,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/kubernetes"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
+	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -90,5 +95,22 @@ func TestDeclaredWaitsForAudit(t *testing.T) {
 		if v := d["metadata"].(map[string]any)["version"]; v != 1.0 {
 			t.Errorf("%s has version %v", key, v)
 		}
+	}
+}
+
+// The response is stored with the request's commit, before Kubernetes has issued the token.
+func TestLaterRequestGetsNoEmptyToken(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"status":{"token":"issued"}}`) }))
+	defer api.Close()
+	s := activetest.StartWith(t, map[string]mount.Type{mount.SecretsKey("kubernetes"): {Factory: kubernetes.Factory}})
+	s.Must(s.Root, engine.Update, "sys/mounts/secret", `{"type":"kv"}`)
+	s.Must(s.Root, engine.Update, "sys/mounts/k", `{"type":"kubernetes"}`)
+	s.Must(s.Root, engine.Update, "k/config", `{"kubernetes_host":"`+api.URL+`","service_account_jwt":"t"}`)
+	s.Must(s.Root, engine.Update, "k/roles/r", `{"allowed_kubernetes_namespaces":"shop","service_account_name":"app"}`)
+	token := map[string]any{"eval_source": "response", "eval_type": "string", "initialize_name": "base", "request_name": "r0",
+		"field_selector": []any{"data", "service_account_token"}}
+	plan := awaiting(s, declare.Request{Path: "k/creds/r", Token: s.Root}, declare.Request{Path: "secret/a", Data: map[string]any{"token": token}})
+	if err := plan.Run(t.Context(), s.Store, s.Session, hclog.NewNullLogger()); !isFailure(err) || !strings.Contains(err.Error(), "a later request") {
+		t.Fatalf("got %v, want a refusal", err)
 	}
 }

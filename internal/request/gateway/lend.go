@@ -62,7 +62,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 		return err
 	}
 	out.LeaseID = rec.ID
-	out.Lease = &engine.Lease{TTL: ttl, MaxTTL: limit, Renewable: asked.Renewable}
+	out.Lease = &engine.Lease{TTL: ttl, MaxTTL: limit, Renewable: asked.Renewable, Completes: asked.Completes}
 	out.act = asked.Act
 	if asked.Completes {
 		out.completion = &completion{asked: asked, granted: out.Lease}
