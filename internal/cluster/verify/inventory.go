@@ -66,9 +66,9 @@ type Mount struct {
 	Contents map[string]int `json:"contents"` // such as "secrets": 12
 }
 
-// countedFolders names what a mount of the given type keeps in each folder of its storage. docs/format specifies these.
-func countedFolders(mountType string) map[string]string {
-	switch mountType {
+// countedFolders names what a mount keeps in each folder of its storage. docs/format specifies these.
+func countedFolders(e mount.Entry) map[string]string {
+	switch e.Type {
 	case "kv":
 		return map[string]string{"s": "secrets"}
 	case "transit":
@@ -87,7 +87,10 @@ func countedFolders(mountType string) map[string]string {
 		return map[string]string{"team": "teams", "user": "users"}
 	case "userpass":
 		return map[string]string{"user": "users"}
-	case "ldap":
+	case "ldap", "openldap":
+		if !e.Auth() {
+			return map[string]string{"static": "static_roles"}
+		}
 		return map[string]string{"user": "users", "group": "groups"}
 	}
 	return nil
@@ -192,7 +195,7 @@ func (v *inventory) report() *Report {
 
 func (v *inventory) describeMount(e mount.Entry) Mount {
 	m := Mount{Path: e.Path, Type: e.Type, Contents: map[string]int{}}
-	for folder, noun := range countedFolders(e.Type) {
+	for folder, noun := range countedFolders(e) {
 		m.Contents[noun] = v.folders[mountFolder{e.UUID, folder}]
 	}
 	if e.Type == "kv" {

@@ -197,3 +197,15 @@ func TestMemoryDoesNotGrowWithRecords(t *testing.T) {
 		t.Errorf("after an interrupt: %v", err)
 	}
 }
+
+func TestLDAPEngineIsNotCountedAsTheAuthMethod(t *testing.T) {
+	s := newState(t)
+	s.put("ns/root/mounts", `{"entries":[{"path":"auth/ldap/","type":"ldap","uuid":"a"},{"path":"ldap/","type":"secret/ldap","uuid":"e"},{"path":"old/","type":"openldap","uuid":"o"}]}`)
+	s.put("mount/a/user/ada", `{}`)
+	s.put("mount/e/static/app", `{}`)
+	root := must(s.verify(t, s.archive(t, nil))).Namespaces[0]
+	const want = "[{auth/ldap/ ldap map[groups:0 users:1]}] [{ldap/ ldap map[static_roles:1]} {old/ openldap map[static_roles:0]}]"
+	if got := fmt.Sprint(root.AuthMethods, root.SecretsEngines); got != want {
+		t.Errorf("got %s", got)
+	}
+}
