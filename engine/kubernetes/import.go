@@ -54,6 +54,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 // recordImportedCluster stores which cluster the imported leases belong to, and reports a config that cannot reach it from here.
 func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
 	var unusable error
+	var inPod bool
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		if version, err := req.Storage.Version(ctx, configKey); err != nil || version == 0 {
 			return err
@@ -66,10 +67,15 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		if err != nil {
 			return err
 		}
+		inPod = b.isOwnCluster(c.endpoint.url)
 		return storage.PutJSON(req.Storage, importedKey, c.id)
 	})
 	if unusable != nil {
 		into.Alert("config", "tokens can be neither issued nor revoked yet: "+unusable.Error())
+	}
+	if inPod {
+		into.Note("config", "it now refers to the cluster that this server runs in. If Vault ran in another cluster, write that cluster's host, CA and token at once: "+
+			"until then, revoking an imported lease may succeed and leave its objects there")
 	}
 	return err
 }
