@@ -147,7 +147,7 @@ func (f *fixture) fails(path string, body object, kind engine.Kind, text string)
 
 func (f *fixture) wantError(err error, kind engine.Kind, text string) {
 	f.t.Helper()
-	if err == nil || engine.KindOf(err) != kind || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), shared.admin) {
+	if err == nil || engine.KindOf(err) != kind || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), shared.admin[:100]) {
 		f.t.Fatalf("got %v (kind %d), want kind %d with %q", err, engine.KindOf(err), kind, text)
 	}
 }
