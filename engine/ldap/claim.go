@@ -75,6 +75,9 @@ func (r *role) claimEntry(ctx context.Context, req *engine.Request, c *config, e
 		req.Storage.Delete(dnClaim(r.Entry))
 	}
 	r.Entry = entry.DN
+	if r.Next != 0 { // two stored roles would block each other, and the entry would never be rotated
+		return r.claim(ctx, req)
+	}
 	var aliases []string
 	for _, name := range c.usernames(entry) {
 		aliases = append(aliases, usernameClaim(name))

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/auth"
@@ -58,6 +60,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	// Vault stores its auth method's parameters here too, and does not use them. Only the schema racf uses credential_type.
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
+	r.Set("url", serverURLs(r.Text("url")))
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.Blank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
 	if old.ignoresCertificates() { // refusing it would lose a bindpass that nobody else knows
 		r.Set("starttls", true)
@@ -68,6 +71,18 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 		into.Alert(configKey, "no password of this mount is rotated until you write its config. If the old server has rotated bindpass, reset it in the directory")
 	}
 	return err
+}
+
+// serverURLs removes the DN and the query from each URL of a list. Vault accepts and ignores them.
+// A part without a host is the rest of a DN.
+func serverURLs(list string) string {
+	var servers []string
+	for part := range strings.SplitSeq(list, ",") {
+		if u, err := url.Parse(strings.TrimSpace(part)); err == nil && u.Host != "" {
+			servers = append(servers, u.Scheme+"://"+u.Host)
+		}
+	}
+	return cmp.Or(strings.Join(servers, ","), list)
 }
 
 // vaultRole is a static role as Vault stores it.

@@ -102,3 +102,32 @@ func TestImportOfOddRecords(t *testing.T) {
 		}
 	}
 }
+
+// Vault ignores the DN in a URL, and allows one role by username and another by dn for the same entry.
+func TestImportedMountKeepsRotating(t *testing.T) {
+	dir := ldaptest.New(t)
+	dir.AddManager(t)
+	const dn, role = "uid=ada," + ldaptest.People, `{"static_account":{"username":%q,"dn":%q,"password":"old","rotation_period":3600000000000}}`
+	m := enginetest.New(t, storage.NewMem(), "ldap/", ldap.Factory, nil)
+	if lost := takeovertest.Import(t, m, map[string]string{
+		"config": fmt.Sprintf(`{"LDAP":{"url":"%s/dc=example?uid,%[1]s/dc=example,dc=com","binddn":%q,"bindpass":%q,"userdn":%q,"userattr":"uid"}}`,
+			dir.URL, ldaptest.Manager, ldaptest.Password("manager"), ldaptest.People),
+		"static-role/by-name": fmt.Sprintf(role, "ada", ""),
+		"static-role/by-dn":   fmt.Sprintf(role, "other", dn),
+	}); len(lost) != 0 {
+		t.Errorf("lost: %q", lost)
+	}
+	if _, err := m.Do(engine.Update, "rotate-role/by-name", nil); err == nil || !strings.Contains(err.Error(), `"by-dn"`) {
+		t.Errorf("the second role of the entry: %v", err)
+	}
+	if _, err := m.Do(engine.Update, "rotate-role/by-dn", nil); err != nil {
+		t.Fatal(err)
+	}
+	resp, err := m.Do(engine.Read, "static-cred/by-dn", nil)
+	if err == nil {
+		err = dir.Login(dn, resp.Data.(ldap.StaticCredentials).Password)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
