@@ -221,10 +221,12 @@ export async function githubMethod() {
   await click(admin, 'button', 'Create')
   await admin.getByRole('alert').filter({ hasText: 'This name is taken' }).waitFor()
 
+  await api('POST', 'sys/auth/github/tune', { listing_visibility: 'unauth' }) // earlier steps may have listed other methods
   const page = await open(nodes[0] + '/ui/secrets')
+  await page.locator('option[value="github@github"]').waitFor({ state: 'attached' })
   await page.getByLabel('Method').selectOption('token')
   await fill(page, { Token: 'not for GitHub' })
-  await page.getByLabel('Method').selectOption('github')
+  await page.getByLabel('Method').selectOption('github@github')
   equal([await field(page, 'GitHub token').getAttribute('type'), await field(page, 'GitHub token').inputValue()], ['password', ''], 'the token field')
   await fill(page, { 'GitHub token': github.stranger })
   await click(page, 'button', 'Sign in')

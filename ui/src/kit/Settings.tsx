@@ -108,7 +108,7 @@ export function Fold({
             hint={schema.properties[n]?.description}
             problem={wrong?.field === n ? wrong.message : undefined}
             required={schema.required?.includes(n)}
-            rows={3}
+            rows={Math.min(Math.max((values[n] ?? '').split('\n').length, 3), 12)}
             code
             value={values[n] ?? ''}
             onChange={(v) => onChange({ ...values, [n]: v })}
