@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -17,6 +18,8 @@ type settings struct {
 	body map[string]any
 	own  map[string]any // values for those parameters that take no others
 	in   string         // where the answer has them, beside the top
+	name string         // replaces {name}, if the path is listed more than once
+	only []string       // the parameters to check; nil: all
 }
 
 // parameter is what the OpenAPI document says of one.
@@ -50,7 +53,9 @@ func TestWrittenIsReadBack(t *testing.T) {
 				t.Fatalf("the OpenAPI document has no %s", c.path)
 			}
 			for _, name := range slices.Sorted(maps.Keys(described)) {
-				c.check(t, root, name, described[name])
+				if c.only == nil || slices.Contains(c.only, name) {
+					c.check(t, root, name, described[name])
+				}
 			}
 		})
 	}
@@ -131,7 +136,7 @@ var defaulted = []string{"cn_validations", "key_bits", "max_crl_entries"}
 // written writes a parameter, and returns what is read then.
 func (c settings) written(t *testing.T, root *api.Client, name string, value any) (any, error) {
 	t.Helper()
-	path := placeholder.Replace(c.path)
+	path := placeholder.Replace(strings.ReplaceAll(c.path, "{name}", cmp.Or(c.name, "x")))
 	body := maps.Clone(c.body)
 	if body == nil {
 		body = map[string]any{}
@@ -236,8 +241,14 @@ func readBack(ca string) []settings {
 		{path: "identity/entity/name/{name}"}, {path: "identity/group/name/{name}", own: groups},
 		{path: "kv/config"},
 		{path: "database/config/{name}", in: "connection_details", own: map[string]any{"connection_url": "postgresql://{{username}}:{{password}}@127.0.0.1:1/y", "private_key": "-", "tls_ca": "-",
-			"tls_certificate": "-", "verify_connection": "-", "plugin_name": "postgresql-database-plugin", "plugin_version": "-", "password_authentication": "scram-sha-256", "username_template": "-", "password_policy": "-"},
+			"tls_certificate": "-", "verify_connection": "-", "plugin_name": "postgresql-database-plugin", "plugin_version": "-", "password_authentication": "scram-sha-256", "username_template": "-", "password_policy": "-",
+			// The next two entries check the parameters of MySQL and Redis.
+			"tls_certificate_key": "-", "tls_server_name": "-", "tls_skip_verify": "-", "host": "-", "port": "-", "tls": "-", "insecure_tls": "-", "ca_cert": "-", "persistence_mode": "-", "single_node": "-"},
 			body: map[string]any{"plugin_name": "postgresql-database-plugin", "verify_connection": false, "connection_url": "postgresql://{{username}}:{{password}}@127.0.0.1:1/x", "username": "u", "password": "p"}},
+		{path: "database/config/{name}", name: "mysql", in: "connection_details", only: []string{"tls_server_name", "tls_skip_verify"},
+			body: map[string]any{"plugin_name": "mysql-database-plugin", "verify_connection": false, "connection_url": "{{username}}:{{password}}@tcp(127.0.0.1:1)/", "username": "u", "password": "p"}},
+		{path: "database/config/{name}", name: "redis", in: "connection_details", only: []string{"host", "port", "tls", "insecure_tls", "ca_cert", "persistence_mode", "single_node"}, own: map[string]any{"ca_cert": ca},
+			body: map[string]any{"plugin_name": "redis-database-plugin", "verify_connection": false, "host": "127.0.0.1", "port": 1, "tls": true, "username": "u", "password": "p"}},
 		{path: "database/roles/{name}", body: map[string]any{"db_name": "x", "creation_statements": []any{"own"}}, own: map[string]any{"credential_type": "password", "credential_config": "-"}},
 		{path: "pki/config/urls"}, {path: "pki/config/crl", own: map[string]any{"expiry": "99h", "ocsp_expiry": "3600s", "auto_rebuild_grace_period": "2h", "delta_rebuild_interval": "90s"}}, {path: "pki/config/cluster", own: map[string]any{"path": "http://own"}},
 		{path: "pki/config/acme", own: map[string]any{"allowed_issuers": []any{"default"}, "default_directory_policy": "forbid", "eab_policy": "always-required"}},
