@@ -87,8 +87,10 @@ func (s *session) bindEntry() (*ldap.Entry, error) {
 		return s.entryAt(name)
 	case strings.Contains(name, "@"):
 		return s.entryNamed("userPrincipalName", name)
+	case strings.Contains(name, `\`): // a search by NAME alone could find another domain's account
+		return nil, engine.Invalidf(`a binddn of the form DOMAIN\NAME does not identify an entry: give the account's DN or its userPrincipalName`)
 	}
-	return s.entryNamed("sAMAccountName", accountName(name))
+	return s.entryNamed("sAMAccountName", name)
 }
 
 // accountName returns NAME of Active Directory's bind names NAME@DOMAIN and DOMAIN\NAME.

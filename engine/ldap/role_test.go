@@ -229,6 +229,10 @@ func TestActiveDirectorySchema(t *testing.T) {
 			t.Errorf("binddn %s: %v", name, err)
 		}
 	}
+	s := &session{config: &config{BindDN: `OTHER\lovelace`}}
+	if _, err := s.bindEntry(); engine.KindOf(err) != engine.Invalid {
+		t.Errorf("rotate-root would search for an account without its domain: %v", err)
+	}
 }
 
 func TestFormat(t *testing.T) {
