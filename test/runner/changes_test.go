@@ -99,6 +99,13 @@ func TestPlanCoversTheRepository(t *testing.T) {
 	flags := map[string][]string{}
 	for _, l := range plan(all, all.names(), []string{"lint"}) {
 		for _, j := range l.jobs {
+			names := map[string]bool{}
+			for _, name := range j.packages {
+				names[filepath.Base(name)] = true
+			}
+			if len(names) != len(j.packages) {
+				t.Errorf("go test cannot link the tests of %s into one directory", j)
+			}
 			for _, name := range j.packages {
 				flags[name] = append(flags[name], j.flags)
 			}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -79,7 +80,33 @@ func newLane(name string, workers int, jobs []job) lane {
 	for i := range jobs {
 		jobs[i].id = fmt.Sprint(name, i+1)
 	}
-	return lane{workers, slices.DeleteFunc(jobs, func(j job) bool { return len(j.packages)+len(j.lint) == 0 })}
+	l := lane{workers: workers}
+	for _, j := range jobs {
+		if len(j.packages)+len(j.lint) > 0 {
+			l.jobs = append(l.jobs, j.splitByName()...)
+		}
+	}
+	return l
+}
+
+// splitByName moves packages that share their last name with an earlier one, such as auth/ldap and engine/ldap, to a
+// job of their own. go test names each linked test by that name, and refuses to write two to one directory.
+func (j job) splitByName() []job {
+	rest := j
+	rest.id, rest.packages = j.id+"b", nil
+	seen := map[string]bool{}
+	j.packages = slices.DeleteFunc(slices.Clone(j.packages), func(name string) bool {
+		taken := seen[path.Base(name)]
+		seen[path.Base(name)] = true
+		if taken {
+			rest.packages = append(rest.packages, name)
+		}
+		return taken
+	})
+	if len(rest.packages) == 0 {
+		return []job{j}
+	}
+	return append([]job{j}, rest.splitByName()...)
 }
 
 // commandLine returns the job's command and its additional environment. Linked tests are cached below binaries.
