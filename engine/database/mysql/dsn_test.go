@@ -44,7 +44,7 @@ func TestRefusedDSNs(t *testing.T) {
 	}
 }
 
-// Whatever is accepted reads no file, dials only TCP, and is shown without its password.
+// An accepted DSN reads no file, dials only TCP, and is shown without its password.
 func FuzzDSN(f *testing.F) {
 	f.Add(Example)
 	f.Add("u:p@/:)@tcp([::1])/a%20b?tls=true&timeout=1s&sql_mode=%27%27&allowAllFiles=false")
