@@ -1,5 +1,5 @@
 import react from '@vitejs/plugin-react'
-import { defineConfig } from 'vite'
+import { defineConfig } from 'vitest/config'
 import { licences } from './scripts/licences.mjs'
 
 // VAULT_ADDR is the server that `npm run dev` passes the API's requests on to.
@@ -25,5 +25,7 @@ export default defineConfig({
       },
     },
   },
+  // The timeout only catches a hang. `make test` runs these tests at the lowest priority, where they wait for the CPU.
+  test: { testTimeout: 300_000 },
   server: { proxy: { '/v1': process.env.VAULT_ADDR ?? 'http://127.0.0.1:8200' } },
 })

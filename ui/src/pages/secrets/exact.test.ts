@@ -44,7 +44,7 @@ function object(pick: (n: number) => number, depth: number): string {
   return `{${[...keys].map((k) => `${JSON.stringify(k)}:${value(pick, depth)}`).join(',')}}`
 }
 
-test('whoever edits one key leaves all others as they were', { timeout: 300_000 }, () => {
+test('editing one key leaves all others as they were', () => {
   for (let seed = 1; seed <= 500; seed++) {
     const pick = random(seed)
     const stored = parse(object(pick, 3)) as Data
