@@ -37,8 +37,9 @@ import (
 )
 
 const (
-	// startLimit bounds a start that hangs; a warm one takes about 3 s.
-	startLimit = time.Minute
+	// startLimit catches a start that hangs. A start takes about 3 s on an idle machine, but over a minute in make test,
+	// while the clusters and browsers of jobs with a higher priority use both cores.
+	startLimit = clusterStartLimit
 	// pollEvery is the pause between looks at something that is about to happen.
 	pollEvery = 20 * time.Millisecond
 )
