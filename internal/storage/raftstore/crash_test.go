@@ -31,9 +31,10 @@ type world struct {
 }
 
 type crash struct {
-	at    string
-	fs    *vfs.MemFS
-	acked map[string]uint64
+	at       string
+	fs       *vfs.MemFS
+	acked    map[string]uint64
+	unsynced int // percentage of the unsynced data that the crash keeps
 }
 
 func newWorld(t *testing.T, seed uint64, every int) *world {
@@ -61,14 +62,19 @@ func (w *world) MaybeError(op errorfs.Op) error {
 
 func (w *world) String() string { return "crash" }
 
-// picture is called with mu held, so no acknowledgement is recorded meanwhile.
+// picture records a crash that keeps none, half or all of the unsynced data, at random.
 func (w *world) picture(at string) {
+	w.pictureKeeping(at, []int{0, 50, 100}[w.rng.IntN(3)])
+}
+
+// pictureKeeping records a crash. The caller holds mu, so no acknowledgement is recorded meanwhile.
+func (w *world) pictureKeeping(at string, unsynced int) {
 	acked := map[string]uint64{}
 	for k, v := range w.acked {
 		acked[k] = v
 	}
-	fs := w.fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: []int{0, 50, 100}[w.rng.IntN(3)], RNG: w.rng})
-	w.crashes = append(w.crashes, crash{at, fs, acked})
+	fs := w.fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: unsynced, RNG: w.rng})
+	w.crashes = append(w.crashes, crash{at, fs, acked, unsynced})
 }
 
 func (w *world) ack(key string, n uint64) {

@@ -84,7 +84,7 @@ func TestExhaustiveCrashesWhileMerging(t *testing.T) {
 	}
 	after := storagetest.Dump(t, s)
 	w.mu.Lock()
-	w.picture("the response")
+	w.pictureKeeping("the response", 0)
 	w.every = 1 << 30
 	w.mu.Unlock()
 	if err := s.Close(); err != nil {

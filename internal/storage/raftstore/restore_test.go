@@ -259,39 +259,50 @@ func TestExhaustiveCrashesWhileRestoring(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.mu.Lock()
-		w.picture("the answer")
+		w.pictureKeeping("the response", 0)
 		w.mu.Unlock()
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		before, after := 0, 0
-		for _, c := range w.crashes {
-			s := openOn(t, c.fs, 5)
-			awaitTerm(t, s)
-			got := contents(t, s)
-			olds, news := strings.Count(got, "old/"), strings.Count(got, "new/")
-			switch {
-			case olds == n && news == 0:
-				after++
-			case olds == 0 && news == n && after == 0:
-				before++
-			default:
-				t.Errorf("%s: %d old and %d new keys; %d crashes before had the restore", c.at, olds, news, after)
-			}
-			if s.fsm.staging.Load() != 0 {
-				t.Errorf("%s: the restore was not given up", c.at)
-			}
-			must(t, s, "then", "on")
-			if err := s.Close(); err != nil {
-				t.Error(err)
-			}
-		}
+		before, after := countRestores(t, w.crashes, n)
 		befores, afters = befores+before, afters+after
 		t.Logf("seed %d: %d crashes left what was before, %d what was restored", seed, before, after)
 	}
 	if !raceEnabled && (befores < 15 || afters < 3) { // by lot at every fifth operation: a beginning, three pieces and an end for each seed, on average
 		t.Errorf("%d crashes before and %d after", befores, afters)
 	}
+}
+
+// countRestores opens each crash, and counts those with the n keys from before the restore and those with the restored ones.
+//
+// Between the write of the last entry and its sync, the outcome depends on the unsynced data that a crash keeps. Once the
+// restore is synced, every crash must have it, and it must be synced when Restore returns.
+func countRestores(t *testing.T, crashes []crash, n int) (before, after int) {
+	t.Helper()
+	synced := false
+	for _, c := range crashes {
+		s := openOn(t, c.fs, 5)
+		awaitTerm(t, s)
+		got := contents(t, s)
+		olds, news := strings.Count(got, "old/"), strings.Count(got, "new/")
+		switch {
+		case olds == n && news == 0:
+			after++
+			synced = synced || c.unsynced == 0
+		case olds == 0 && news == n && !synced && c.at != "the response":
+			before++
+		default:
+			t.Errorf("%s: %d old and %d new keys; the restore was synced before: %v", c.at, olds, news, synced)
+		}
+		if s.fsm.staging.Load() != 0 {
+			t.Errorf("%s: the restore was not given up", c.at)
+		}
+		must(t, s, "then", "on")
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+	return before, after
 }
 
 func TestRestoreVectors(t *testing.T) {
