@@ -5,13 +5,13 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
@@ -40,10 +40,16 @@ func Open(s dbms.Settings) (*Server, error) {
 func (s *Server) Close() { s.db.Close() }
 
 // Run runs the statements in order. Without any, it only checks the connection.
+// Statements that set a password do not start after the deadline of ctx, or while an earlier attempt may still set it.
 func (s *Server) Run(ctx context.Context, statements []string, v dbms.Values) error {
 	return s.withSession(ctx, v, func(c *session) error {
 		if len(statements) == 0 {
 			return c.conn.PingContext(ctx)
+		}
+		if v.Password != "" {
+			if err := cmp.Or(c.lockRotation(ctx), checkDeadline(ctx)); err != nil {
+				return err
+			}
 		}
 		if slices.Equal(statements, []string{Rotation}) {
 			hosts, err := c.hosts(ctx)
@@ -74,9 +80,8 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		if len(hosts) > 0 {
 			return &dbms.Failure{Taken: true, Text: "the database already has a user of this name: add {{random 8}} to username_template"}
 		}
-		// A process that was frozen may get here before the timer of ctx fires.
-		if until, ok := ctx.Deadline(); ok && time.Now().After(until) {
-			return context.DeadlineExceeded
+		if err := checkDeadline(ctx); err != nil {
+			return err
 		}
 		started = true
 		return c.run(ctx, statements, nil)

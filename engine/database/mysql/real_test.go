@@ -32,6 +32,7 @@ func TestRealServer(t *testing.T) {
 	t.Run("drop", d.drop)
 	t.Run("drop without an account", d.dropWithoutAccount)
 	t.Run("late create", d.lateCreate)
+	t.Run("late rotation", d.lateRotation)
 	t.Run("doubt", d.doubt)
 	t.Run("errors hide the password", d.errorsHidePassword)
 	t.Run("session state", d.sessionState)
@@ -159,33 +160,62 @@ func (d db) dropWithoutAccount(t *testing.T) {
 
 // A creation is held up between its two accounts. A Drop must not report success before the second is gone too.
 func (d db) lateCreate(t *testing.T) {
-	pool, err := d.Open(mysqltest.Admin, d.Password)
-	check(t, err)
-	defer pool.Close()
-	gate, err := pool.Conn(t.Context())
-	check(t, err)
-	defer gate.Close()
-	_, err = gate.ExecContext(t.Context(), "DO GET_LOCK('gate', 60)")
-	check(t, err)
+	release := d.hold(t, "gate")
 	creator, dropper, created := d.admin(t, ""), d.admin(t, ""), make(chan error, 1)
 	go func() {
 		created <- creator.Create(t.Context(), []string{strings.Replace(createTwo, ";", "; DO GET_LOCK('gate', 60);", 1)}, dbms.Values{Name: "late", Password: "secret"})
 	}()
-	for deadline := time.Now().Add(time.Minute); len(d.Hosts(t, "late")) == 0 && time.Now().Before(deadline); {
-		time.Sleep(10 * time.Millisecond)
-	}
-	_, err = dropper.Drop(t.Context(), nil, "late")
+	d.awaitUser(t, "late")
+	_, err := dropper.Drop(t.Context(), nil, "late")
 	if failure(t, err, "holds the lock"); len(d.Hosts(t, "late")) > 0 {
 		t.Error("whoever holds the lock keeps the user alive")
 	}
-	_, err = gate.ExecContext(t.Context(), "DO RELEASE_LOCK('gate')")
-	check(t, errors.Join(err, <-created))
+	release()
+	check(t, <-created)
 	if found, err := dropper.Drop(t.Context(), nil, "late"); !found || err != nil || len(d.Hosts(t, "late")) > 0 {
 		t.Errorf("found %t, %v, hosts %q", found, err, d.Hosts(t, "late"))
 	}
 	err = creator.Create(frozen{t.Context()}, []string{create}, dbms.Values{Name: "late", Password: "secret"})
 	if f := failure(t, err, "in time"); !f.NotStarted || len(d.Hosts(t, "late")) > 0 {
 		t.Errorf("a creation started after its deadline: %+v", *f)
+	}
+}
+
+// An attempt to set a password is held up. A retry must not succeed meanwhile: the next rotation could then start, and
+// the first attempt would overwrite its password.
+func (d db) lateRotation(t *testing.T) {
+	d.Query(t, "CREATE USER rotated")
+	release, v := d.hold(t, "rotation gate"), dbms.Values{Name: "rotated", Password: "first"}
+	d.hold(t, lockName(v.Name)) // the user knows this name, and must not block its rotation with it
+	slow, retry, done := d.admin(t, ""), d.admin(t, ""), make(chan error, 1)
+	go func() {
+		done <- slow.Run(t.Context(), []string{`CREATE USER started; DO GET_LOCK('rotation gate', 60); ALTER USER {{name}} IDENTIFIED BY '{{password}}'`}, v)
+	}()
+	d.awaitUser(t, "started")
+	if f := failure(t, retry.Run(t.Context(), []string{Rotation}, v), "earlier attempt"); !f.Doubt {
+		t.Error("the password counts as unchanged, but the earlier attempt will set it")
+	}
+	release()
+	check(t, <-done)
+	check(t, retry.Run(t.Context(), []string{Rotation}, v))
+	failure(t, retry.Run(frozen{t.Context()}, []string{Rotation}, dbms.Values{Name: v.Name, Password: "second"}), "in time")
+	check(t, d.Login(v.Name, "first"))
+}
+
+// hold takes a lock in a session of its own, until release is called or the test ends.
+func (d db) hold(t *testing.T, lock string) (release func()) {
+	pool, err := d.Open(mysqltest.Admin, d.Password)
+	check(t, err)
+	release = func() { pool.Close() }
+	t.Cleanup(release)
+	_, err = pool.ExecContext(t.Context(), "DO GET_LOCK('"+lock+"', 60)")
+	check(t, err)
+	return release
+}
+
+func (d db) awaitUser(t *testing.T, name string) {
+	for deadline := time.Now().Add(time.Minute); len(d.Hosts(t, name)) == 0 && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 

@@ -23,9 +23,9 @@ type session struct {
 	conn   *sql.Conn
 	values dbms.Values
 
-	locked   bool
-	stateful bool // a statement may have changed session variables, the default database or the like
-	changed  bool // a statement may have taken effect
+	locked   string // name of the lock that the session holds, if any
+	stateful bool   // a statement may have changed session variables, the default database or the like
+	changed  bool   // a statement may have taken effect
 }
 
 // lockName is the name of the user's lock. MySQL allows 64 characters.
@@ -37,22 +37,49 @@ func lockName(user string) string {
 // lock takes the user's lock. Create holds it while it sends statements, and Drop takes it before it reports success.
 // So a CREATE USER that the network delivers late has run by then, or never will.
 func (c *session) lock(ctx context.Context, wait time.Duration) error {
-	var got sql.NullInt64
-	if err := c.conn.QueryRowContext(ctx, fmt.Sprintf("SELECT GET_LOCK('%s', %d)", lockName(c.values.Name), wait/time.Second)).Scan(&got); err != nil {
+	name := lockName(c.values.Name)
+	if got, err := c.getLock(ctx, name, wait); got || err != nil {
 		return err
 	}
-	if c.locked = got.Int64 == 1; !c.locked {
-		return refusal("another session holds the lock %q, and may still be creating the user: try again", lockName(c.values.Name))
+	return refusal("another session holds the lock %q, and may still be creating the user: try again", name)
+}
+
+// lockRotation takes the lock that all attempts to set one password share. So when an attempt succeeds, no earlier one
+// is in flight that could overwrite the next password. Its name depends on the new password: any user can take a lock
+// whose name it knows, and could otherwise block its own rotation. For the same reason, no error contains the name.
+func (c *session) lockRotation(ctx context.Context) error {
+	got, err := c.getLock(ctx, lockName(c.values.Name+"\x00"+string(c.values.Password)), lockWait)
+	if got || err != nil {
+		return err
 	}
-	return nil
+	c.changed = true // by the attempt that holds the lock
+	return refusal("an earlier attempt to set this password has not finished")
+}
+
+func (c *session) getLock(ctx context.Context, name string, wait time.Duration) (bool, error) {
+	var got sql.NullInt64
+	err := c.conn.QueryRowContext(ctx, fmt.Sprintf("SELECT GET_LOCK('%s', %d)", name, wait/time.Second)).Scan(&got)
+	if err != nil || got.Int64 != 1 {
+		return false, err
+	}
+	c.locked = name
+	return true, nil
 }
 
 func (c *session) unlock(ctx context.Context) error {
-	if !c.locked {
+	if c.locked == "" {
 		return nil
 	}
-	_, err := c.conn.ExecContext(ctx, "DO RELEASE_LOCK('"+lockName(c.values.Name)+"')")
+	_, err := c.conn.ExecContext(ctx, "DO RELEASE_LOCK('"+c.locked+"')")
 	return err
+}
+
+// checkDeadline fails after the deadline of ctx. A process that was frozen may run before the timer of ctx fires.
+func checkDeadline(ctx context.Context) error {
+	if until, ok := ctx.Deadline(); ok && time.Now().After(until) {
+		return context.DeadlineExceeded
+	}
+	return nil
 }
 
 // hosts returns the hosts for which the user has an account.
