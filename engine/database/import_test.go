@@ -64,6 +64,20 @@ func TestImportFinishesRotations(t *testing.T) {
 	m.fails(engine.Read, "static-creds/done", nil, engine.Invalid, "not an allowed role")
 }
 
+// Two MySQL accounts can share a name, so the role that is imported may not have the other one's password.
+func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
+	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
+	const period = `"rotation_period":60000000000`
+	lost := takeovertest.Import(t, m.Mounted, map[string]string{
+		"config/pg":         `{"plugin_name":"mysql-database-plugin","allowed_roles":["*"],"connection_details":{"connection_url":"admin:secret@tcp(127.0.0.1:1)/"}}`,
+		"static-role/near":  oldStaticRole("app", "one", "2020-01-02T00:00:00Z", period),
+		"static-role/other": oldStaticRole("app", "two", "2020-01-01T00:00:00Z", period),
+	})
+	if len(lost) != 1 || !strings.HasPrefix(lost[0], "static-roles/other: ") || !strings.Contains(lost[0], "read its credentials on the old server") {
+		t.Errorf("lost: %q", lost)
+	}
+}
+
 // A static role outlives its refused connection only if that allowed it.
 func TestImportWithoutConnection(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}

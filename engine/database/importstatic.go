@@ -97,7 +97,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.PasswordPolicy = config.Policy
 	err := s.keep(ctx, req)
 	if _, ok := errors.AsType[*engine.Error](err); ok {
-		into.Lost("static-roles/"+old.name, "not imported: another static role has changed the password of the same user since. Read the credentials of that one")
+		into.Lost("static-roles/"+old.name, duplicateReason(plugin))
 		return nil
 	}
 	if err != nil {
@@ -110,6 +110,15 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 		s.Planned = s.Schedule.next(time.UnixMilli(cmp.Or(s.Rotated, time.Now().UnixMilli())))
 	}
 	return s.save(req, s.Planned)
+}
+
+// duplicateReason explains why a second static role for one username is not imported. In MySQL, it may manage another account.
+func duplicateReason(plugin string) string {
+	if paramsOf(plugin) == (mysqlParams{}) {
+		return "not imported, because another static role of its connection has the same username. If this one rotates the account of another host, " +
+			"read its credentials on the old server before the switch, and create it again on a connection of its own"
+	}
+	return "not imported: another static role has changed the password of the same user since. Read the credentials of that one"
 }
 
 // oldRotation is an entry of the old server's write-ahead log: a password that the database may already have.
