@@ -230,7 +230,7 @@ func TestActiveDirectorySchema(t *testing.T) {
 		}
 	}
 	s := &session{config: &config{BindDN: `OTHER\lovelace`}}
-	if _, err := s.bindEntry(); engine.KindOf(err) != engine.Invalid {
+	if _, err := s.bindEntry(); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), `DOMAIN\NAME`) {
 		t.Errorf("rotate-root would search for an account without its domain: %v", err)
 	}
 }
