@@ -250,6 +250,11 @@ type Revoker interface {
 	Revoke(ctx context.Context, req *Request, revoke []byte) error
 }
 
+// MoveKeepsLeases is implemented by a Revoker whose leases stay valid when its mount moves. All others are revoked.
+type MoveKeepsLeases interface {
+	MoveKeepsLeases()
+}
+
 // LeaseRenewer is implemented by a Revoker that must be asked, or must act, when
 // a lease is renewed; without it leases are renewed within their limits.
 type LeaseRenewer interface {

@@ -77,6 +77,9 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoked []byt
 	return b.revoking.revokeLease(ctx, req, revoked)
 }
 
+// MoveKeepsLeases implements engine.MoveKeepsLeases. As in Vault, a move revokes no certificate.
+func (*backend) MoveKeepsLeases() {}
+
 // ref is the path parameter that names an issuer or a key.
 func ref(name string) engine.Field {
 	return engine.Field{Name: name, Required: true, Help: `Name or ID; "default" is the one that is configured.`}

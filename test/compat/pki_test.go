@@ -160,3 +160,25 @@ func TestPKIGuide(t *testing.T) {
 		}
 	}
 }
+
+// As in Vault, moving a PKI engine revokes no certificate.
+func TestMovedPKIKeepsLeases(t *testing.T) {
+	t.Parallel()
+	client := startDev(t).client(t, "root")
+	write := func(path string, data map[string]any) *api.Secret {
+		t.Helper()
+		return must[*api.Secret](t)(client.Logical().Write(path, data))
+	}
+	write("sys/mounts/pki", map[string]any{"type": "pki"})
+	write("pki/root/generate/internal", map[string]any{"common_name": "Root", "key_type": "ec"})
+	write("pki/roles/web", map[string]any{"allow_any_name": true, "key_type": "ec", "generate_lease": true, "ttl": "1h"})
+	issued := write("pki/issue/web", map[string]any{"common_name": "a.example.com"})
+	if err := client.Sys().Remount("pki", "moved"); err != nil { // it waits for the status success
+		t.Fatal(err)
+	}
+	write("sys/leases/lookup", map[string]any{"lease_id": issued.LeaseID})
+	cert := must[*api.Secret](t)(client.Logical().Read(fmt.Sprint("moved/cert/", issued.Data["serial_number"])))
+	if got := cert.Data["revocation_time"]; got != json.Number("0") {
+		t.Errorf("revoked at %v", got)
+	}
+}

@@ -53,6 +53,7 @@ func leaseJobs(c Config, root call.Realm, leases *gateway.LeaseRevoker) map[stri
 	return map[string]lease.Job{
 		"take back what was lent":      leases.Sweep,
 		"end leases by their prefix":   leases.SweepLater,
+		"revoke moved mounts' leases":  leases.SweepMoved,
 		"delete namespaces":            namespaces.Sweep,
 		"delete disabled mounts' data": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
 	}

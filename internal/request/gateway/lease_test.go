@@ -165,7 +165,7 @@ func TestLeaseRevocation(t *testing.T) {
 }
 
 // More leases than one transaction holds end by their prefix and with their token,
-// and by the disabling of their mount, whose data is kept until then.
+// and when their mount is moved or disabled. A disabled mount's data is kept until then.
 func TestScaleOfEnds(t *testing.T) {
 	const many = 450
 	for name, end := range map[string]func(s *activetest.Server, tok string){
@@ -179,6 +179,9 @@ func TestScaleOfEnds(t *testing.T) {
 		},
 		"orphaned": func(s *activetest.Server, tok string) {
 			s.Must(s.Root, engine.Update, "auth/token/revoke-orphan", `{"token":"`+tok+`"}`)
+		},
+		"moved": func(s *activetest.Server, _ string) {
+			s.Must(s.Root, engine.Update, "sys/remount", `{"from":"db","to":"moved"}`)
 		},
 		"disabled": func(s *activetest.Server, _ string) { s.Must(s.Root, engine.Delete, "sys/mounts/db", "") },
 	} {

@@ -214,6 +214,9 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force 
 		}
 		if err == nil && cause != nil && !force {
 			err = fmt.Errorf("failed to revoke %q: %w", id, cause)
+			if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
+				err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}
+			}
 		}
 		return rec, err
 	}

@@ -41,6 +41,20 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 	return !left, nil
 }
 
+// SweepMoved revokes the leases and tokens that moved mounts issued at their old paths.
+func (r *LeaseRevoker) SweepMoved(ctx context.Context) (n int, err error) {
+	for m, err := range lease.AllMoved(ctx, r.store) {
+		if err == nil {
+			err = r.endUnder(ctx, m.Namespace, m.Path, m.Mount, m.Remove)
+		}
+		if err != nil {
+			return n, err
+		}
+		n++
+	}
+	return n, nil
+}
+
 // endQueue tells all leases of a mount to end, except those that were told before.
 func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 	book := lease.Open(ns)

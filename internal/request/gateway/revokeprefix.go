@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -61,9 +60,7 @@ func (r *LeaseRevoker) endOne(ctx context.Context, ns, id string, force bool) er
 	if err != nil || tok != "" {
 		return err
 	}
-	if _, err = r.end(ctx, ns, id, 0, force); err != nil && engine.KindOf(err) == engine.Internal {
-		err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}
-	}
+	_, err = r.end(ctx, ns, id, 0, force)
 	return err
 }
 

@@ -31,10 +31,12 @@ func (p *placement) write(ctx context.Context, w *writer, key string, value []by
 	if rest, ok := strings.CutPrefix(key, "lease/due/"); ok {
 		return p.dueKey(ctx, w, rest)
 	}
-	if rest, ok := strings.CutPrefix(key, "lease/later/"); ok {
-		ns, rest, _ := strings.Cut(rest, "/")
-		id, _ := p.here(ns)
-		return w.put(ctx, "lease/later/"+id+"/"+rest, value)
+	for _, queue := range []string{"lease/later/", "lease/moved/"} {
+		if rest, ok := strings.CutPrefix(key, queue); ok {
+			ns, rest, _ := strings.Cut(rest, "/")
+			id, _ := p.here(ns)
+			return w.put(ctx, queue+id+"/"+rest, value)
+		}
 	}
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		ns, rest, _ := strings.Cut(rest, "/")

@@ -77,7 +77,7 @@ func TestMounts(t *testing.T) {
 	}
 }
 
-// A mount takes its data along when it is moved, and an auth method its tokens.
+// A mount keeps its data when it moves. The gateway's TestMoveRevokes covers leases and tokens.
 func TestRemount(t *testing.T) {
 	t.Parallel()
 	s := activetest.Start(t)
@@ -86,7 +86,6 @@ func TestRemount(t *testing.T) {
 	s.Must(s.Root, engine.Update, "sys/auth/login", `{"type":"login"}`)
 	s.Must(s.Root, engine.Update, "a/x", `{"v":"1"}`)
 	s.Must(s.Root, engine.Update, "c/x", `{"v":"2"}`)
-	token, _ := s.Login(`{}`)
 
 	id := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/remount", `{"from":"a","to":"b/deep"}`))["migration_id"].(string)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "b/deep/x", "")); got["v"] != "1" {
@@ -98,7 +97,7 @@ func TestRemount(t *testing.T) {
 		t.Errorf("status: %v", info)
 	}
 	s.Must(s.Root, engine.Update, "sys/remount", `{"from":"auth/login","to":"auth/other"}`)
-	s.Must(token, engine.Read, "auth/token/lookup-self", "")
+	s.Must("", engine.Update, "auth/other/login", `{}`)
 
 	for body, why := range map[string]string{
 		`{"from":"none","to":"d"}`:        "no matching mount",

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -14,12 +15,13 @@ import (
 
 // remountRoutes serve sys/remount
 // (https://developer.hashicorp.com/vault/api-docs/system/remount). A mount's data
-// is stored by its UUID, so a move is one write of the mount table.
+// is stored by its UUID, so a move is one write of the mount table. Its leases and tokens name the old
+// path, and are revoked in the background.
 func remountRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(remount), Fields: []engine.Field{
 			{Name: "from", Required: true, Help: "The mount's path; an auth method's begins with auth/."}, {Name: "to", Required: true, Help: "Its new path."}}},
-		{Path: "remount/status/{migration_id}", Help: "How far a move is: always done.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "As the move answered."}}, Read: call.Handle(remountStatus)},
+		{Path: "remount/status/{migration_id}", Help: "Status of a move: in-progress while it revokes leases and tokens, then success.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "As the move answered."}}, Read: call.Handle(remountStatus)},
 	}
 }
 
@@ -38,13 +40,26 @@ type moveInfo struct {
 	Status string `json:"status"`
 }
 
-// moves are the latest moves, for who asks how they went.
+// moves are the latest moves, for status requests.
 type moves []move
 
 type move struct {
 	ID   string `json:"id"`
 	From string `json:"source_mount"`
 	To   string `json:"target_mount"`
+	// Mount is the UUID of the mount, if the move revokes its leases or tokens.
+	Mount string `json:"mount,omitempty"`
+}
+
+func (m move) revocation(ns string) lease.Moved {
+	return lease.Moved{Namespace: ns, ID: m.ID, Mount: m.Mount, Path: m.From}
+}
+
+// revokesOnMove reports whether the mount issues tokens or leases that a move revokes.
+func revokesOnMove(m *mount.Mounted) bool {
+	_, leases := m.Engine.(engine.Revoker)
+	_, kept := m.Engine.(engine.MoveKeepsLeases)
+	return m.Entry.Auth() || leases && !kept
 }
 
 const keptMoves = 64
@@ -76,7 +91,11 @@ func remount(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Re
 	if _, err := storage.GetJSON(ctx, c.Tx, movesKey(c.Namespace), &kept); err != nil {
 		return nil, err
 	}
-	m := move{uuid.NewString(), from, to}
+	m := move{ID: uuid.NewString(), From: from, To: to}
+	if mounted := c.Routing.All()[from]; mounted != nil && revokesOnMove(mounted) {
+		m.Mount = mounted.Entry.UUID
+		m.revocation(c.Namespace).Add(c.Tx)
+	}
 	kept = append(kept[max(0, len(kept)-keptMoves+1):], m)
 	if err := storage.PutJSON(c.Tx, movesKey(c.Namespace), kept); err != nil {
 		return nil, err
@@ -97,8 +116,13 @@ func remountStatus(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if i < 0 {
 		return nil, engine.ErrNotFound
 	}
-	m := kept[i]
+	m, status := kept[i], "success"
+	if pending, err := m.revocation(c.Namespace).Pending(ctx, c.Tx); err != nil {
+		return nil, err
+	} else if pending {
+		status = "in-progress"
+	}
 	return &engine.Response{TopLevel: true, Data: map[string]any{
-		"migration_id": m.ID, "migration_info": map[string]any{"source_mount": m.From, "target_mount": m.To, "status": "success"},
+		"migration_id": m.ID, "migration_info": map[string]any{"source_mount": m.From, "target_mount": m.To, "status": status},
 	}}, nil
 }

@@ -1,0 +1,50 @@
+package lease
+
+import (
+	"context"
+	"iter"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const movedPrefix = "lease/moved/"
+
+// Moved is a mount that has left a path, and whose leases and tokens under that path are still to be revoked.
+// It names the mount, because another one may already issue leases at the same path.
+type Moved struct {
+	Namespace string
+	ID        string // of the move
+	Mount     string // UUID
+	Path      string
+}
+
+func (m Moved) key() string {
+	return movedPrefix + m.Namespace + "/" + m.ID + "/" + m.Mount + "/" + m.Path
+}
+
+// Add queues the revocation.
+func (m Moved) Add(tx *storage.Tx) { tx.Put(m.key(), nil) }
+
+// Remove takes it from the queue.
+func (m Moved) Remove(tx *storage.Tx) { tx.Delete(m.key()) }
+
+// Pending reports whether it is in the queue.
+func (m Moved) Pending(ctx context.Context, tx *storage.Tx) (bool, error) {
+	e, err := tx.Get(ctx, m.key())
+	return e.Exists(), err
+}
+
+// AllMoved yields the queue of all namespaces.
+func AllMoved(ctx context.Context, store storage.Store) iter.Seq2[Moved, error] {
+	return func(yield func(Moved, error) bool) {
+		for key, err := range store.Keys(ctx, movedPrefix, "") {
+			ns, rest, _ := strings.Cut(strings.TrimPrefix(key, movedPrefix), "/")
+			id, rest, _ := strings.Cut(rest, "/")
+			mount, path, _ := strings.Cut(rest, "/")
+			if !yield(Moved{ns, id, mount, path}, err) {
+				return
+			}
+		}
+	}
+}
