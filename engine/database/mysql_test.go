@@ -193,6 +193,26 @@ func TestMySQLParameters(t *testing.T) {
 	}
 }
 
+// A form shows the masked connection_url, and sends it back with an edit.
+func TestMaskNeverReplacesAPassword(t *testing.T) {
+	m := newMount(t)
+	for _, c := range []struct{ plugin, url, edit string }{
+		{mysqlPlugin, "root:secret@tcp(127.0.0.1:1)/", "?timeout=5s"},
+		{plugin, "postgresql://root:secret@127.0.0.1:1/app", "?sslmode=disable"},
+		{plugin, "postgresql://root@127.0.0.1:1/app?password=secret", "&sslmode=disable"},
+		{plugin, "host=127.0.0.1 port=1 user=root password=secret", " sslmode=disable"},
+	} {
+		m.must(engine.Update, "config/db", object{"plugin_name": c.plugin, "connection_url": c.url, "verify_connection": false})
+		shown := fmt.Sprint(m.must(engine.Read, "config/db", nil)["connection_details"].(object)["connection_url"])
+		m.fails(engine.Update, "config/db", object{"connection_url": shown + c.edit}, engine.Invalid, "hides the stored password")
+		if got := m.connection("db").URL; got != c.url {
+			t.Errorf("stored %s, want %s", got, c.url)
+		}
+		m.must(engine.Update, "config/db", object{"connection_url": c.url + c.edit})
+		m.must(engine.Delete, "config/db", nil)
+	}
+}
+
 // PostgreSQL has always ignored tls_skip_verify, and ignoring it weakens nothing.
 func TestPostgreSQLIgnoresSkipVerify(t *testing.T) {
 	resp, err := newMount(t).Do(engine.Update, "config/pg", object{"plugin_name": "postgresql-database-plugin", "connection_url": "postgresql://u:p@127.0.0.1:1/app",

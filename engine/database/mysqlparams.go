@@ -65,12 +65,8 @@ func (p mysqlParams) names() []string {
 }
 
 func (p mysqlParams) take(c *connection, d engine.Data) error {
-	stored := c.URL
-	if err := p.sqlParams.take(c, d); err != nil {
+	if err := p.takeSQL(c, d, mysql.Mask); err != nil {
 		return err
-	}
-	if c.URL == mysql.Mask(stored) { // what a read returned
-		c.URL = stored
 	}
 	takeStrings(d, map[string]*string{"tls_certificate_key": &c.Key, "tls_server_name": &c.MySQL.ServerName})
 	takeBools(d, map[string]*bool{"tls_skip_verify": &c.MySQL.SkipVerify})

@@ -37,8 +37,11 @@ func (sqlParams) names() []string {
 	return []string{"connection_url", "max_open_connections", "max_idle_connections", "max_connection_lifetime", "disable_escaping", "tls_ca"}
 }
 
-func (sqlParams) take(c *connection, d engine.Data) error {
-	c.takeURL(d)
+// takeSQL stores the shared parameters. masked returns a connection_url as a read shows it.
+func (sqlParams) takeSQL(c *connection, d engine.Data, masked func(string) string) error {
+	if err := c.takeURL(d, masked); err != nil {
+		return err
+	}
 	takeStrings(d, map[string]*string{"tls_ca": &c.CA})
 	if d.Has("max_open_connections") {
 		c.MaxOpen = bounded(d.Int("max_open_connections"))
@@ -55,11 +58,18 @@ func (sqlParams) take(c *connection, d engine.Data) error {
 	return nil
 }
 
-// takeURL stores connection_url, unless it is the masked one that a read returned.
-func (c *connection) takeURL(d engine.Data) {
-	if d.Has("connection_url") && d.String("connection_url") != mask(c.URL) {
-		c.URL = d.String("connection_url")
+// takeURL stores connection_url, unless it is the masked one that a read returned. It refuses an edited copy of that,
+// whose mask would replace the stored password.
+func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
+	url, shown := d.String("connection_url"), masked(c.URL)
+	switch {
+	case !d.Has("connection_url") || url == shown:
+	case shown != c.URL && strings.Contains(url, "*****"):
+		return engine.Invalidf("connection_url contains *****, which only hides the stored password in a read: write the password there, or write {{password}} and give password")
+	default:
+		c.URL = url
 	}
+	return nil
 }
 
 func (sqlParams) apply(*connection, *dbms.Settings) {}
@@ -77,7 +87,7 @@ func (p postgresParams) names() []string {
 }
 
 func (p postgresParams) take(c *connection, d engine.Data) error {
-	if err := p.sqlParams.take(c, d); err != nil {
+	if err := p.takeSQL(c, d, mask); err != nil {
 		return err
 	}
 	takeStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
