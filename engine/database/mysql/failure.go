@@ -82,6 +82,8 @@ func cause(err error) string {
 		return "the user's authentication plugin needs allowCleartextPasswords=true and TLS"
 	case errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrNativePassword):
 		return "the user's authentication plugin is not supported, or connection_url disables it"
+	case err.Error() == "sql: database is closed": // database/sql does not export this error
+		return "the connection's password or settings have just changed: try again"
 	case strings.HasSuffix(err.Error(), "is not registered"):
 		return "it asked for a file of this server, and LOAD DATA LOCAL is refused"
 	}

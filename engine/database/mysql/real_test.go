@@ -294,4 +294,6 @@ func (d db) restart(t *testing.T) {
 	failure(t, srv.Run(t.Context(), nil, dbms.Values{}), "connection refused")
 	d.Start(t)
 	check(t, srv.Run(t.Context(), nil, dbms.Values{}))
+	srv.Close()
+	failure(t, srv.Run(t.Context(), nil, dbms.Values{}), "just changed")
 }

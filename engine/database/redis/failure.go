@@ -28,7 +28,8 @@ func connectFailure(err error) error {
 	case !ok:
 		return &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
 	case strings.HasPrefix(string(refusal), "WRONGPASS"):
-		return &dbms.Failure{Login: true, Text: "the server rejects the connection's username and password; if a restart or failover has reverted the password, write the earlier one to the connection"}
+		return &dbms.Failure{Login: true, Text: "the server rejects the connection's username and password. If rotate-root has just run, try again. " +
+			"If it still fails because a restart or failover has reverted the password, write the earlier one to the connection"}
 	case strings.HasPrefix(string(refusal), "DENIED"):
 		return &dbms.Failure{Text: "the server runs in protected mode: give its default user a password"}
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
