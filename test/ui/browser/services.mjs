@@ -129,6 +129,11 @@ export async function ldapEngine() {
   await page.getByRole('link', { name: 'office/printer' }).waitFor()
   await narrowWindow('ldap-engine', '/secrets/accounts%2F/list/')
 
+  await api('POST', 'accounts/config', { skip_static_role_import_rotation: true })
+  await page.goto(`${nodes[0]}/ui/secrets/accounts%2F/show/static-role`)
+  await page.getByRole('checkbox', { name: /^Skip import rotation/, checked: true }).waitFor({ state: 'attached' })
+  await refusedReads()
+
   await api('POST', 'accounts/config', { binddn: ldap.rotated, bindpass: ldap.rotatedPassword }) // the administrator's password is in slapd's file
   await page.goto(`${nodes[0]}/ui/secrets/accounts%2F/show/config`)
   await click(page, 'button', 'Rotate password…')
@@ -136,6 +141,17 @@ export async function ldapEngine() {
   await page.getByText('Rotated.').waitFor()
   check(!await logsIn('ldap', ldap.rotated, ldap.rotatedPassword), 'the old password of the bind account works')
   await api('DELETE', 'sys/mounts/accounts')
+}
+
+/** A token that may read neither the configuration nor the role is told so. */
+async function refusedReads() {
+  const token = await tokenWith({ 'sys/internal/specs/openapi': ['read'], 'accounts/config': ['update'], 'accounts/static-cred/*': ['read'] }, 'ldap-user')
+  const page = await enter(token, '/secrets/accounts%2F/show/config')
+  await page.getByRole('alert').filter({ hasText: 'Permission denied' }).waitFor()
+  await page.goto(`${nodes[0]}/ui/secrets/accounts%2F/show/static-role/office/printer`)
+  await page.getByText('may not change this static role').waitFor()
+  await page.close()
+  await api('DELETE', 'sys/policies/acl/ldap-user')
 }
 
 /** The status with which Kubernetes responds to a list of pods in the namespace shop. */

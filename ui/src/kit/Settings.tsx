@@ -175,8 +175,9 @@ export function Settings({
     </Described>
   )
   if (!name) return form({})
+  const limit = isForbidden(error) ? `not change this ${one}` : `read this ${one} but not change it`
   return (
-    <Allowed path={under + name} what="update" to={`read this ${one} but not change it`} below={<Loaded of={found}>{facts}</Loaded>}>
+    <Allowed path={under + name} what="update" to={limit} below={<Loaded of={found}>{facts}</Loaded>}>
       <Loaded of={found}>{form}</Loaded>
     </Allowed>
   )

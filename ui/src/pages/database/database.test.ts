@@ -6,6 +6,8 @@ import { databaseTypes, typeOf } from './types'
 test('statements become one string that means the same', () => {
   const joined = (creation_statements: string[]) => toFields({ creation_statements }).creation_statements
   expect(joined(['-- first\nSELECT 1;', 'SELECT 2'])).toBe('-- first\nSELECT 1;\nSELECT 2')
+  expect(joined(['SELECT 1 -- one', 'SELECT 2 # two;', 'SELECT 3'])).toBe('SELECT 1 -- one\n;\nSELECT 2 # two;\n;\nSELECT 3')
+  expect(joined(['(~a:* +get)', '(~b:* +set)'])).toBe('(~a:* +get)\n(~b:* +set)')
   expect(joined(['~app:*', '+@read'])).toBe('~app:*\n+@read')
   expect(joined(['["~a;b", "+get"]'])).toBe('["~a;b", "+get"]')
 })

@@ -25,10 +25,13 @@ export const staticRoles: Collection = {
 
 export const isStatements = (name: string) => name.endsWith('_statements')
 
-const aclRule = /^\s*([~%&]|[+-][@a-z]|all(keys|commands|channels)\b)/i
+const aclRule = /^\s*\(?([~%&]|[+-][@a-z]|all(keys|commands|channels)\b)/i
 
 /** SQL statements are separated by semicolons. In a Redis ACL rule, a semicolon would become part of the rule. */
-const joinStatements = (all: string[]) => (all.some((s) => aclRule.test(s)) ? all.join('\n') : all.map((s) => s.replace(/;\s*$/, '')).join(';\n'))
+const joinStatements = (all: string[]) => (all.some((s) => aclRule.test(s)) ? all : all.map((s, i) => (i < all.length - 1 ? terminate(s) : s))).join('\n')
+
+/** Ends a SQL statement with a semicolon, on a line of its own if the last line may have a comment. */
+const terminate = (sql: string) => (/(--|#).*$/.test(sql.trimEnd()) ? `${sql}\n;` : `${sql.replace(/;\s*$/, '')};`)
 
 /** Converts what a read returns to the fields of a write. A list of statements becomes one string. */
 export function toFields(data: Fields): Fields {

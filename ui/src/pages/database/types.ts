@@ -69,7 +69,9 @@ export const databaseTypes: DatabaseType[] = [
     own: ['host', 'port', 'tls', 'insecure_tls', 'ca_cert', 'tls_certificate', 'private_key', 'persistence_mode', 'single_node'],
     connection: { port: 6379 },
     creation: '["~app:*", "+@read"]',
-    roleHints: { creation_statements: 'ACL rules of the user: a JSON list, or one rule per line.' },
+    roleHints: {
+      creation_statements: 'ACL rules of the user: a JSON list, or one rule per line. If this is empty, the user may read every key. [] grants nothing.',
+    },
   },
 ]
 

@@ -56,13 +56,13 @@ export function ConfigPage({ mount, about, first, actions }: { mount: string; ab
       <PageHead above={<EngineTrail mount={mount} />} title="Configuration" about={about}>
         {found.data && actions}
       </PageHead>
-      <Described at={`/${path}`} command={`vault write ${path} …`}>
-        {(schema) => (
-          <Loaded of={found}>
-            {(stored) => <ConfigForm of="engine" path={path} queryKey={engineKey(mount)} schema={schema} stored={stored} first={first} merges />}
-          </Loaded>
+      <Loaded of={found}>
+        {(stored) => (
+          <Described at={`/${path}`} command={`vault write ${path} …`}>
+            {(schema) => <ConfigForm of="engine" path={path} queryKey={engineKey(mount)} schema={schema} stored={stored} first={first} merges />}
+          </Described>
         )}
-      </Described>
+      </Loaded>
     </div>
   )
 }

@@ -1,7 +1,8 @@
 import { readIn, writeIn } from '../../api/client'
+import { useMay } from '../../api/queries'
 import { Note } from '../../kit'
 import { StaticCredentials } from '../engines/Credentials'
-import { ConfigPage, ConfigSummary } from '../engines/EngineConfig'
+import { ConfigPage, ConfigSummary, useEngineConfig } from '../engines/EngineConfig'
 import { Overview, useRecordAddress } from '../engines/Overview'
 import { RecordPage, RotateButton } from '../engines/RecordPage'
 import type { Collection } from '../engines/records'
@@ -42,6 +43,7 @@ function Config({ mount }: { mount: string }) {
 }
 
 function StaticRole({ mount, name }: { mount: string; name: string }) {
+  const { data: config } = useEngineConfig(mount, useMay(`${mount}config`, 'read'))
   return (
     <RecordPage
       mount={mount}
@@ -53,7 +55,10 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
         needs: ['username', 'rotation_period'],
         skip: name ? ['name', 'skip_import_rotation'] : ['name'],
         nested: true,
-        begin: { rotation_period: '24h' },
+        begin: { rotation_period: '24h', skip_import_rotation: config?.skip_static_role_import_rotation },
+        hints: config
+          ? undefined
+          : { skip_import_rotation: 'Keep the current password until the first rotation. Unless you change this box, the engine’s configuration decides.' },
       }}
       actions={
         <RotateButton mount={mount} path={`rotate-role/${name}`} account={name} rotate={(ok) => writeIn('ldap', mount, `rotate-role/${name}`, {}, ok)}>
