@@ -147,8 +147,8 @@ func authMoveCommand() *command {
 		name: "move", synopsis: "Change an auth method's path",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
-Moves an auth method with its roles and settings to a new path. The tokens it issued are revoked, because they
-name the old one.
+Moves an auth method with its roles and settings to a new path. Its service tokens are revoked, because they
+name the old one. Batch tokens stay valid until they expire.
 
     $ {cmd} auth/approle auth/machines`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

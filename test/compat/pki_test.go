@@ -161,7 +161,7 @@ func TestPKIGuide(t *testing.T) {
 	}
 }
 
-// As in Vault, moving a PKI engine revokes no certificate.
+// As in Vault, moving a PKI engine revokes no certificate. Unlike Vault, it also keeps their leases.
 func TestMovedPKIKeepsLeases(t *testing.T) {
 	t.Parallel()
 	client := startDev(t).client(t, "root")

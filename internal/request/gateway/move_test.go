@@ -58,6 +58,33 @@ func TestMoveRevokes(t *testing.T) {
 	})
 }
 
+// A lease that is issued right after a move stays valid, also if the new path overlaps the old one.
+func TestMoveSparesTheNewPath(t *testing.T) {
+	for _, c := range []struct {
+		paths []string
+		alive int // the user from before the move stays only if its lease is at the mount's path again
+	}{
+		{[]string{"a/db", "a/db/sub"}, 1},
+		{[]string{"a/db", "a"}, 1},
+		{[]string{"a/db", "away", "a/db"}, 2},
+	} {
+		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			s.Must(s.Root, engine.Update, "sys/mounts/a/db", `{"type":"lender"}`)
+			s.Must(s.Root, engine.Update, "a/db/creds/app", `{}`)
+			activetest.Settle()
+			for i, to := range c.paths[1:] {
+				s.Must(s.Root, engine.Update, "sys/remount", `{"from":"`+c.paths[i]+`","to":"`+to+`"}`)
+			}
+			user := activetest.Data(t, s.Must(s.Root, engine.Update, c.paths[len(c.paths)-1]+"/creds/app", `{}`))["user"].(string)
+			activetest.Settle()
+			activetest.Settle()
+			if alive := w.Alive(); len(alive) != c.alive || !slices.Contains(alive, user) {
+				t.Errorf("%v: the users are %v, and the new one is %s", c.paths, alive, user)
+			}
+		})
+	}
+}
+
 // A node that loses leadership during a synchronous revocation must say so, so that the request goes to the next leader.
 func TestRevocationReportsLostLeadership(t *testing.T) {
 	activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {

@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/core/lease"
@@ -53,6 +55,25 @@ func (r *LeaseRevoker) SweepMoved(ctx context.Context) (n int, err error) {
 		n++
 	}
 	return n, nil
+}
+
+// pathBelow returns the path of the mount with this UUID if it is enabled at or below prefix, and otherwise "".
+// A mount gets there by moving below its old path, or back to it.
+func (r *LeaseRevoker) pathBelow(ctx context.Context, tx *storage.Tx, ns, prefix, uuid string) (string, error) {
+	if uuid == "" {
+		return "", nil
+	}
+	routing, err := r.mounts.Routing(ctx, tx, ns)
+	if errors.Is(err, mount.ErrNoNamespace) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	if m := routing.ByUUID(uuid); m != nil && strings.HasPrefix(m.Entry.Path, prefix) {
+		return m.Entry.Path, nil
+	}
+	return "", nil
 }
 
 // endQueue tells all leases of a mount to end, except those that were told before.

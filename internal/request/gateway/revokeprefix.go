@@ -90,8 +90,12 @@ func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id stri
 
 // endBatch tells up to leaseBatch of the leases and tokens below prefix, after
 // the id after, to end: those of one mount, or all if that is "". It returns the
-// last, "" if there are no more.
+// last, "" if there are no more. If the mount is enabled at or below prefix, what it issues there stays.
 func (r *LeaseRevoker) endBatch(ctx context.Context, tx *storage.Tx, ns, prefix, after, uuid string) (last string, err error) {
+	current, err := r.pathBelow(ctx, tx, ns, prefix, uuid)
+	if err != nil {
+		return "", err
+	}
 	book, n := lease.Open(ns), 0
 	for id, err := range book.Under(ctx, r.store, prefix, after) {
 		if err != nil {
@@ -102,7 +106,7 @@ func (r *LeaseRevoker) endBatch(ctx context.Context, tx *storage.Tx, ns, prefix,
 		}
 		rec, tok, err := book.Get(ctx, tx, id)
 		switch {
-		case err != nil:
+		case err != nil, current != "" && strings.HasPrefix(id, current):
 		case tok != "":
 			_, err = r.tokens.At(ns).End(ctx, tx, pathOf(id), tok, uuid)
 		case rec != nil && !rec.Over(time.Now()) && (uuid == "" || rec.Mount == uuid):

@@ -21,7 +21,7 @@ func remountRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(remount), Fields: []engine.Field{
 			{Name: "from", Required: true, Help: "The mount's path; an auth method's begins with auth/."}, {Name: "to", Required: true, Help: "Its new path."}}},
-		{Path: "remount/status/{migration_id}", Help: "Status of a move: in-progress while it revokes leases and tokens, then success.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "As the move answered."}}, Read: call.Handle(remountStatus)},
+		{Path: "remount/status/{migration_id}", Help: "Status of a move: in-progress until its leases and service tokens are invalid, then success.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "As the move answered."}}, Read: call.Handle(remountStatus)},
 	}
 }
 
