@@ -209,6 +209,8 @@ func TestMaskNeverReplacesAPassword(t *testing.T) {
 			t.Errorf("stored %s, want %s", got, c.url)
 		}
 		m.must(engine.Update, "config/db", object{"connection_url": c.url + c.edit})
+		m.must(engine.Update, "config/db", object{"connection_url": strings.Replace(c.url, "secret", "{{password}}", 1), "password": "secret"})
+		m.fails(engine.Update, "config/db", object{"connection_url": shown}, engine.Invalid, "hides the stored password")
 		m.must(engine.Delete, "config/db", nil)
 	}
 }

@@ -58,13 +58,14 @@ func (sqlParams) takeSQL(c *connection, d engine.Data, masked func(string) strin
 	return nil
 }
 
-// takeURL stores connection_url, unless it is the masked one that a read returned. It refuses an edited copy of that,
-// whose mask would replace the stored password.
+// takeURL stores connection_url, unless it is the masked one that a read returned. It refuses an edited or outdated
+// copy of that, whose mask would replace the password.
 func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
-	url, shown := d.String("connection_url"), masked(c.URL)
+	const stars = "*****"
+	url := d.String("connection_url")
 	switch {
-	case !d.Has("connection_url") || url == shown:
-	case shown != c.URL && strings.Contains(url, "*****"):
+	case !d.Has("connection_url") || url == masked(c.URL):
+	case strings.Contains(url, stars) && c.URL != "" && !strings.Contains(c.URL, stars): // a copy from another server starts with the mask
 		return engine.Invalidf("connection_url contains *****, which only hides the stored password in a read: write the password there, or write {{password}} and give password")
 	default:
 		c.URL = url
