@@ -37,8 +37,8 @@ import (
 )
 
 const (
-	// startLimit catches a start that hangs. A start takes about 3 s on an idle machine, but over a minute in make test,
-	// while the clusters and browsers of jobs with a higher priority use both cores.
+	// startLimit catches a start that hangs. A start takes about 3 s on an idle machine, but can take over a minute
+	// in make test, where other jobs have a higher priority.
 	startLimit = clusterStartLimit
 	// pollEvery is the pause between looks at something that is about to happen.
 	pollEvery = 20 * time.Millisecond

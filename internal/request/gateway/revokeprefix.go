@@ -88,9 +88,9 @@ func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id stri
 	return err
 }
 
-// endBatch tells up to leaseBatch of the leases and tokens below prefix, after
-// the id after, to end: those of one mount, or all if that is "". It returns the
-// last, "" if there are no more. If the mount is enabled at or below prefix, what it issues there stays.
+// endBatch revokes up to leaseBatch of the leases and tokens below prefix, starting after the ID after. It returns the
+// last ID of a full batch, or "" at the end. With a uuid, it revokes only those of that mount, and skips the ones under
+// the mount's current path if that is at or below prefix.
 func (r *LeaseRevoker) endBatch(ctx context.Context, tx *storage.Tx, ns, prefix, after, uuid string) (last string, err error) {
 	current, err := r.pathBelow(ctx, tx, ns, prefix, uuid)
 	if err != nil {
