@@ -27,8 +27,9 @@ type Factory func(env Env) (Engine, error)
 
 // Env is what an engine has for its whole life.
 type Env struct {
-	Mount  Mount
-	Logger hclog.Logger // never give it a secret
+	Mount     Mount
+	Logger    hclog.Logger    // never give it a secret
+	Databases DatabasePlugins // nil: the server runs no plugins
 }
 
 // Mount says where and how an engine is mounted.

@@ -1,0 +1,66 @@
+package engine
+
+import (
+	"context"
+	"time"
+)
+
+// DatabasePlugins runs the database plugins of the server's catalog.
+type DatabasePlugins interface {
+	// Find returns the version that a new connection gets: version itself, or the catalog's choice if that is "".
+	// The error is Invalid if no such plugin is registered.
+	Find(ctx context.Context, name, version string) (string, error)
+	// Open returns an instance of a plugin, and does no I/O. setup runs before the first call, and again after each restart.
+	// cleanup names a method with an empty request, which is called when the instance is dropped.
+	Open(name, version string, setup func(ctx context.Context, conn PluginConn) error, cleanup string) PluginInstance
+}
+
+// PluginConn calls a plugin.
+type PluginConn interface {
+	// Call calls a gRPC method, such as "/dbplugin.v5.Database/NewUser", at most once. in and out point to structs that
+	// embed pluginwire.Message. The call keeps ctx's deadline but ignores its cancellation, so that its result is not lost.
+	// Every error is a *PluginError.
+	Call(ctx context.Context, method string, in, out any) error
+}
+
+// PluginInstance is one configured copy of a plugin. Several can share a process. Safe for concurrent use.
+type PluginInstance interface {
+	PluginConn
+	// Close drops the instance once its calls have returned, and does not wait. A later call fails as not sent.
+	Close()
+}
+
+// PluginError is why a call to a plugin failed.
+type PluginError struct {
+	Text string // may quote the plugin
+	// NotSent: the plugin did not get the call, because it is missing, did not start, or failed its setup.
+	NotSent bool
+	// Responded: the plugin itself returned the error. If neither is set, it crashed or timed out, and the outcome is unknown.
+	Responded bool
+	Err       error // what setup returned, if that is the cause
+}
+
+func (e *PluginError) Error() string { return e.Text }
+
+// Unwrap returns the cause.
+func (e *PluginError) Unwrap() error { return e.Err }
+
+// Plugin is an engine that runs in another process, which decides its routes and keeps its own storage calls apart from
+// the request's transaction (ADR 38). Only the active node serves it. Its requests have an Origin as Request.Server.
+type Plugin interface {
+	Engine
+	// Route returns the route of a path. It starts the plugin if necessary.
+	Route(ctx context.Context, op Operation, path string) (*Route, error)
+	// Help returns the plugin's own help for req.Path.
+	Help(ctx context.Context, req *Request) (*Response, error)
+}
+
+// Origin is what a Plugin knows of a request besides the Request itself.
+type Origin struct {
+	RequestID string
+	Query     map[string][]string
+	// The lease that is renewed or revoked. For a token's renewal, ID is "".
+	LeaseID   string
+	Issued    time.Time
+	Increment time.Duration // that the client asks for; 0: none
+}
