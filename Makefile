@@ -1,7 +1,7 @@
 # Strongroom's everyday commands. `make` alone lists them.
 
 .DEFAULT_GOAL := help
-.PHONY: help build pkcs11 ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform takeover compare clean
+.PHONY: help build pkcs11 ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform takeover compare plugins clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -22,6 +22,8 @@ export IDENTITY_HEADER := none
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 PACKAGES := ./...
+# Build tags of tests that make test lints, but does not run.
+TAGS := plugins
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
 # Includes untracked files, and leaves out deleted ones.
@@ -81,8 +83,8 @@ lint: lint-go lint-ui ## gofmt, go vet and staticcheck; types, Biome and unit te
 
 lint-go:
 	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
-	go vet $(PACKAGES)
-	go run $(STATICCHECK) $(PACKAGES)
+	go vet -tags $(TAGS) $(PACKAGES)
+	go run $(STATICCHECK) -tags $(TAGS) $(PACKAGES)
 ifneq ($(filter ./... $(PKCS11),$(PACKAGES)),)
 	CGO_ENABLED=1 go vet $(PKCS11)
 	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(PKCS11)
@@ -122,6 +124,10 @@ compare: ## send the same requests and commands to Strongroom and to Vault, and 
 	[ "$(RUN)" = agent ] || (cd test/compare && go test -timeout 60m -run '^TestCompare$$/$(if $(RUN),^($(RUN))$$)') || failed=1; \
 	[ -n "$(filter-out agent,$(RUN))" ] || (cd test/compare/agent && go test -timeout 30m) || failed=1; \
 	exit $$failed
+
+# The first run builds the plugins from the module proxy. VAULT=FILE runs the same steps on that Vault.
+plugins: ## run the documented first steps of unmodified plugins: Redis, Kubernetes and JWT
+	VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 60m -v -tags plugins -run Proof ./test/plugins
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -164,8 +165,8 @@ var (
 	binaries = map[string]binary{}
 )
 
-// buildPlugin builds the package testdata/NAME, once for all tests.
-func buildPlugin(t *testing.T, name string) binary {
+// buildTestdata builds the package testdata/NAME, once for all tests.
+func buildTestdata(t *testing.T, name string) binary {
 	t.Helper()
 	buildMu.Lock()
 	defer buildMu.Unlock()
@@ -179,7 +180,7 @@ func buildPlugin(t *testing.T, name string) binary {
 	unlock, err := filelock.Acquire(t.Context(), path+".lock", func() {})
 	must(t, err)
 	defer unlock()
-	goCommand(t, source, "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./"+name)
+	goCommand(t, source, nil, "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./"+name)
 	binaries[name] = readBinary(t, path)
 	return binaries[name]
 }
@@ -194,10 +195,10 @@ func cacheDir(t *testing.T, name string) string {
 	return dir
 }
 
-func goCommand(t *testing.T, dir string, args ...string) {
+func goCommand(t *testing.T, dir string, env []string, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	cmd.Dir, cmd.Env = dir, slices.Concat(os.Environ(), env, []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath"})
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
 	}

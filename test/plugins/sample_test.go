@@ -30,7 +30,7 @@ func uniqueName(prefix string) string { return fmt.Sprint(prefix, "-", names.Add
 // newSample prepares the sample plugin, and registers nothing.
 func newSample(t *testing.T, kind string, args ...string) *sample {
 	t.Helper()
-	p := &sample{binary: buildPlugin(t, "sample"), kind: kind, name: uniqueName("sample")}
+	p := &sample{binary: buildTestdata(t, "sample"), kind: kind, name: uniqueName("sample")}
 	p.dir = filepath.Join(sharedDir, p.name) // the plugin may outlive the test
 	must(t, os.MkdirAll(filepath.Join(p.dir, "users"), 0o700))
 	p.args = append([]string{"-dir=" + p.dir, fmt.Sprint("-auth=", kind == "auth")}, args...)
