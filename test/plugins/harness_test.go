@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,6 +80,14 @@ func sharedServer(t *testing.T) *server {
 		}
 	})
 	return s
+}
+
+// notOnVault skips a test of something that only Strongroom promises.
+func notOnVault(t *testing.T) {
+	t.Helper()
+	if onVault {
+		t.Skip("Vault does not promise this")
+	}
 }
 
 // newServer starts an unsealed cluster for one test.
@@ -284,6 +293,24 @@ func (c client) tryRead(path string) error {
 func (c client) tryWrite(path string, data object) error {
 	_, err := c.Logical().Write(path, data)
 	return err
+}
+
+// withPolicy returns a client whose token has only this policy. options are those of auth/token/create.
+func (c client) withPolicy(t *testing.T, policy string, options object) client {
+	t.Helper()
+	name := uniqueName("policy")
+	must(t, c.Sys().PutPolicy(name, policy))
+	data := object{"policies": name}
+	maps.Copy(data, options)
+	return c.withToken(c.write(t, "auth/token/create", data).Auth.ClientToken)
+}
+
+// newNamespace creates a namespace, and returns a client in it.
+func (c client) newNamespace(t *testing.T) client {
+	t.Helper()
+	name := uniqueName("ns")
+	c.write(t, "sys/namespaces/"+name, nil)
+	return c.in(name)
 }
 
 func must(t *testing.T, err error) {

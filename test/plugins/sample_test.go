@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -81,6 +82,32 @@ func (p *sample) reload(t *testing.T, c client) {
 	c.write(t, "sys/plugins/reload/backend", object{"plugin": p.name})
 }
 
+// pidOf returns the ID of the process that serves a mount.
+func pidOf(t *testing.T, c client, mount string) int {
+	t.Helper()
+	pid, err := c.read(t, mount+"/info").Data["pid"].(json.Number).Int64()
+	must(t, err)
+	return int(pid)
+}
+
+// awaitExit waits until a process has exited.
+func awaitExit(t *testing.T, pid int) {
+	t.Helper()
+	eventually(t, fmt.Sprint("process ", pid, " exits"), func() bool {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		return err != nil || bytes.Contains(stat, []byte(") Z ")) // in a container, nobody may reap an orphan
+	})
+}
+
+// awaitMount waits until a mount responds.
+func awaitMount(t *testing.T, c client, mount string) {
+	t.Helper()
+	eventually(t, mount+" responds", func() bool {
+		info, err := c.Logical().Read(mount + "/info")
+		return err == nil && info != nil
+	})
+}
+
 // event is something that the plugin has recorded.
 type event struct {
 	Kind, Operation, Path, User string
@@ -116,6 +143,12 @@ func (p *sample) events(t *testing.T, kind string) (found []event) {
 func (p *sample) count(t *testing.T, kind string) int {
 	t.Helper()
 	return len(p.events(t, kind))
+}
+
+// requests returns the requests for one path of the mount, without existence checks and alias lookaheads.
+func (p *sample) requests(t *testing.T, path string) []event {
+	t.Helper()
+	return slices.DeleteFunc(p.events(t, "request"), func(e event) bool { return e.Path != path || e.Operation == "alias-lookahead" })
 }
 
 // users returns the credentials that exist in the outside world, sorted.

@@ -67,7 +67,7 @@ func takeFault(req *logical.Request) *fault {
 }
 
 func (f *fault) strike() {
-	record(event{Kind: "fault"})
+	record(event{Kind: "fault", Operation: f.Operation})
 	if !f.Wait {
 		os.Exit(3)
 	}
