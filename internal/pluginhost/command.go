@@ -8,8 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
+	"syscall"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // ErrUntrusted means that the binary was not started, because it failed a check.
@@ -22,11 +26,32 @@ type Command struct {
 	Env     []string // NAME=VALUE, or NAME to pass on the server's variable
 	SHA256  []byte   // of the binary; nil skips the check
 	TempDir string   // for the socket; "" is the system's
+	File    FileRule
+	Version string // of the plugin; it only informs
+
+	Isolated bool         // it inherits no variable, and cannot read the server's memory
+	Log      hclog.Logger // gets the plugin's log; nil discards it
 }
 
-// verify checks the binary. It runs before every start, because the file may be replaced while the server runs.
-func (c Command) verify() error {
-	f, err := os.Open(c.Path)
+// FileRule restricts the owner and the permissions of a binary.
+type FileRule struct {
+	UID  *int        // plugin_file_uid; nil allows every owner
+	Mode fs.FileMode // plugin_file_permissions: the most that the file may allow; 0 sets no limit
+}
+
+func (r FileRule) check(path string, info fs.FileInfo) error {
+	if owner := int(info.Sys().(*syscall.Stat_t).Uid); r.UID != nil && owner != *r.UID {
+		return fmt.Errorf("%w: user %d owns %s, but plugin_file_uid is %d; run \"chown %[4]d\" on it", ErrUntrusted, owner, path, *r.UID)
+	}
+	if mode := info.Mode().Perm(); r.Mode != 0 && mode&^r.Mode != 0 {
+		return fmt.Errorf("%w: %s has the mode %04o, which allows more than plugin_file_permissions; run \"chmod %04o\" on it", ErrUntrusted, path, mode, mode&r.Mode)
+	}
+	return nil
+}
+
+// Verify checks the binary. It runs before every start, because the file may be replaced while the server runs.
+func (c Command) Verify() error {
+	f, err := os.OpenFile(c.Path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe must not block
 	if err != nil {
 		return fmt.Errorf("%w: install the plugin there", err)
 	}
@@ -39,14 +64,18 @@ func (c Command) verify() error {
 		return fmt.Errorf("%s is not an executable file", c.Path)
 	case info.Mode()&0o002 != 0:
 		return fmt.Errorf("%w: every user can write to %s; run \"chmod o-w\" on it", ErrUntrusted, c.Path)
-	case c.SHA256 == nil:
-		return nil
+	}
+	if err := c.File.check(c.Path, info); err != nil || c.SHA256 == nil {
+		return err
 	}
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {
 		return err
 	}
 	if sum := h.Sum(nil); subtle.ConstantTimeCompare(sum, c.SHA256) != 1 {
+		if c.Isolated {
+			return fmt.Errorf("%w: the SHA-256 of %s is %x, not the registered one; restore the binary, or register this checksum", ErrUntrusted, c.Path, sum)
+		}
 		return fmt.Errorf("%w: the SHA-256 of %s is %x, not the configured sha256sum; restore the binary, or correct sha256sum", ErrUntrusted, c.Path, sum)
 	}
 	return nil
@@ -56,6 +85,9 @@ func (c Command) verify() error {
 func (c Command) Environ() []string {
 	inherited := []string{"PATH", "HOME", "TMPDIR", "TZ", "LD_LIBRARY_PATH", "SSL_CERT_FILE", "SSL_CERT_DIR",
 		"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"}
+	if c.Isolated {
+		inherited = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+	}
 	var env []string
 	for _, entry := range append(inherited, c.Env...) {
 		if strings.Contains(entry, "=") {

@@ -1,7 +1,6 @@
 package pluginhost
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,13 +8,13 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
-	"sync"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-plugin"
+	"github.com/hashicorp/go-plugin/runner"
 	"google.golang.org/grpc"
 )
 
@@ -25,38 +24,42 @@ const exitTimeout = time.Second
 // Protocol identifies one kind of plugin.
 type Protocol struct {
 	CookieKey, CookieValue string
-	Version                int
+	Versions               []int
+	Env                    []string // what the plugin's SDK expects besides the cookie
+	Callbacks              bool     // the plugin calls the server
 }
 
 // Process is a running plugin.
 type Process struct {
 	Conn *grpc.ClientConn
 
+	config *plugin.ClientConfig
+	broker *plugin.GRPCBroker
+	child  child
+	dir    string // of the sockets
 	kill   context.CancelFunc
-	exited chan struct{}
-	stderr firstLine
+	closed chan struct{} // when the process has exited, and its output is read
+	stderr stderr
 }
 
 // Start runs the plugin and connects to it. ctx bounds only the start. An error may quote the plugin's output.
 func Start(ctx context.Context, c Command, protocol Protocol) (*Process, error) {
-	if err := c.verify(); err != nil {
+	if err := c.Verify(); err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp(c.TempDir, "plugin")
-	if err != nil {
-		return nil, fmt.Errorf("create a directory for the plugin's socket: %w; set plugin_tmpdir to a writable directory", err)
+	if c.Isolated {
+		if err := hideFromChildren(); err != nil {
+			return nil, fmt.Errorf("hide the server's memory from the plugin: %w", err)
+		}
 	}
-	// The one connection outlives the socket's name. So nobody else can connect, and a killed server leaves no file.
-	defer os.RemoveAll(dir)
-
 	running, kill := context.WithCancel(context.Background())
-	p := &Process{kill: kill, exited: make(chan struct{})}
-	cmd := exec.CommandContext(running, c.Path, c.Args...)
-	cmd.Env = append(c.Environ(), plugin.EnvUnixSocketDir+"="+dir)
-	cmd.SysProcAttr = processAttributes()
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	p := &Process{kill: kill, closed: make(chan struct{}), stderr: stderr{log: c.Log}}
+	p.child = child{cmd: exec.CommandContext(running, c.Path, c.Args...), exited: make(chan struct{})}
+	p.child.cmd.SysProcAttr, p.child.cmd.Cancel = processAttributes(), p.child.killGroup
+	p.configure(c, protocol)
 	connected := make(chan error, 1)
-	go p.run(running, p.newClient(cmd, protocol), connected)
+	go p.run(running, protocol, connected)
+	var err error
 	select {
 	case err = <-connected:
 	case <-ctx.Done():
@@ -69,38 +72,78 @@ func Start(ctx context.Context, c Command, protocol Protocol) (*Process, error) 
 	return p, nil
 }
 
-func (p *Process) newClient(cmd *exec.Cmd, protocol Protocol) *plugin.Client {
-	return plugin.NewClient(&plugin.ClientConfig{
-		HandshakeConfig:  plugin.HandshakeConfig{MagicCookieKey: protocol.CookieKey, MagicCookieValue: protocol.CookieValue},
-		VersionedPlugins: map[int]plugin.PluginSet{protocol.Version: {}},
-		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
-		Cmd:              cmd,
-		SkipHostEnv:      true,
-		AutoMTLS:         true,
-		Logger:           hclog.NewNullLogger(), // a plugin's log may contain its settings
-		Stderr:           &p.stderr,
-		GRPCDialOptions:  []grpc.DialOption{grpc.WithIdleTimeout(0)},
-	})
+// brokerPlugin gets the broker out of go-plugin, which shows it only to a Plugin.
+type brokerPlugin struct{ plugin.NetRPCUnsupportedPlugin }
+
+func (brokerPlugin) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error { return errors.ErrUnsupported }
+
+func (brokerPlugin) GRPCClient(_ context.Context, broker *plugin.GRPCBroker, _ *grpc.ClientConn) (any, error) {
+	return broker, nil
 }
 
+func (p *Process) configure(c Command, protocol Protocol) {
+	versions := map[int]plugin.PluginSet{}
+	for _, v := range protocol.Versions {
+		versions[v] = plugin.PluginSet{"broker": brokerPlugin{}}
+	}
+	p.config = &plugin.ClientConfig{
+		HandshakeConfig:  plugin.HandshakeConfig{MagicCookieKey: protocol.CookieKey, MagicCookieValue: protocol.CookieValue},
+		VersionedPlugins: versions,
+		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
+		RunnerFunc: func(_ hclog.Logger, handshake *exec.Cmd, dir string) (runner.Runner, error) {
+			p.dir, p.child.cmd.Env = dir, slices.Concat(c.Environ(), protocol.Env, handshake.Env) // the last value of a name counts
+			return &p.child, nil
+		},
+		UnixSocketConfig: &plugin.UnixSocketConfig{TempDir: c.TempDir},
+		SkipHostEnv:      true,
+		AutoMTLS:         true,
+		Logger:           hclog.NewNullLogger(),
+		Stderr:           &p.stderr,
+		GRPCDialOptions:  []grpc.DialOption{grpc.WithIdleTimeout(0)},
+	}
+}
+
+// errNoSocketDir marks a start that failed before the command ran.
+var errNoSocketDir = errors.New("create a directory for the plugin's socket")
+
 // run owns the process until it is killed.
-func (p *Process) run(running context.Context, client *plugin.Client, connected chan<- error) {
-	defer close(p.exited)
+func (p *Process) run(running context.Context, protocol Protocol, connected chan<- error) {
+	defer close(p.closed)
 	// Linux sends the parent-death signal when the starting thread exits, so this goroutine keeps that thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	rpc, err := client.Client()
-	if err == nil {
-		p.Conn = rpc.(*plugin.GRPCClient).Conn
-		err = rpc.Ping()
+	client := plugin.NewClient(p.config)
+	err := p.connect(client)
+	if p.dir == "" {
+		err = fmt.Errorf("%w: %w; set plugin_tmpdir to a writable directory", errNoSocketDir, err)
+	}
+	if !protocol.Callbacks {
+		// The one connection outlives the socket's name. So nobody else can connect, and a killed server leaves no file.
+		os.RemoveAll(p.dir)
 	}
 	connected <- err
 	<-running.Done()
+	os.RemoveAll(p.dir)
 	client.Kill()
+}
+
+func (p *Process) connect(client *plugin.Client) error {
+	rpc, err := client.Client()
+	if err != nil {
+		return err
+	}
+	broker, err := rpc.Dispense("broker")
+	if err != nil {
+		return err
+	}
+	p.Conn, p.broker = rpc.(*plugin.GRPCClient).Conn, broker.(*plugin.GRPCBroker)
+	return rpc.Ping()
 }
 
 func (p *Process) explain(path string, err error) error {
 	switch {
+	case errors.Is(err, errNoSocketDir):
+		return err
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return fmt.Errorf("%s did not start: %w", path, err)
 	case errors.Is(err, fs.ErrNotExist):
@@ -117,29 +160,7 @@ func (p *Process) explain(path string, err error) error {
 func (p *Process) Kill() {
 	p.kill()
 	select {
-	case <-p.exited:
+	case <-p.closed:
 	case <-time.After(exitTimeout):
 	}
-}
-
-// Stderr returns the first line of the plugin's standard error that is not a JSON log entry. After a crash, that is usually the reason.
-func (p *Process) Stderr() string {
-	p.stderr.mu.Lock()
-	defer p.stderr.mu.Unlock()
-	return p.stderr.line
-}
-
-// firstLine implements Process.Stderr. go-plugin writes one line at a time, of at most 64 KiB.
-type firstLine struct {
-	mu   sync.Mutex
-	line string
-}
-
-func (w *firstLine) Write(b []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.line == "" && !bytes.HasPrefix(b, []byte("{")) {
-		w.line = string(bytes.TrimSpace(b))
-	}
-	return len(b), nil
 }

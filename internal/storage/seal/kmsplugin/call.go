@@ -120,7 +120,7 @@ func (s *Seal) start(ctx context.Context) error {
 	}
 	in := &instance{pin: params["pin"], secrets: secretValues(params, s.config.Public, command)}
 	s.instance = in
-	protocol := pluginhost.Protocol{CookieKey: "OPENBAO_KMS_PLUGIN", CookieValue: "39704a18-7da7-4bda-9a2d-f7c488d70328", Version: 1}
+	protocol := pluginhost.Protocol{CookieKey: "OPENBAO_KMS_PLUGIN", CookieValue: "39704a18-7da7-4bda-9a2d-f7c488d70328", Versions: []int{1}}
 	if in.process, err = pluginhost.Start(ctx, command, protocol); err != nil {
 		return s.fail(ctx, err)
 	}

@@ -1,0 +1,109 @@
+package pluginhost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// maxMessage bounds a message from a plugin. It is above the largest request and the largest record.
+const maxMessage = 64 << 20
+
+// CallError is why a call failed. If neither flag is set, the plugin crashed or timed out, and the outcome is unknown.
+type CallError struct {
+	NotSent   bool // the plugin did not get the call
+	Responded bool // the plugin itself returned the error
+	Err       error
+}
+
+func (e *CallError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *CallError) Unwrap() error { return e.Err }
+
+// Attachment is an Instance in one process, from its setup until it is stopped or the process exits.
+type Attachment struct {
+	Command Command // of the process
+	State   any     // for Spec.Setup to set
+
+	id       string // tells the instances of one process apart
+	worker   *worker
+	timeouts Timeouts
+	calls    sync.WaitGroup // of Instance.Use
+	servers  []*grpc.Server // of Serve
+}
+
+// Call calls a gRPC method at most once. It keeps ctx's deadline but ignores its cancellation, so that the result is
+// not lost. Every error is a *CallError.
+func (a *Attachment) Call(ctx context.Context, method string, in, out any) error {
+	if err := ctx.Err(); err != nil {
+		return &CallError{NotSent: true, Err: err}
+	}
+	start := time.Now()
+	deadline := start.Add(a.timeouts.Call)
+	if own, ok := ctx.Deadline(); ok && own.Before(deadline) {
+		deadline = own
+	}
+	ctx, cancel := context.WithDeadline(a.worker.ctx, deadline)
+	defer cancel()
+	var header, trailer metadata.MD
+	err := a.worker.process.Conn.Invoke(metadata.AppendToOutgoingContext(ctx, "multiplex_id", a.id), method, in, out,
+		grpc.MaxCallRecvMsgSize(maxMessage), grpc.Header(&header), grpc.Trailer(&trailer))
+	if err == nil {
+		return nil
+	}
+	return a.explain(status.Convert(err), len(header)+len(trailer) > 0, time.Since(start), !time.Now().Before(deadline))
+}
+
+// explain classifies a failed call, and replaces the process if it is at fault.
+func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration, late bool) error {
+	switch {
+	case late || s.Code() == codes.DeadlineExceeded:
+		if took >= a.timeouts.Hung { // its handler may hold a lock for good
+			a.Command.Log.Warn("a call to the plugin has timed out, so the plugin is restarted")
+			a.worker.replace(a.timeouts.Drain)
+		}
+		return &CallError{Err: fmt.Errorf("it did not respond within %s", took.Round(time.Second))}
+	case s.Code() == codes.ResourceExhausted:
+		return &CallError{Err: fmt.Errorf("a message is too large: %s", s.Message())}
+	case replied && !slices.Contains([]codes.Code{codes.Unavailable, codes.Canceled}, s.Code()):
+		return &CallError{Responded: true, Err: errors.New(s.Message())}
+	}
+	select { // so that the next call does not go to a process that is about to exit
+	case <-a.worker.gone:
+		return &CallError{Err: errors.New("it exited before it responded")}
+	case <-time.After(2 * exitTimeout):
+		return &CallError{Err: fmt.Errorf("the call failed: %s", s.Message())}
+	}
+}
+
+// drain waits for the calls in progress, and then calls the method cleanup, if that is not "".
+func (a *Attachment) drain(cleanup string) {
+	ctx, cancel := context.WithTimeout(a.worker.ctx, a.timeouts.Drain)
+	defer cancel()
+	idle := make(chan struct{})
+	go func() {
+		a.calls.Wait()
+		close(idle)
+	}()
+	select {
+	case <-idle:
+	case <-ctx.Done():
+	}
+	if cleanup != "" && a.worker.usable() {
+		_ = a.Call(ctx, cleanup, &pluginwire.Empty{}, &pluginwire.Empty{}) // the instance is dropped either way
+	}
+	for _, s := range a.servers {
+		s.Stop() // a call that is still running can no longer write
+	}
+}

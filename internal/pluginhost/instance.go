@@ -1,0 +1,216 @@
+package pluginhost
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// maxCalls bounds the calls that wait for one instance, so that a plugin that hangs cannot fill the server's memory.
+const maxCalls = 512
+
+// Spec says how to start an Instance.
+type Spec struct {
+	Protocol Protocol
+	// Command is asked before each start. The command must have a Log.
+	Command func(ctx context.Context) (Command, error)
+	// Setup runs before the first call, and again after each restart.
+	Setup func(ctx context.Context, a *Attachment) error
+	// Cleanup names a method with an empty request, which is called when the instance is stopped; "" for none.
+	Cleanup string
+}
+
+// Instance is one configured copy of a plugin. It starts when it is needed, also after a crash.
+// Its previous Attachment is always closed before the next one is set up. Safe for concurrent use.
+type Instance struct {
+	pool *Pool
+	spec Spec
+
+	mu      sync.Mutex
+	current *attempt      // nil: it is stopped
+	stopped chan struct{} // closed when the attempts before current have been cleaned up
+	calls   int
+	closed  bool
+}
+
+// attempt is one start of an instance.
+type attempt struct {
+	done       chan struct{} // closed when the other fields are set
+	attachment *Attachment   // nil after an error
+	err        error
+	at         time.Time
+}
+
+// Open returns an instance that is not yet started.
+func (p *Pool) Open(spec Spec) *Instance {
+	i := &Instance{pool: p, spec: spec, stopped: make(chan struct{})}
+	close(i.stopped)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if i.closed = p.closed; !i.closed {
+		p.instances[i] = true
+	}
+	return i
+}
+
+// Use starts the instance if necessary, and runs use. If it does not start, the error is a *CallError with NotSent.
+func (i *Instance) Use(ctx context.Context, use func(*Attachment) error) error {
+	i.mu.Lock()
+	i.calls++
+	busy := i.calls > maxCalls
+	i.mu.Unlock()
+	defer func() {
+		i.mu.Lock()
+		defer i.mu.Unlock()
+		i.calls--
+	}()
+	if busy {
+		return &CallError{NotSent: true, Err: fmt.Errorf("%d requests are already waiting for it", maxCalls)}
+	}
+	a, err := i.attach(ctx)
+	if err != nil {
+		return &CallError{NotSent: true, Err: err}
+	}
+	defer a.calls.Done()
+	return use(a)
+}
+
+// attach returns the running attachment, with one more call counted.
+func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
+	for range 3 { // it can be stopped, or crash, between its start and the call
+		a, pending, err := i.next()
+		if pending == nil {
+			return a, err
+		}
+		select {
+		case <-pending.done:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("it is still starting: %w", ctx.Err())
+		}
+		if pending.err != nil {
+			return nil, pending.err
+		}
+	}
+	return nil, errors.New("it keeps exiting after its start")
+}
+
+// next returns the running attachment, the error of a recent start, or an attempt to wait for.
+func (i *Instance) next() (*Attachment, *attempt, error) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.closed {
+		return nil, nil, ErrClosed
+	}
+	switch c := i.current; {
+	case c == nil:
+	case !isClosed(c.done):
+		return nil, c, nil
+	case c.err != nil && time.Since(c.at) < i.pool.timeouts.Retry:
+		return nil, nil, c.err
+	case c.err == nil && c.attachment.worker.usable():
+		c.attachment.calls.Add(1)
+		return c.attachment, nil, nil
+	}
+	previous := i.stop()
+	c := &attempt{done: make(chan struct{})}
+	i.current = c
+	go func() {
+		<-previous
+		c.attachment, c.err = i.start()
+		c.at = time.Now()
+		close(c.done)
+	}()
+	return nil, c, nil
+}
+
+func (i *Instance) start() (*Attachment, error) {
+	ctx, cancel := context.WithTimeout(i.pool.ctx, i.pool.timeouts.Start)
+	defer cancel()
+	if ctx.Err() != nil {
+		return nil, ErrClosed
+	}
+	command, err := i.spec.Command(ctx)
+	if err != nil {
+		return nil, err
+	}
+	w, err := i.pool.acquire(command, i.spec.Protocol)
+	if err != nil {
+		return nil, err
+	}
+	a := &Attachment{Command: command, id: rand.Text(), worker: w, timeouts: i.pool.timeouts}
+	if err := i.spec.Setup(ctx, a); err != nil {
+		a.drain(i.spec.Cleanup)
+		i.pool.release(w)
+		return nil, err
+	}
+	return a, nil
+}
+
+// stop drops the current attempt, under i.mu. The channel is closed when all attempts have been cleaned up.
+func (i *Instance) stop() <-chan struct{} {
+	c := i.current
+	if c == nil {
+		return i.stopped
+	}
+	stopped := make(chan struct{})
+	i.current, i.stopped = nil, stopped
+	go func() {
+		defer close(stopped)
+		if <-c.done; c.err == nil {
+			c.attachment.drain(i.spec.Cleanup)
+			i.pool.release(c.attachment.worker)
+		}
+	}()
+	return stopped
+}
+
+// Restart makes the next call start the instance again, in a process that is not its current one.
+func (i *Instance) Restart() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if a := i.running(); a != nil {
+		a.worker.retired.Store(true)
+	}
+	i.stop()
+}
+
+// Close stops the instance for good, once its calls have returned. The channel is closed when it has stopped.
+func (i *Instance) Close() <-chan struct{} {
+	i.mu.Lock()
+	i.closed = true
+	stopped := i.stop()
+	i.mu.Unlock()
+	i.pool.mu.Lock()
+	defer i.pool.mu.Unlock()
+	delete(i.pool.instances, i)
+	return stopped
+}
+
+// Running returns the command of the instance's process, or false if it has none.
+func (i *Instance) Running() (Command, bool) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if a := i.running(); a != nil && a.worker.usable() {
+		return a.Command, true
+	}
+	return Command{}, false
+}
+
+func (i *Instance) running() *Attachment {
+	if i.current == nil || !isClosed(i.current.done) {
+		return nil
+	}
+	return i.current.attachment
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
