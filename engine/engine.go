@@ -137,7 +137,7 @@ type Request struct {
 	// them. nil: it showed none.
 	Peer []*x509.Certificate
 	Memo *Memo // what outlives this attempt; see Once
-	// Server is what the server's own mounts know of the request besides (call.Call); nil for all others.
+	// Server is a call.Call for the server's own mounts, an Origin for a Plugin, and otherwise nil.
 	Server any
 
 	events []Event // see Emit
@@ -175,6 +175,9 @@ type Response struct {
 	TopLevel bool
 	// Accessor identifies the credential in Data. A wrapped response shows it as wrapped_accessor.
 	Accessor string
+	// Header and WrapTTL are for a Plugin: more HTTP headers, and the longest TTL with which the response must be wrapped.
+	Header  http.Header
+	WrapTTL time.Duration
 }
 
 // Raw is a body sent as it is.
@@ -228,6 +231,7 @@ type Grant struct {
 	ExplicitMaxTTL  time.Duration     // 0: none
 	Period          time.Duration     // 0: not periodic
 	NumUses         int               // 0: no limit
+	NotRenewable    bool              `json:",omitempty"`
 	BoundCIDRs      []string
 	Type            string // "", "default", "service" or "batch"
 	Role            string // for auth/token and audit

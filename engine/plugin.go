@@ -51,6 +51,8 @@ type Plugin interface {
 	Engine
 	// Route returns the route of a path. It starts the plugin if necessary.
 	Route(ctx context.Context, op Operation, path string) (*Route, error)
+	// Running returns the version and the hexadecimal checksum of the plugin's process, or "" twice if it has none.
+	Running() (version, sha256 string)
 	// Help returns the plugin's own help for req.Path.
 	Help(ctx context.Context, req *Request) (*Response, error)
 }
@@ -59,6 +61,7 @@ type Plugin interface {
 type Origin struct {
 	RequestID string
 	Query     map[string][]string
+	WrapTTL   time.Duration
 	// The lease that is renewed or revoked. For a token's renewal, ID is "".
 	LeaseID   string
 	Issued    time.Time

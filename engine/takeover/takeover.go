@@ -6,7 +6,9 @@ package takeover
 
 import (
 	"context"
+	"encoding/json"
 	"iter"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -64,4 +66,23 @@ type Lender interface {
 	// Lent is what a lease keeps here (engine.Lease.Revoke) of what the other server
 	// has lent. internal is what that server kept of it.
 	Lent(internal Record) (revoke []byte, err error)
+}
+
+// LeaseImporter is implemented by a plugin, which needs more of a lease than a Lender or a ProofImporter does.
+type LeaseImporter interface {
+	// ImportLease returns the engine.Lease.Revoke of a secret, or the engine.Grant.Proof of a token.
+	ImportLease(l Lease) ([]byte, error)
+}
+
+// Lease is what the other server stored about a secret or a login.
+type Lease struct {
+	Path        string // relative to the mount
+	Internal    Record
+	TTL, MaxTTL time.Duration
+	Data        json.RawMessage // of a secret's response
+
+	// Of a login.
+	DisplayName, Alias string
+	Groups             []string
+	Period             time.Duration
 }

@@ -22,7 +22,7 @@ import (
 // builtin lists what can be enabled. A new engine is one folder and one line here.
 func builtin() map[string]mount.Type {
 	return map[string]mount.Type{
-		"database":   {Factory: database.Factory},
+		"database":   {Factory: database.Factory, Databases: database.Builtin()},
 		"kv":         {Factory: kv.Factory, Readable: kv.Readable{}},
 		"pki":        {Factory: pki.Factory},
 		"ssh":        {Factory: ssh.Factory},

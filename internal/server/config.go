@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/declare"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
@@ -40,6 +41,7 @@ type Config struct {
 	Telemetry   metrics.Options
 	Audit       Audit
 	Lockout     lockout.Defaults
+	Plugins     catalog.Catalog
 	PIDFile     string // empty: none
 
 	Declared     *declare.Plan        // nil: nothing
@@ -50,8 +52,6 @@ type Config struct {
 	DisableMlock    bool
 	DefaultLeaseTTL time.Duration
 	MaxLeaseTTL     time.Duration
-
-	unauthenticated []string // enable_unauthenticated_access
 }
 
 // Storage says where a node keeps its data. All kinds are one engine; "file" and "inmem" are clusters of one.
@@ -216,6 +216,7 @@ func (d *decoder) finish(c *Config) error {
 	if err := d.plugins.bindSeals(&d.Decoder, c.Seals); err != nil {
 		return err
 	}
+	c.Plugins = d.plugins.catalog(&d.Decoder)
 	d.plugins.warnOfUnused(&d.Decoder)
 	if len(c.Listeners) == 0 {
 		return errors.New("no listener is configured: add listener \"tcp\" { address = \"127.0.0.1:8200\" … }")
@@ -223,7 +224,7 @@ func (d *decoder) finish(c *Config) error {
 	var errs []error
 	for i := range c.Listeners {
 		l := &c.Listeners[i]
-		l.allowUnauthenticated(c.unauthenticated)
+		l.allowUnauthenticated(d.unauthenticated)
 		errs = append(errs, l.check(), d.checkProxyProtocol(l.Proxy, l.at))
 	}
 	if _, ok := c.FirstTCP(); !ok && c.Storage.Type == "raft" {

@@ -7,4 +7,6 @@ type decoder struct {
 	settings.Decoder
 	multiseal bool // enable_multiseal
 	plugins   pluginSettings
+
+	unauthenticated []string // enable_unauthenticated_access
 }

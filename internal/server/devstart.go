@@ -46,6 +46,9 @@ func (s *running) prepareDev(ctx context.Context, opts Options, stdout io.Writer
 			return fmt.Errorf("enable secret/: %w", err)
 		}
 	}
+	if opts.DevPluginDir != "" {
+		s.registerDevPlugins(ctx, opts.DevPluginDir, root)
+	}
 	if !opts.DevNoStoreToken {
 		if err := storeToken(root); err != nil {
 			s.logger.Warn("the root token could not be stored for the CLI", "error", err)

@@ -36,7 +36,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"telemetry":                       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/v1/sys/metrics")),
 		"pid_file":                        settings.Text(&c.PIDFile),
 		"disable_mlock":                   settings.Boolean(&c.DisableMlock),
-		"enable_unauthenticated_access":   d.unauthenticatedAccess(c),
+		"enable_unauthenticated_access":   d.unauthenticatedAccess(),
 		"max_memory":                      settings.Count(&c.MaxMemory, 256<<20, math.MaxInt64),
 		"audit":                           settings.Labelled("file", func(kind string, body *settings.Block) error { return d.audit(c, kind, body) }),
 		"user_lockout":                    settings.Labelled("all", func(kind string, body *settings.Block) error { return d.userLockout(c, kind, body) }),
@@ -52,10 +52,10 @@ func (d *decoder) root(c *Config) settings.Setters {
 		}),
 	}
 	maps.Copy(known, c.Log.Settings())
-	maps.Copy(known, d.plugins.setters(c))
+	maps.Copy(known, d.plugins.setters(&d.Decoder, c))
 	d.Ignore(known, notYet, "default_max_request_duration", "raw_storage_endpoint",
 		"introspection_endpoint", "enable_response_header_hostname", "enable_response_header_raft_node_id", "disable_clustering",
-		"plugin_file_uid", "plugin_file_permissions", "enable_post_unseal_trace", "post_unseal_trace_directory")
+		"enable_post_unseal_trace", "post_unseal_trace_directory")
 	return d.Ignore(known, nothing, "cache_size", "disable_cache", "detect_deadlocks", "license_path", "entropy", "kms_library", "replication",
 		"reporting", "sentinel", "experiments", "disable_sealwrap", "disable_performance_standby", "disable_printable_check",
 		"imprecise_lease_role_tracking", "request_limiter", "adaptive_overload_protection", "administrative_namespace_path")

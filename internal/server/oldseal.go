@@ -38,7 +38,7 @@ func UnwrapOldSeal(ctx context.Context, configPath string, root foreign.Wrapped)
 // hasSealPlugin reports whether the configuration at path has a plugin "kms" block for a type of seal.
 func hasSealPlugin(path, sealType string) bool {
 	d := new(decoder)
-	known := d.plugins.setters(new(Config))
+	known := d.plugins.setters(&d.Decoder, new(Config))
 	if settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }) != nil {
 		return false
 	}

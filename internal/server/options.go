@@ -106,7 +106,7 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.BoolVar(&o.DevNoStoreToken, "dev-no-store-token", false, "do not write the development root token to the CLI's token file")
 	flags.BoolVar(&o.DevNoKV, "dev-no-kv", false, "do not enable a KV engine at secret/")
 	flags.BoolVar(&o.DevKV1, "dev-kv-v1", false, "enable version 1 of the KV engine at secret/, not version 2")
-	flags.StringVar(&o.DevPluginDir, "dev-plugin-dir", "", "taken for compatibility: this server runs no plugins from a `directory`")
+	flags.StringVar(&o.DevPluginDir, "dev-plugin-dir", "", "with -dev, the plugin `directory`; every executable file in it is registered under its name")
 	flags.BoolVar(&o.DevTLS, "dev-tls", false, "as -dev, with TLS from a certificate authority made at the start")
 	flags.StringVar(&o.DevTLSCertDir, "dev-tls-cert-dir", "", "`directory` for the certificates of -dev-tls; a temporary one by default")
 	flags.Func("dev-tls-san", "further `name` or IP address the certificate of -dev-tls is for; may be repeated", repeated(&o.DevTLSSANs))
@@ -152,8 +152,8 @@ func (o *Options) Config() (c *Config, warnings []string, err error) {
 		return nil, warnings, err
 	}
 	c.Log = o.Log.Or(c.Log)
-	if o.DevPluginDir != "" {
-		warnings = append(warnings, "-dev-plugin-dir has no effect: this server runs no plugins from a directory")
+	if o.DevPluginDir != "" && !o.Dev {
+		warnings = append(warnings, "-dev-plugin-dir has no effect without -dev")
 	}
 	if o.DevClusterJSON != "" && !o.Dev {
 		warnings = append(warnings, "-dev-cluster-json has no effect without -dev")
@@ -179,6 +179,9 @@ func (o *Options) devConfig() (*Config, []string, error) {
 	}
 	if c.Storage.Type != "" {
 		d.Warnf("the storage block at %s has no effect: -dev keeps everything in memory", c.Storage.at)
+	}
+	if o.DevPluginDir != "" {
+		d.plugins.directory, c.Audit.plugins = o.DevPluginDir, o.DevPluginDir
 	}
 	c.Storage = Storage{Type: "inmem", MaxEntrySize: defaultMaxEntry}
 	return c, d.Warnings, d.finish(c)

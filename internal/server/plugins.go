@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +17,8 @@ import (
 // pluginSettings are the top-level settings for plugins of every type.
 type pluginSettings struct {
 	directory, tempDir string
+	file               pluginhost.FileRule
+	noRegister         bool // plugin_auto_register = false
 	blocks             []pluginBlock
 }
 
@@ -27,14 +30,20 @@ type pluginBlock struct {
 }
 
 // setters returns the top-level keys for plugins.
-func (p *pluginSettings) setters(c *Config) settings.Setters {
+func (p *pluginSettings) setters(d *settings.Decoder, c *Config) settings.Setters {
 	return settings.Setters{
 		"plugin_directory": func(f settings.Field) error {
 			err := settings.Text(&p.directory)(f)
 			c.Audit.plugins = p.directory
 			return err
 		},
-		"plugin_tmpdir": settings.Text(&p.tempDir),
+		"plugin_tmpdir":           settings.Text(&p.tempDir),
+		"plugin_auto_register":    settings.Not(&p.noRegister),
+		"plugin_file_permissions": d.Mode(&p.file.Mode),
+		"plugin_file_uid": func(f settings.Field) error {
+			p.file.UID = new(int)
+			return settings.Count(p.file.UID, 0, math.MaxInt32)(f)
+		},
 		"plugin": settings.Labelled("kms", func(kind string, named *settings.Block) error {
 			for _, f := range named.Fields {
 				body, ok := f.Value.(*settings.Block)
@@ -71,20 +80,20 @@ func (p *pluginSettings) warnOfUnused(d *settings.Decoder) {
 		case b.kind == "kms":
 			d.Warnf("plugin %q %q at %s has no effect: there is no seal %q", b.kind, b.name, b.body.At, b.name)
 		default:
-			d.Warnf("plugin %q %q at %s has no effect: this release runs only plugins of type \"kms\"", b.kind, b.name, b.body.At)
+			d.Warnf("plugin %q %q at %s has no effect: the types of plugins are auth, database, kms and secret", b.kind, b.name, b.body.At)
 		}
 	}
 }
 
 // command decodes a plugin block. Path stays empty if the block has no command.
 func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (pluginhost.Command, error) {
-	c := pluginhost.Command{TempDir: p.tempDir}
+	c := pluginhost.Command{TempDir: p.tempDir, File: p.file}
 	known := settings.Setters{
 		"command":   settings.Parsed(&c.Path, p.resolve),
 		"sha256sum": settings.Parsed(&c.SHA256, parseSHA256),
 		"args":      stringList(&c.Args),
 		"env":       stringList(&c.Env),
-		"version":   settings.Text(new(string)), // OpenBao demands it; with one block for each name, it selects nothing
+		"version":   settings.Text(&c.Version),
 		"image":     settings.Refused("plugins are not downloaded from images: put the binary into plugin_directory, and name it with command"),
 	}
 	d.Ignore(known, "it is for images", "binary_name")

@@ -49,7 +49,7 @@ func needsPlugin(sealType string) bool {
 // bindPluginsOfFile is bindSeals for commands that ignore the rest of a server's configuration.
 func bindPluginsOfFile(path string, seals []SealStanza) error {
 	d := new(decoder)
-	known := d.plugins.setters(new(Config))
+	known := d.plugins.setters(&d.Decoder, new(Config))
 	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return err
 	}

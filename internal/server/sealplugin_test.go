@@ -36,11 +36,11 @@ plugin "kms" "unused" { image = "x" }`,
 		t.Fatal(err)
 	}
 	path, _ := filepath.Abs("oci")
-	want := pluginhost.Command{Path: path, Args: []string{"a b"}, Env: []string{"A=b,c", "D"}, SHA256: []byte(strings.Repeat("\xab", 32)), TempDir: "/run"}
+	want := pluginhost.Command{Path: path, Args: []string{"a b"}, Env: []string{"A=b,c", "D"}, SHA256: []byte(strings.Repeat("\xab", 32)), TempDir: "/run", Version: "v1"}
 	if got := c.Seals[0].plugin.command; !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
-	if len(warnings) != 2 || !strings.Contains(warnings[0], `only plugins of type "kms"`) || !strings.Contains(warnings[1], `there is no seal "unused"`) {
+	if len(warnings) != 2 || !strings.Contains(warnings[0], `is not registered`) || !strings.Contains(warnings[1], `there is no seal "unused"`) {
 		t.Errorf("%q", warnings)
 	}
 	var o unseal.Options

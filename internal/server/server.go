@@ -298,7 +298,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 	nc := node.Config{
 		StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
 		Founding: node.Founding{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore},
-		Session: active.Config{Types: builtin(), Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
+		Session: active.Config{Types: builtin(), Plugins: c.Plugins, Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
 			Version: Version, BuildDate: BuildDate},
 	}
 	if err := OpenSeals(&nc.Unseal, c.Seals); err != nil {

@@ -13,10 +13,10 @@ const (
 )
 
 // unauthenticatedAccess decodes Vault 2.0's list of the ceremonies that need no token.
-func (d *decoder) unauthenticatedAccess(c *Config) settings.Setter {
+func (d *decoder) unauthenticatedAccess() settings.Setter {
 	return func(f settings.Field) error {
-		err := settings.Texts(&c.unauthenticated)(f)
-		for _, name := range c.unauthenticated {
+		err := settings.Texts(&d.unauthenticated)(f)
+		for _, name := range d.unauthenticated {
 			if name != rekeyAccess && name != generateRootAccess {
 				d.Warnf("%q in %s at %s has no effect: this server has %q and %q", name, f.Name, f.At, rekeyAccess, generateRootAccess)
 			}

@@ -13,11 +13,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/observe/audit"
@@ -39,6 +41,7 @@ type Config struct {
 	Store   storage.Store // the open barrier
 	Types   map[string]mount.Type
 	Limits  mount.Limits
+	Plugins catalog.Catalog
 	Node    sys.Node
 	Logger  hclog.Logger
 	Audit   *audit.Log        // nil: no device can be enabled
@@ -69,6 +72,7 @@ type Session struct {
 	done  sync.WaitGroup
 
 	mounts    *mount.Manager
+	plugins   *pluginmount.Host
 	schedules *schedule.Scheduler
 
 	browsers  *browser.Store
@@ -101,12 +105,13 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	types := deps.Types()
 	maps.Copy(types, c.Types)
 	deps.Mounts = mount.NewManager(types, c.Limits, c.Logger)
+	deps.Plugins = newPluginHost(c, deps.Mounts, root)
 	leases := gateway.NewLeaseRevoker(c.Store, deps.Mounts, root.Tokens, deps.Quotas, c.Logger)
 	deps.Leases = leases
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
 	}
-	s := &Session{store: c.Store, mounts: deps.Mounts, schedules: deps.Schedules, browsers: deps.Browser, loaded: deps.Loaded, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
+	s := &Session{store: c.Store, mounts: deps.Mounts, plugins: deps.Plugins, schedules: deps.Schedules, browsers: deps.Browser, loaded: deps.Loaded, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
@@ -149,6 +154,7 @@ func completeMounts(ctx context.Context, c Config, mounts *mount.Manager) error 
 // are being served end by themselves: their commits fail.
 func (s *Session) Close() {
 	s.stop()
+	s.plugins.Close() // first, because background work may be waiting for a plugin
 	s.done.Wait()
 	s.mounts.Close()
 	s.loaded.Close()

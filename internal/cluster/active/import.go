@@ -67,5 +67,5 @@ func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) 
 			s.importing.logger.Warn("cannot delete the temporary files of an import; the next start deletes them", "error", err)
 		}
 	}()
-	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Audit: s.importing.audit, Logger: s.importing.logger})
+	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importing.audit, Logger: s.importing.logger})
 }

@@ -28,15 +28,18 @@ type Type struct {
 	Personal bool
 	// Readable gives exports a form of what is no text; nil: they have such values in base64.
 	Readable takeover.Readable
+	// Databases are the built-in database plugins of the database engine.
+	Databases []string
 }
 
 // Manager turns stored mount tables into routings. Safe for concurrent use.
 type Manager struct {
-	types  map[string]Type
-	ttl    Limits
-	logger hclog.Logger
-	cache  *storage.Cache[*Routing]
-	gone   *storage.Cache[*Mounted]
+	types   map[string]Type
+	ttl     Limits
+	logger  hclog.Logger
+	plugins Plugins // nil: there are none
+	cache   *storage.Cache[*Routing]
+	gone    *storage.Cache[*Mounted]
 
 	mu      sync.Mutex
 	live    map[string]*Routing // by namespace: engines outlive changes of other mounts
@@ -86,8 +89,15 @@ type Routing struct {
 	types  map[string]Type
 }
 
-// IsAuthType reports whether an auth method of that type can be enabled.
-func (r *Routing) IsAuthType(name string) bool { return r.types[name].Auth }
+// IsAuthType reports whether name is the type of a built-in auth method, or of an enabled auth plugin.
+func (r *Routing) IsAuthType(name string) bool {
+	for _, m := range r.byUUID {
+		if m.Entry.Auth() && m.Entry.Type == name {
+			return true
+		}
+	}
+	return r.types[name].Auth
+}
 
 // Routing returns the routing of namespace ns as tx sees it.
 func (m *Manager) Routing(ctx context.Context, tx *storage.Tx, ns string) (*Routing, error) {
@@ -156,6 +166,9 @@ func (m *Manager) Retired(ctx context.Context, tx *storage.Tx, uuid string) (*Mo
 // Dismiss has the engine of a disabled mount, which has nothing left to end, let go
 // of what it holds.
 func (m *Manager) Dismiss(uuid string) {
+	if m.plugins != nil {
+		m.plugins.Drop(uuid)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if old := m.retired[uuid]; old != nil {
@@ -187,13 +200,13 @@ func release(m *Mounted) {
 // engine returns the live engine of e, as in last, if nothing about the mount has changed.
 func (m *Manager) engine(ns string, e Entry, last *Routing) (*Mounted, error) {
 	if last != nil {
-		if have := last.byUUID[e.UUID]; have != nil && same(have.Mount, m.describe(e)) {
+		if have := last.byUUID[e.UUID]; have != nil && same(have.Mount, m.Describe(e)) {
 			kept := *have
 			kept.Entry = e
 			return &kept, nil
 		}
 	}
-	if t, _ := m.Type(e.Type, e.Auth()); !t.System {
+	if t, _ := m.typeOf(ns, e); !t.System {
 		return m.make(ns, e)
 	}
 	first := m.system[e.Type]
@@ -205,18 +218,18 @@ func (m *Manager) engine(ns string, e Entry, last *Routing) (*Mounted, error) {
 		m.system[e.Type] = first
 	}
 	own := *first // its routes are many, and the same in all namespaces
-	own.Entry, own.Mount, own.Prefix = e, m.describe(e), "ns/"+ns+"/"
+	own.Entry, own.Mount, own.Prefix = e, m.Describe(e), "ns/"+ns+"/"
 	return &own, nil
 }
 
 // make makes the engine of e.
 func (m *Manager) make(ns string, e Entry) (*Mounted, error) {
-	want := m.describe(e)
-	t, ok := m.Type(e.Type, e.Auth())
+	t, ok := m.typeOf(ns, e)
 	if !ok {
 		return nil, fmt.Errorf("this server has no engine of type %q", e.Type)
 	}
-	eng, err := t.Factory(engine.Env{Mount: want, Logger: m.logger.Named(e.Type)})
+	env := m.env(ns, e)
+	eng, err := t.Factory(env)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +241,7 @@ func (m *Manager) make(ns string, e Entry) (*Mounted, error) {
 	if t.System {
 		prefix = "ns/" + ns + "/"
 	}
-	return &Mounted{Entry: e, Mount: want, Engine: eng, Router: router, Prefix: prefix, System: t.System, Personal: t.Personal}, nil
+	return &Mounted{Entry: e, Mount: env.Mount, Engine: eng, Router: router, Prefix: prefix, System: t.System, Personal: t.Personal}, nil
 }
 
 func same(a, b engine.Mount) bool {
@@ -239,7 +252,8 @@ func same(a, b engine.Mount) bool {
 		a.DefaultTTL == b.DefaultTTL && a.MaxTTL == b.MaxTTL && a.Description == b.Description && a.Upgraded == b.Upgraded
 }
 
-func (m *Manager) describe(e Entry) engine.Mount {
+// Describe returns e with its effective TTLs.
+func (m *Manager) Describe(e Entry) engine.Mount {
 	d := engine.Mount{Path: e.Path, Type: e.Type, Accessor: e.Accessor, UUID: e.UUID, Options: e.Options, Upgraded: e.Upgraded,
 		Description: e.Description, DefaultTTL: seconds(e.Config.DefaultLeaseTTL), MaxTTL: seconds(e.Config.MaxLeaseTTL), ResponseHeaders: e.Config.AllowedResponseHeaders}
 	if d.MaxTTL == 0 {
@@ -254,11 +268,11 @@ func (m *Manager) describe(e Entry) engine.Mount {
 
 // Check makes an engine of e and drops it: whether this entry could be mounted.
 func (m *Manager) Check(e Entry) error {
-	t, ok := m.Type(e.Type, e.Auth())
+	t, ok := m.typeOf("", e)
 	if !ok || t.System || t.Personal {
 		return engine.Invalidf("plugin not found in the catalog: %s", e.Type)
 	}
-	if _, err := t.Factory(engine.Env{Mount: m.describe(e), Logger: m.logger}); err != nil {
+	if _, err := t.Factory(engine.Env{Mount: m.Describe(e), Logger: m.logger}); err != nil {
 		return engine.Invalidf("%v", err)
 	}
 	return nil

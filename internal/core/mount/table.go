@@ -39,7 +39,8 @@ type Entry struct {
 	Config      Config            `json:"config"`
 	Upgraded    int64             `json:"upgraded,omitempty"` // see engine.Mount
 	// Generic marks a KV mount that was enabled by the old type name "generic". sys/mounts reports that name, or Terraform would replace the mount.
-	Generic bool `json:"generic,omitempty"`
+	Generic bool    `json:"generic,omitempty"`
+	Plugin  *Plugin `json:"plugin,omitempty"` // nil: the type is built in
 }
 
 // Config is what tuning changes. Durations are in seconds; 0 means the

@@ -22,7 +22,6 @@ type Spec struct {
 	Parents      *Store // of Parent, if that is of another namespace; nil: this one
 	Path         string // of the request: "auth/kubernetes/login"
 	Mount        engine.Mount
-	NotRenewable bool
 	NeverExpires bool   // for root tokens only
 	Raw          string // a token of the caller's choice; "" makes one
 	EntityID     string // whom it stands for; a child stands for whom its parent does

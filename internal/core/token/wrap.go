@@ -20,8 +20,8 @@ var ErrNotWrapping error = &engine.Error{Kind: engine.Invalid, Text: "wrapping t
 // it, once. path is the request that payload answers; the token is an orphan and
 // may do nothing else.
 func (s *Store) Wrap(ctx context.Context, tx *storage.Tx, payload []byte, path string, ttl time.Duration, mount engine.Mount) (t *Token, raw string, warnings []string, err error) {
-	spec := Spec{Path: path, Mount: mount, NotRenewable: true, wraps: true}
-	spec.Grant = engine.Grant{Policies: []string{WrappingPolicy}, NoDefaultPolicy: true, TTL: ttl, ExplicitMaxTTL: ttl, NumUses: 1}
+	spec := Spec{Path: path, Mount: mount, wraps: true}
+	spec.Grant = engine.Grant{Policies: []string{WrappingPolicy}, NoDefaultPolicy: true, TTL: ttl, ExplicitMaxTTL: ttl, NumUses: 1, NotRenewable: true}
 	t, raw, warnings, err = s.Issue(ctx, tx, spec)
 	if err != nil {
 		return nil, "", nil, err

@@ -26,6 +26,9 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 		return v, a.limits.turnAway(ctx, v, err)
 	}
 	rest, params := match(v)
+	if err := routeToPlugin(ctx, v, rest); err != nil {
+		return v, err
+	}
 	if err := a.limits.check(ctx, v, params); err != nil {
 		return v, err
 	}
@@ -113,6 +116,8 @@ func prepare(v *visit, rest string) *engine.Request {
 		out.Passwords = passwords{v.Tx, v.Namespace}
 		if v.system() {
 			out.Server = &v.Call
+		} else if pluginOf(v) != nil {
+			describeToPlugin(v, out)
 		}
 	}
 	if v.Token != nil {
@@ -142,7 +147,7 @@ func (v *visit) query() map[string][]string {
 
 // settle tells Create from Update.
 func (v *visit) settle(ctx context.Context) error {
-	if v.route == nil || v.route.Exists == nil || v.engReq.Operation != engine.Update {
+	if v.route == nil || v.route.Exists == nil || v.engReq.Operation != engine.Update || !mayCheckExistence(v) {
 		return nil
 	}
 	exists, err := v.route.Exists(ctx, v.engReq)

@@ -64,6 +64,9 @@ type passwords struct {
 	ns string
 }
 
+// Passwords returns the password policies of namespace ns, as tx sees them.
+func Passwords(tx *storage.Tx, ns string) engine.Passwords { return passwords{tx, ns} }
+
 // Generate implements engine.Passwords.
 func (p passwords) Generate(ctx context.Context, policy string) (string, error) {
 	e, err := p.tx.Get(ctx, password.Key(p.ns, policy))

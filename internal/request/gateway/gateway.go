@@ -96,6 +96,9 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		resp, err = do(ctx, req, rec)
 		return err
 	})
+	if err != nil && req.memo.Acted() {
+		err = final(err)
+	}
 	if err == nil {
 		err = g.lender.act(ctx, resp)
 	}
@@ -136,6 +139,9 @@ func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Resp
 	}
 	if err != nil {
 		return nil, err
+	}
+	if pluginOf(v) != nil {
+		return g.callPlugin(ctx, v)
 	}
 	if v.route.External {
 		return g.external(ctx, v)

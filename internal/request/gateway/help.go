@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/openapi"
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // helpAsked says whether the client wants to know what the path is for (?help=1)
@@ -26,7 +27,9 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 	rest, ok := "", false
 	if err == nil {
 		m, rest, ok = v.Routing.Find(v.path)
-		v.Mount = m
+		if v.Mount = m; rec.standby && pluginOf(v) != nil {
+			return nil, storage.ErrNotLeader
+		}
 		if err = a.limits.check(ctx, v, nil); err == nil {
 			err = a.places.enter(ctx, v)
 		}
@@ -42,6 +45,9 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 	}
 	if !ok {
 		return nil, engine.Errorf(engine.NotFound, "no handler for route %q: nothing is mounted there. Check the path and the namespace", v.path)
+	}
+	if pluginOf(v) != nil {
+		return pluginHelp(ctx, v, rest)
 	}
 	text, document := "", any(nil)
 	if rest == "" {

@@ -27,7 +27,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	if asked == nil || len(asked.Revoke) == 0 && asked.Act == nil {
 		return nil // it only informs
 	}
-	if _, ok := v.Mount.Engine.(engine.Revoker); !ok || len(asked.Revoke) == 0 || v.Token == nil || v.route.External {
+	if _, ok := v.Mount.Engine.(engine.Revoker); !ok || len(asked.Revoke) == 0 || v.Token == nil || v.route.External && pluginOf(v) == nil {
 		return engine.Errorf(engine.Internal, "the engine at %s lends what it could not take back; nothing was lent", v.Mount.Entry.Path)
 	}
 	owner, err := v.Home.Tokens.Lend(ctx, v.Tx, v.Token, v.Namespace)

@@ -23,7 +23,8 @@ func (v *visit) parameters() map[string]policy.Param {
 	declaredOnly := v.req.Operation.Lists() || v.req.Operation == engine.Delete
 	out := make(map[string]policy.Param, len(body))
 	add := func(name string, value json.RawMessage) {
-		if !declaredOnly || slices.ContainsFunc(fields, func(f engine.Field) bool { return f.Name == name }) {
+		// A plugin's fields are unknown, so all but list count.
+		if !declaredOnly || pluginOf(v) != nil && name != "list" || slices.ContainsFunc(fields, func(f engine.Field) bool { return f.Name == name }) {
 			p := typedParameter(fields, name, value)
 			p.Paging = v.req.Operation.Lists() && (name == "after" || name == "limit") || name == "read_snapshot_id" && v.req.Snapshot.ID != ""
 			out[name] = p

@@ -6,13 +6,14 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Renew extends rec, a lease of the namespace in, by increment (0: its first TTL), as far
 // as its limits and its engine allow. It writes to tx and returns warnings for the caller.
-func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place, rec *lease.Lease, increment time.Duration) ([]string, error) {
+func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place, rec *lease.Lease, increment time.Duration, memo *engine.Memo) ([]string, error) {
 	now := time.Now()
 	if !rec.Renewable {
 		return nil, engine.Invalidf("lease is not renewable")
@@ -24,11 +25,13 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		return nil, engine.Invalidf("lease not found")
 	}
 	if e, ok := m.Engine.(engine.LeaseRenewer); ok {
-		got, err := e.RenewLease(ctx, EngineRequest(tx, in.Here.ID, m), engine.Lease{TTL: ttl, MaxTTL: left, Renewable: true, Revoke: rec.Revoke})
+		got, err := e.RenewLease(ctx, leaseRequest(tx, in.Here.ID, m, rec, increment, memo), engine.Lease{TTL: ttl, MaxTTL: left, Renewable: true, Revoke: rec.Revoke})
 		if err != nil {
 			return nil, err
 		}
-		rec.Renewable = got.Renewable
+		if rec.Renewable = got.Renewable; m.Entry.Plugin != nil {
+			rec.Revoke = got.Revoke
+		}
 		if got.MaxTTL > 0 {
 			left = min(left, got.MaxTTL)
 		}
@@ -39,4 +42,13 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		warnings = append(warnings, warning)
 	}
 	return warnings, lease.Open(in.Here.ID).Extend(tx, rec, now, ttl)
+}
+
+// leaseRequest is the request to renew or revoke rec. memo lasts over all attempts, so that a plugin is called once.
+func leaseRequest(tx *storage.Tx, ns string, m *mount.Mounted, rec *lease.Lease, increment time.Duration, memo *engine.Memo) *engine.Request {
+	req := EngineRequest(tx, ns, m)
+	if req.Memo = memo; m.Entry.Plugin != nil {
+		req.Server = engine.Origin{LeaseID: rec.ID, Issued: rec.IssuedAt(), Increment: increment}
+	}
+	return req
 }

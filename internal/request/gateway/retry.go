@@ -23,6 +23,8 @@ const (
 	longestYield   = 250 * time.Millisecond
 )
 
+var errContended = engine.Errorf(engine.Unavailable, "too many clients write the same data; nothing was written: try again")
+
 // retry runs do until its transaction meets no conflict.
 func retry(ctx context.Context, do func() error) error {
 	for range attempts {
@@ -33,7 +35,7 @@ func retry(ctx context.Context, do func() error) error {
 			return ctx.Err()
 		}
 	}
-	return engine.Errorf(engine.Unavailable, "too many clients write the same data; nothing was written: try again")
+	return errContended
 }
 
 // pathLocks serialises requests for one path after repeated conflicts. Without them,

@@ -184,13 +184,14 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force bool) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
+	var memo engine.Memo
 	for range attempts {
 		tx := storage.Begin(r.store)
 		rec, _, err := book.Get(ctx, tx, id)
 		if err != nil || rec == nil || due != 0 && rec.Due != due {
 			return nil, err
 		}
-		cause := r.revoke(ctx, tx, ns, rec)
+		cause := r.revoke(ctx, tx, ns, rec, &memo)
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -224,8 +225,8 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force 
 }
 
 // revoke has the engine revoke rec's secret, if its mount is still known.
-func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, rec *lease.Lease) error {
-	m, err := r.mounted(ctx, tx, ns, rec.Mount)
+func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, rec *lease.Lease, memo *engine.Memo) error {
+	m, err := r.mounts.ByUUID(ctx, tx, ns, rec.Mount)
 	if err != nil {
 		return err
 	}
@@ -239,22 +240,7 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 	}
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
-	return e.Revoke(ctx, EngineRequest(tx, ns, m), rec.Revoke)
-}
-
-// mounted is the mount, also if it has been disabled and its data not deleted yet.
-func (r *LeaseRevoker) mounted(ctx context.Context, tx *storage.Tx, ns, uuid string) (*mount.Mounted, error) {
-	routing, err := r.mounts.Routing(ctx, tx, ns)
-	if errors.Is(err, mount.ErrNoNamespace) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if m := routing.ByUUID(uuid); m != nil {
-		return m, nil
-	}
-	return r.mounts.Retired(ctx, tx, uuid)
+	return e.Revoke(ctx, leaseRequest(tx, ns, m, rec, 0, memo), rec.Revoke)
 }
 
 // drop deletes the lease id without a word to its engine.

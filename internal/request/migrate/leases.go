@@ -3,11 +3,9 @@ package migrate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -61,11 +59,7 @@ func (r holders) lease(in *realm, old *oldLease) (*lease.Lease, error) {
 	if err != nil {
 		return nil, err
 	}
-	lender, ok := m.Engine.(takeover.Lender)
-	if !ok {
-		return nil, fmt.Errorf("leases of a %q mount cannot be imported", e.Type)
-	}
-	revoke, err := lender.Lent(old.Secret.Internal)
+	revoke, err := leaseData(m, old)
 	if err != nil {
 		return nil, err
 	}

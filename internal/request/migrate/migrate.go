@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -29,6 +30,7 @@ type Config struct {
 	// that is for a cluster that nobody uses yet, and that the caller discards after an error.
 	Scratch storage.Store
 	Mounts  *mount.Manager
+	Plugins *catalog.Catalog
 	Audit   *audit.Journal
 	Logger  hclog.Logger
 }

@@ -23,13 +23,24 @@ func (r *run) place(ctx context.Context, in *realm, m *oldMount) error {
 	if err := r.makeRoom(ctx, in, e); err != nil {
 		return err
 	}
+	t, ok := r.Mounts.Type(e.Type, e.Auth())
+	if !ok && !m.Tainted {
+		var err error
+		if e.Plugin, err = registeredPlugin(ctx, r, m, at); err != nil {
+			return err
+		}
+		t, ok = mount.Type{Auth: e.Auth()}, e.Plugin != nil
+	}
 	report := r.report.Lose
-	switch t, ok := r.Mounts.Type(e.Type, e.Auth()); {
+	switch {
 	case m.Tainted:
 		m.lost, report = "not imported: the old server was disabling this mount", r.report.Note
 	case !ok || t.System || t.Personal || t.Auth != e.Auth() || t.Auth != (m.Table == "auth"):
 		what := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
 		m.lost = fmt.Sprintf("not imported: this server has no %q %s", e.Type, what)
+		if !mount.Reserved(r.Mounts.Types(), e.Type) {
+			m.lost += ". To keep it, register its plugin under that name before the import"
+		}
 		if unused, err := r.unusedBuiltin(in, m); unused || err != nil {
 			return err
 		}

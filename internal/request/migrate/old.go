@@ -63,6 +63,7 @@ type oldMount struct {
 	Entropy     bool              `json:"external_entropy_access"`
 	Tainted     bool              `json:"tainted"`
 	NamespaceID string            `json:"namespace_id"`
+	Version     string            `json:"plugin_version"`
 
 	lost string // why it is not imported; "" if it is
 }

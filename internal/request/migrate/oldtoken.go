@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"encoding/json"
 	"path"
 	"slices"
 	"time"
@@ -38,9 +39,10 @@ type oldToken struct {
 
 // oldLease is a lease as the old server stores it: of a token, or of a secret.
 type oldLease struct {
-	ID     string `json:"lease_id"`
-	Token  string `json:"client_token"`
-	Path   string `json:"path"`
+	ID     string          `json:"lease_id"`
+	Token  string          `json:"client_token"`
+	Path   string          `json:"path"`
+	Data   json.RawMessage `json:"data"`
 	Secret *struct {
 		TTL       time.Duration   `json:"lease"`
 		MaxTTL    time.Duration   `json:"max_ttl"`
@@ -48,10 +50,15 @@ type oldLease struct {
 		Internal  takeover.Record `json:"internal_data"`
 	} `json:"secret"`
 	Auth struct {
-		MaxTTL         time.Duration   `json:"max_ttl"`
-		ExplicitMaxTTL time.Duration   `json:"explicit_max_ttl"`
-		Renewable      bool            `json:"renewable"`
-		Internal       takeover.Record `json:"internal_data"`
+		MaxTTL         time.Duration           `json:"max_ttl"`
+		ExplicitMaxTTL time.Duration           `json:"explicit_max_ttl"`
+		Renewable      bool                    `json:"renewable"`
+		Internal       takeover.Record         `json:"internal_data"`
+		TTL            time.Duration           `json:"lease"`
+		Period         time.Duration           `json:"period"`
+		DisplayName    string                  `json:"display_name"`
+		Alias          struct{ Name string }   `json:"alias"`
+		Groups         []struct{ Name string } `json:"group_aliases"`
 	} `json:"auth"`
 	Issued  time.Time `json:"issue_time"`
 	Expires time.Time `json:"expire_time"`

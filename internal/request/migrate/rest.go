@@ -58,8 +58,8 @@ func (r serverSettings) leftBehind(_ context.Context, in *realm, _ *writer) erro
 		prefix, path, text string
 		report             func(path, text string)
 	}{
-		{"core/plugin-catalog/", "sys/plugins/catalog", "not imported: this server runs no external plugins", r.report.Lose},
-		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server runs no external plugins", r.report.Lose},
+		{"core/plugin-catalog/", "sys/plugins/catalog", "the old server's registrations are not imported, because they name its files. Register each plugin here before the import", r.report.Note},
+		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.Lose},
 		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI shows no custom messages", r.report.Lose},
 		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them: vault operator raft autopilot set-config", r.report.Note},
 	} {

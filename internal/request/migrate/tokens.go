@@ -134,6 +134,11 @@ func (r holders) importProof(ctx context.Context, tx *storage.Tx, in *realm, iss
 	if err != nil {
 		return err
 	}
+	if plugin, ok := m.Engine.(takeover.LeaseImporter); ok {
+		proof, err := plugin.ImportLease(pluginLease(issuer, &old.lease))
+		t.Proof = string(proof)
+		return err
+	}
 	importer, ok := m.Engine.(takeover.ProofImporter)
 	if !ok {
 		return nil

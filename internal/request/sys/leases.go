@@ -21,7 +21,7 @@ import (
 // Leases renews and revokes leases.
 type Leases interface {
 	// Renew gives l, of the namespace in, the life asked for in tx, as far as may be.
-	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration) (warnings []string, err error)
+	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration, memo *engine.Memo) (warnings []string, err error)
 	// End ends the lease or token called id, or all below id, before it returns;
 	// force forgets what cannot be ended.
 	End(ctx context.Context, ns, id string, force bool) error
@@ -177,7 +177,7 @@ func (r leaseRoutes) renewLease(ctx context.Context, c *call.Call, req *engine.R
 	case l == nil || l.Over(time.Now()):
 		return nil, engine.Invalidf("lease not found")
 	}
-	warnings, err := r.leases.Renew(ctx, c.Tx, p, l, req.Data.Duration("increment"))
+	warnings, err := r.leases.Renew(ctx, c.Tx, p, l, req.Data.Duration("increment"), req.Memo)
 	if err != nil {
 		return nil, err
 	}

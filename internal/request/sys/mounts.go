@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
@@ -19,7 +20,10 @@ import (
 // mountRoutes serve sys/mounts and sys/auth
 // (https://developer.hashicorp.com/vault/api-docs/system/mounts). A path that ends in /tune is the tuning of a mount, so no
 // mount can have that name.
-type mountRoutes struct{ mounts *mount.Manager }
+type mountRoutes struct {
+	mounts  *mount.Manager
+	plugins *pluginmount.Host
+}
 
 func (r mountRoutes) routes() []engine.Route {
 	fields := param.Fields[mountInput]()
@@ -93,6 +97,7 @@ type mountTuning struct {
 	Options     map[string]string `json:"options,omitempty"`
 	Visibility  string            `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
 	TokenType   string            `json:"token_type,omitempty"`
+	Plugin      string            `json:"plugin_version,omitempty"`
 	headerLists
 	lockoutTuning
 }
@@ -108,7 +113,7 @@ type mountInput struct {
 	SealWrap      bool              `param:"seal_wrap" help:"Kept for compatibility."`
 	Entropy       bool              `param:"external_entropy_access" help:"Kept for compatibility."`
 	Plugin        string            `param:"plugin_name" help:"Type of the engine, by its old name." of:"type"`
-	PluginVersion string            `param:"plugin_version" help:"Version of the engine; each has the server's."`
+	PluginVersion string            `param:"plugin_version" help:"Version of a registered plugin."`
 	tuningInput
 }
 
@@ -122,6 +127,15 @@ func (in *mountInput) kind() string {
 	}
 	_ = json.Unmarshal(in.Tuning, &config) // if there is none, the caller reports a missing type
 	return cmp.Or(in.Plugin, config.Plugin)
+}
+
+// version is the plugin's version, which the Go client sends in config.
+func (in *mountInput) version() string {
+	var config struct {
+		Version string `json:"plugin_version"`
+	}
+	_ = json.Unmarshal(in.Tuning, &config) // configure reports a malformed config
+	return cmp.Or(in.PluginVersion, config.Version)
 }
 
 // tuningInput has the parameters that tuning changes.
@@ -149,11 +163,13 @@ func describe(m *mount.Mounted) map[string]any {
 	if len(e.Options) > 0 {
 		options = e.Options
 	}
-	return map[string]any{
+	out := map[string]any{
 		"type": e.Type, "description": e.Description, "accessor": e.Accessor, "uuid": e.UUID, "config": config, "options": options,
 		"local": e.Local, "seal_wrap": e.SealWrap, "external_entropy_access": e.Entropy, "plugin_version": "",
 		"running_plugin_version": "", "running_sha256": "", "deprecation_status": "supported",
 	}
+	describePlugin(m, out)
+	return out
 }
 
 // describeAsEnabled is describe with the type by which the mount was enabled.
@@ -232,6 +248,9 @@ func tuning(m *mount.Mounted) map[string]any {
 	if len(m.Entry.Options) > 0 {
 		out["options"] = m.Entry.Options
 	}
+	if p := m.Entry.Plugin; p != nil && p.Version != "" {
+		out["plugin_version"] = p.Version
+	}
 	if m.Entry.Auth() {
 		out["token_type"] = tokenType(c.TokenType)
 	}
@@ -254,10 +273,10 @@ func (r mountRoutes) writeMount(prefix string) call.Handler {
 			return nil, err
 		}
 		if tune {
-			err = r.tune(&table, path, req)
+			err = r.tune(ctx, c, &table, path, req)
 		} else {
 			if err = shadowed(ctx, c, path); err == nil {
-				err = r.enable(&table, path, req)
+				err = r.enable(ctx, c, &table, path, req)
 			}
 		}
 		if err != nil {
@@ -267,7 +286,7 @@ func (r mountRoutes) writeMount(prefix string) call.Handler {
 	}
 }
 
-func (r mountRoutes) enable(table *mount.Table, path string, req *engine.Request) error {
+func (r mountRoutes) enable(ctx context.Context, c *call.Call, table *mount.Table, path string, req *engine.Request) error {
 	in, err := param.Decode[mountInput](req.Data)
 	if err != nil {
 		return err
@@ -279,9 +298,6 @@ func (r mountRoutes) enable(table *mount.Table, path string, req *engine.Request
 	generic := kind == "generic"
 	if generic {
 		kind = "kv"
-	}
-	if v := in.PluginVersion; v != "" && !strings.HasSuffix(v, "+builtin") && !strings.HasSuffix(v, "+builtin.vault") {
-		return engine.Invalidf("plugin_version %q: engines are built in, and each has one version: leave it out", v)
 	}
 	if alias, version := kvAlias(kind); version != "" {
 		kind = alias
@@ -296,6 +312,12 @@ func (r mountRoutes) enable(table *mount.Table, path string, req *engine.Request
 		return err
 	}
 	if err := configure(&e, in.Tuning); err != nil {
+		return err
+	}
+	if !mount.Reserved(r.mounts.Types(), kind) {
+		return r.enablePlugin(ctx, c, req, table, e, in.version())
+	}
+	if err := checkBuiltinVersion(in.PluginVersion); err != nil {
 		return err
 	}
 	if t, ok := r.mounts.Type(kind, e.Auth()); ok && t.Auth != e.Auth() {
@@ -331,7 +353,7 @@ func kvAlias(kind string) (string, string) {
 	return kind, ""
 }
 
-func (r mountRoutes) tune(table *mount.Table, path string, req *engine.Request) error {
+func (r mountRoutes) tune(ctx context.Context, c *call.Call, table *mount.Table, path string, req *engine.Request) error {
 	e, ok := table.Find(path)
 	if !ok {
 		return engine.Invalidf("no mount at %q to tune", path)
@@ -354,6 +376,9 @@ func (r mountRoutes) tune(table *mount.Table, path string, req *engine.Request) 
 		e.Options[k] = v
 	}
 	if err := r.mounts.Check(*e); err != nil && !e.Fixed() {
+		return err
+	}
+	if err := r.tuneVersion(ctx, c, req, e, in.PluginVersion); err != nil {
 		return err
 	}
 	return configure(e, req.Body)

@@ -1,87 +1,45 @@
 package sys
 
 import (
+	"cmp"
 	"context"
+	"encoding/hex"
 	"slices"
 	"strings"
 
-	"github.com/google/uuid"
-
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// pluginRoutes serve sys/plugins/catalog
-// (https://developer.hashicorp.com/vault/api-docs/system/plugins-catalog): all
-// engines and methods are built in; the server runs no other program.
-type pluginRoutes struct{ mounts *mount.Manager }
+// pluginRoutes serve sys/plugins (https://developer.hashicorp.com/vault/api-docs/system/plugins-catalog).
+// All namespaces share the catalog, and only the root namespace changes it.
+type pluginRoutes struct {
+	mounts *mount.Manager
+	host   *pluginmount.Host
+}
+
+// pluginPath has the parameters in the path of one plugin.
+type pluginPath struct {
+	Type string `param:"type" help:"auth, database or secret."`
+	Name string `param:"name" help:"Name of the plugin."`
+}
 
 func (r pluginRoutes) routes() []engine.Route {
-	fields := []engine.Field{{Name: "type", Help: "auth or secret."}, {Name: "name", Help: "Name of the engine or method."}}
-	program := slices.Clone(fields)
-	for _, name := range []string{"sha256", "command", "args", "env", "version", "oci_image", "runtime"} {
-		program = append(program, engine.Field{Name: name, Type: engine.Any, Help: "Of a program, which this server does not run."})
-	}
-	refuse := func(context.Context, *engine.Request) (*engine.Response, error) {
-		return nil, engine.Invalidf("plugins cannot be registered: this server runs no program but itself")
-	}
-	return []engine.Route{
-		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload is over when it is answered.", Fields: []engine.Field{{Name: "reload_id", Help: "What the reload answered."}},
-			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
-		{Path: "plugins/catalog", Help: "List the engines and methods there are.", AnyNode: true, Answers: engine.Answers{engine.Read: plugins{}, engine.List: plugins{}}, Read: r.listPlugins, List: r.listPlugins},
-		{Path: "plugins/catalog/{type}", Help: "List those of a type.", Sudo: true, AnyNode: true, Fields: fields, Answers: engine.Answers{engine.List: engine.Keys{}}, List: r.listPluginsOf},
-		{Path: "plugins/catalog/{type}/{name}", Help: "One engine or method.", Sudo: true, AnyNode: true, Fields: program,
-			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: plugin{}}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}, Read: r.readPlugin, Write: refuse, Delete: refuse},
-		{Path: "plugins/pins", Help: "List the pinned plugin versions: there are none, because every engine is built in.", AnyNode: true, Answers: engine.Answers{engine.Read: pluginPins{}}, Read: listPins},
-		{Path: "plugins/reload/backend", Help: "Kept for compatibility: engines read their settings for each request, so there is nothing to reload.",
-			Fields: param.Fields[reloadInput](), Answers: engine.Answers{engine.Update: engine.TopLevel{Data: reloaded{}}}, Write: call.Handle(r.reload)},
-	}
-}
-
-type reloadInput struct {
-	Plugin string   `param:"plugin" help:"Name of an engine or method."`
-	Mounts []string `param:"mounts" help:"Paths of mounts; those of auth methods begin with auth/."`
-	Scope  string   `param:"scope" help:"Kept for compatibility: empty or global."`
-}
-
-type reloaded struct {
-	ID string `json:"reload_id"`
-}
-
-// reload refuses what names nothing, as whoever asks has something in mind that was to change.
-func (r pluginRoutes) reload(_ context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	in, err := param.Decode[reloadInput](req.Data)
-	if err != nil {
-		return nil, err
-	}
-	switch {
-	case (in.Plugin == "") == (len(in.Mounts) == 0):
-		return nil, engine.Invalidf("exactly one of plugin and mounts must be given")
-	case in.Scope != "" && in.Scope != "global":
-		return nil, engine.Invalidf("scope must be empty or global")
-	case in.Plugin != "" && !slices.Contains(r.pluginNames(true), in.Plugin) && !slices.Contains(r.pluginNames(false), in.Plugin):
-		return nil, engine.Invalidf("there is no plugin %q: see sys/plugins/catalog", in.Plugin)
-	}
-	for _, path := range in.Mounts {
-		if c.Routing.All()[strings.Trim(path, "/")+"/"] == nil {
-			return nil, engine.Invalidf("there is no mount at %q", path)
-		}
-	}
-	return &engine.Response{TopLevel: true, Data: map[string]any{"reload_id": uuid.NewString()}}, nil
-}
-
-func noReload(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "no reload is under way: each is over when it is answered")
-}
-
-type pluginPins struct {
-	Pinned []string `json:"pinned_versions"`
-}
-
-func listPins(context.Context, *engine.Request) (*engine.Response, error) {
-	return &engine.Response{Data: map[string]any{"pinned_versions": []string{}}}, nil
+	fields := param.Fields[registration]()
+	return slices.Concat(r.pinRoutes(), r.reloadRoutes(), []engine.Route{
+		{Path: "plugins/catalog", Help: "List the built-in and the registered plugins.", AnyNode: true,
+			Answers: engine.Answers{engine.Read: plugins{}, engine.List: plugins{}}, Read: call.Handle(r.list), List: call.Handle(r.list)},
+		{Path: "plugins/catalog/{type}", Help: "List the plugins of a type. A write or delete takes a name here instead, and finds the type.", Sudo: true, AnyNode: true, Fields: fields,
+			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			List:    call.Handle(r.listType), Write: call.Handle(r.registerUntyped), Delete: call.Handle(r.deregisterUntyped)},
+		{Path: "plugins/catalog/{type}/{name}", Help: "Register, read or deregister a plugin.", Sudo: true, AnyNode: true, Fields: fields,
+			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: plugin{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Read:    call.Handle(r.read), Write: call.Handle(r.registerTyped), Delete: call.Handle(r.deregister)},
+	})
 }
 
 type plugins struct {
@@ -96,21 +54,30 @@ type pluginInfo struct {
 	Type        string `json:"type"`
 	Builtin     bool   `json:"builtin"`
 	Version     string `json:"version"`
-	Deprecation string `json:"deprecation_status"`
+	SHA256      string `json:"sha256,omitempty"`
+	Deprecation string `json:"deprecation_status,omitempty"`
+	Declarative bool   `json:"declarative,omitempty" help:"A plugin block of the server's configuration registers it."`
 }
 
 type plugin struct {
-	pluginInfo
-	Args    []string `json:"args"`
-	Command string   `json:"command"`
-	SHA256  string   `json:"sha256"`
+	Name        string   `json:"name"`
+	Type        string   `json:"type,omitempty"`
+	Builtin     bool     `json:"builtin"`
+	Version     string   `json:"version"`
+	SHA256      string   `json:"sha256"`
+	Args        []string `json:"args" api:"null"`
+	Command     string   `json:"command"`
+	Deprecation string   `json:"deprecation_status,omitempty"`
+	Declarative bool     `json:"declarative,omitempty" help:"A plugin block of the server's configuration registers it."`
 }
 
-// pluginNames are the names of the types that can be enabled, sorted.
-func (r pluginRoutes) pluginNames(auth bool) []string {
+// builtinNames returns the built-in plugins of a type, sorted.
+func (r pluginRoutes) builtinNames(kind string) []string {
 	names := []string{}
 	for key, t := range r.mounts.Types() {
-		if !t.System && t.Auth == auth {
+		if kind == catalog.Database {
+			names = append(names, t.Databases...)
+		} else if !t.System && catalog.MountType(t.Auth) == kind {
 			names = append(names, mount.TypeName(key))
 		}
 	}
@@ -118,41 +85,94 @@ func (r pluginRoutes) pluginNames(auth bool) []string {
 	return names
 }
 
-func describePlugin(kind, name string) map[string]any {
-	return map[string]any{"name": name, "type": kind, "builtin": true, "version": "", "deprecation_status": "supported"}
-}
-
-func (r pluginRoutes) listPlugins(context.Context, *engine.Request) (*engine.Response, error) {
-	detailed := []any{}
-	for kind, auth := range map[string]bool{"auth": true, "secret": false} {
-		for _, name := range r.pluginNames(auth) {
-			detailed = append(detailed, describePlugin(kind, name))
+// describeAll returns every version of every plugin, sorted by type and name.
+func (r pluginRoutes) describeAll(ctx context.Context, c *call.Call) (all []pluginInfo, err error) {
+	for _, kind := range catalog.Types() {
+		for _, name := range r.builtinNames(kind) {
+			all = append(all, pluginInfo{Name: name, Type: kind, Builtin: true, Deprecation: "supported"})
 		}
 	}
-	slices.SortFunc(detailed, func(a, b any) int {
-		x, y := a.(map[string]any), b.(map[string]any)
-		return slices.Compare([]string{x["type"].(string), x["name"].(string)}, []string{y["type"].(string), y["name"].(string)})
+	err = r.eachEntry(ctx, c, func(id catalog.ID, e catalog.Entry) {
+		for _, p := range e.Versions {
+			all = append(all, pluginInfo{Name: id.Name, Type: id.Type, Version: p.Version, SHA256: hex.EncodeToString(p.SHA256), Declarative: p.Declared})
+		}
 	})
-	return &engine.Response{Data: map[string]any{"auth": r.pluginNames(true), "secret": r.pluginNames(false), "database": []string{}, "detailed": detailed}}, nil
+	slices.SortStableFunc(all, func(a, b pluginInfo) int {
+		return cmp.Or(strings.Compare(a.Type, b.Type), strings.Compare(a.Name, b.Name))
+	})
+	return all, err
 }
 
-func (r pluginRoutes) listPluginsOf(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	switch kind := req.Data.String("type"); kind {
-	case "auth", "secret":
-		return &engine.Response{Data: map[string]any{"keys": r.pluginNames(kind == "auth")}}, nil
-	case "database":
-		return &engine.Response{Data: map[string]any{"keys": []string{}}}, nil
-	default:
-		return nil, engine.Invalidf("%q is no type of plugin: auth, database or secret", kind)
+func (r pluginRoutes) eachEntry(ctx context.Context, c *call.Call, visit func(catalog.ID, catalog.Entry)) error {
+	ids, err := r.host.Catalog.List(ctx, c.Tx.Store())
+	if err != nil {
+		return err
 	}
+	for _, id := range ids {
+		e, err := r.host.Catalog.Get(ctx, c.Tx, id)
+		if err != nil {
+			return err
+		}
+		visit(id, e)
+	}
+	return nil
 }
 
-func (r pluginRoutes) readPlugin(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	kind, name := req.Data.String("type"), req.Data.String("name")
-	if t, ok := r.mounts.Type(name, kind == "auth"); !ok || t.System || kind != map[bool]string{true: "auth", false: "secret"}[t.Auth] {
+func pluginNames(all []pluginInfo, kind string) []string {
+	names := []string{}
+	for _, p := range all {
+		if p.Type == kind {
+			names = append(names, p.Name)
+		}
+	}
+	return slices.Compact(names)
+}
+
+func (r pluginRoutes) list(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
+	all, err := r.describeAll(ctx, c)
+	return &engine.Response{Data: plugins{Auth: pluginNames(all, catalog.Auth), Secret: pluginNames(all, catalog.Secret), Database: pluginNames(all, catalog.Database), Detailed: all}}, err
+}
+
+func (r pluginRoutes) listType(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	kind := req.Data.String("type")
+	if err := catalog.CheckType(kind); err != nil {
+		return nil, err
+	}
+	all, err := r.describeAll(ctx, c)
+	return &engine.Response{Data: map[string]any{"keys": pluginNames(all, kind)}}, err
+}
+
+// pluginID returns the plugin in the request's path.
+func pluginID(req *engine.Request) (catalog.ID, error) {
+	id := catalog.ID{Type: req.Data.String("type"), Name: req.Data.String("name")}
+	return id, catalog.CheckType(id.Type)
+}
+
+// read never shows env, which may hold credentials. Other namespaces do not see args either.
+func (r pluginRoutes) read(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	id, err := pluginID(req)
+	if err != nil {
 		return nil, engine.ErrNotFound
 	}
-	data := describePlugin(kind, name)
-	data["args"], data["command"], data["sha256"] = []string{}, "", ""
+	if slices.Contains(r.builtinNames(id.Type), id.Name) {
+		return &engine.Response{TopLevel: true, Data: map[string]any{"name": id.Name, "type": id.Type, "builtin": true, "version": "",
+			"deprecation_status": "supported", "args": []string{}, "command": "", "sha256": ""}}, nil
+	}
+	version, err := catalog.ParseVersion(req.Data.String("version"))
+	if err != nil {
+		return nil, err
+	}
+	e, err := r.host.Catalog.Get(ctx, c.Tx, id)
+	p, ok := e.Find(version)
+	if err != nil || !ok {
+		return nil, cmp.Or(err, engine.ErrNotFound)
+	}
+	data := map[string]any{"name": id.Name, "builtin": false, "version": p.Version, "args": []string{}, "command": p.Command, "sha256": hex.EncodeToString(p.SHA256)}
+	if c.Here.Root() && p.Args != nil {
+		data["args"] = p.Args
+	}
+	if p.Declared {
+		data["declarative"] = true
+	}
 	return &engine.Response{TopLevel: true, Data: data}, nil
 }

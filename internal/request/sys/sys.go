@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -26,11 +27,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// Config is what the routes work on, for the life of one Session. Mounts and Leases can be set after Types was called,
+// Config is what the routes work on, for the life of one Session. Mounts, Plugins and Leases can be set after Types was called,
 // but before the first mount is opened.
 type Config struct {
 	Audit   *audit.Journal
 	Mounts  *mount.Manager
+	Plugins *pluginmount.Host
 	Node    Node
 	Version string // of this server
 	APIAddr string // URL at which clients reach it; "": nobody knows
@@ -84,7 +86,7 @@ func (r routes) Recoveries() map[string]engine.Recovery { return r.recoveries }
 // system gives each group of routes what it needs.
 func (c *Config) system() []engine.Route {
 	return slices.Concat(
-		mountRoutes{c.Mounts}.routes(),
+		mountRoutes{c.Mounts, c.Plugins}.routes(),
 		namespaceRoutes(),
 		policyRoutes(),
 		capabilityRoutes(),
@@ -98,7 +100,7 @@ func (c *Config) system() []engine.Route {
 		leaseRoutes{c.Leases}.routes(),
 		specRoutes{c.Version}.routes(),
 		remountRoutes(),
-		pluginRoutes{c.Mounts}.routes(),
+		pluginRoutes{c.Mounts, c.Plugins}.routes(),
 		passwordRoutes(),
 		eventRoutes(),
 		historyRoutes(),

@@ -93,9 +93,9 @@ var notInDisplayName = regexp.MustCompile(`[^a-zA-Z0-9-]`)
 // spec returns the token that in describes. The token is bound to the addresses of its maker, so that a bound token
 // cannot make an unbound one.
 func (in *creation) spec(c *call.Call, m engine.Mount) token.Spec {
-	spec := token.Spec{Parent: c.Token, Parents: c.Home.Tokens, Path: "auth/token/create", Mount: m, NotRenewable: !in.Renewable, Raw: in.ID}
+	spec := token.Spec{Parent: c.Token, Parents: c.Home.Tokens, Path: "auth/token/create", Mount: m, Raw: in.ID}
 	spec.Grant = engine.Grant{Policies: in.Policies, NoDefaultPolicy: in.NoDefaultPolicy, Metadata: in.Meta, TTL: cmp.Or(in.TTL, in.Lease),
-		ExplicitMaxTTL: in.ExplicitMaxTTL, Period: in.Period, NumUses: int(in.NumUses), BoundCIDRs: c.Token.BoundCIDRs}
+		ExplicitMaxTTL: in.ExplicitMaxTTL, Period: in.Period, NumUses: int(in.NumUses), BoundCIDRs: c.Token.BoundCIDRs, NotRenewable: !in.Renewable}
 	if spec.DisplayName = "token"; in.DisplayName != "" {
 		spec.DisplayName = strings.TrimSuffix("token-"+notInDisplayName.ReplaceAllString(in.DisplayName, "-"), "-")
 	}

@@ -24,6 +24,9 @@ func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.P
 		return t, 0, err
 	}
 	asked := &engine.Request{Operation: req.Operation, Namespace: p.Here.ID, Mount: m.Mount, Storage: c.Tx.View(m.Prefix), Remote: req.Remote, Peer: req.Peer, Memo: req.Memo}
+	if m.Entry.Plugin != nil {
+		asked.Server = engine.Origin{Issued: t.CreatedAt(), Increment: req.Data.Duration("increment")}
+	}
 	now, err := method.Renew(ctx, asked, &engine.Grant{Role: t.Role, Policies: t.Policies, Metadata: t.Meta, Proof: t.Proof})
 	if err != nil {
 		return nil, 0, err
@@ -77,7 +80,10 @@ func refreshGroups(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mo
 		return err
 	}
 	metadata := now.MetadataOfAlias()
-	if metadata == nil {
+	if m.Entry.Plugin != nil { // only its logins set the metadata
+		alias, _ := known.In(m.Entry.Accessor)
+		metadata = alias.Metadata
+	} else if metadata == nil {
 		metadata = t.Meta
 	}
 	_, err = p.Identities.Bind(ctx, tx, identity.Login{Accessor: m.Entry.Accessor, Name: now.Alias, Metadata: metadata, Groups: now.Groups})

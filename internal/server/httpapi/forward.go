@@ -56,6 +56,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			if x.redirect(leader) {
 				return true
 			}
+			once := f.mayReachPlugin(x) // now, because this node may have no Session during a failover
 			resp, sent, err := f.send(x, leader)
 			if err == nil && resp.Header.Get(cluster.NotActive) == "" {
 				copyResponse(x.w, resp)
@@ -63,7 +64,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			}
 			if err == nil {
 				resp.Body.Close()
-			} else if sent && !f.repeatable(x) {
+			} else if sent && (once || !f.repeatable(x)) {
 				f.logger.Warn("the leader was lost while it served a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
 				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it served the request; it may or may not have taken effect: read before you write again")
 				return true
@@ -165,6 +166,15 @@ func (x *exchange) outgoing(ctx context.Context, leader member.Leader, body io.R
 func (f *forwarder) repeatable(x *exchange) bool {
 	token, s := clientToken(x.r), cmp.Or(f.node.Session(), f.node.Reader())
 	return isRead(x.r.Method) && (token == "" || s != nil && !s.Spends(x.ctx, token))
+}
+
+// mayReachPlugin reports whether x is a read that may go to a plugin, and so must not be repeated (ADR 38).
+func (f *forwarder) mayReachPlugin(x *exchange) bool {
+	if !isRead(x.r.Method) || strings.HasPrefix(x.path, "sys/") {
+		return false
+	}
+	s := cmp.Or(f.node.Session(), f.node.Reader())
+	return s == nil || s.MayReachPlugin(x.ctx, x.namespace, x.path)
 }
 
 // stays says whether a client's header ends at this node: it is about the

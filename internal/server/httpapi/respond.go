@@ -74,6 +74,7 @@ func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
 
 // respond writes a gateway's response in Vault's envelope.
 func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Response) {
+	maps.Copy(w.Header(), resp.Header)
 	switch {
 	case resp.Embedded:
 		inner, err := envelope(nil, id, resp)

@@ -57,7 +57,7 @@ func damaged(format string, args ...any) error {
 // Holds says whether an export has the record at key. All others are of the running
 // cluster itself: its members, its seal, its keys and its audit devices.
 func Holds(key string) bool {
-	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/snapshot-auto/config/", "lease/", "mount/"} {
+	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", "core/snapshot-auto/config/", "lease/", "mount/"} {
 		if strings.HasPrefix(key, prefix) {
 			return true
 		}

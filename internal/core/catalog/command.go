@@ -1,0 +1,111 @@
+package catalog
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/pluginhost"
+)
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+
+// CheckName refuses a name that does not fit into a path and an accessor.
+func CheckName(name string) error {
+	if !validName.MatchString(name) {
+		return engine.Invalidf("the plugin name %.140q is invalid: use up to 128 letters, digits, dots, - and _, and begin with a letter or digit", name)
+	}
+	return nil
+}
+
+// CheckType refuses what is not a type of plugin.
+func CheckType(kind string) error {
+	if !slices.Contains(Types(), kind) {
+		return engine.Invalidf("%q is not a plugin type: use auth, database or secret", kind)
+	}
+	return nil
+}
+
+// CheckEnv checks variables that come from the API. They may not read the server's variables, and may not load code
+// that has no checksum.
+func CheckEnv(env []string) error {
+	for i, entry := range env {
+		name, _, ok := strings.Cut(entry, "=")
+		switch {
+		case !ok || name == "" || strings.ContainsRune(entry, 0):
+			return engine.Invalidf("env: entry %d is not NAME=VALUE", i+1)
+		case strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || name == "GCONV_PATH":
+			return engine.Invalidf("env: %s can load code that has no checksum: set it in a plugin block of the server's configuration", name)
+		}
+	}
+	return nil
+}
+
+// ParseVersion returns a semantic version in its canonical form, such as v1.2.0. "" stays "".
+func ParseVersion(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	v, err := semver.NewVersion(text)
+	if err != nil {
+		return "", engine.Invalidf("the version %.100q is not a semantic version, such as v1.2.0", text)
+	}
+	return "v" + v.String(), nil
+}
+
+// IsBuiltinVersion reports whether version is one that Vault or OpenBao gives its built-in plugins.
+func IsBuiltinVersion(version string) bool {
+	_, metadata, _ := strings.Cut(version, "+")
+	return slices.Contains(strings.Split(metadata, "."), "builtin")
+}
+
+// compareVersions orders canonical versions. "" is the first.
+func compareVersions(a, b string) int {
+	x, errA := semver.NewVersion(a)
+	y, errB := semver.NewVersion(b)
+	if errA == nil && errB == nil && !x.Equal(y) {
+		return x.Compare(y)
+	}
+	return strings.Compare(a, b)
+}
+
+// Command returns how to start p on this node. The file must be in the plugin directory, also behind symbolic links.
+func (c *Catalog) Command(p Plugin) (pluginhost.Command, error) {
+	path, err := c.locate(p.Command)
+	if err == nil && len(p.SHA256) != sha256.Size {
+		err = errors.New("the registration has no SHA-256: register the plugin again")
+	}
+	return pluginhost.Command{Path: path, Args: p.Args, Env: p.Env, SHA256: p.SHA256, TempDir: c.TempDir, File: c.File, Version: p.Version, Isolated: true}, err
+}
+
+func (c *Catalog) locate(command string) (string, error) {
+	if c.Directory == "" {
+		return "", errors.New("this node has no plugin_directory: set it in the server's configuration, and restart the node")
+	}
+	if !filepath.IsLocal(command) {
+		return "", fmt.Errorf("the command %q is not in plugin_directory: use the name of a file there", command)
+	}
+	dir, err := filepath.EvalSymlinks(c.Directory)
+	if err != nil {
+		return "", fmt.Errorf("open plugin_directory: %w", err)
+	}
+	path, err := filepath.EvalSymlinks(filepath.Join(dir, command))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("this node has no file %q in %s: install the plugin on every node", command, c.Directory)
+	}
+	if err != nil {
+		return "", err
+	}
+	if inside, err := filepath.Rel(dir, path); err != nil || !filepath.IsLocal(inside) {
+		return "", fmt.Errorf("%q is a link to a file outside plugin_directory: copy the file there", command)
+	}
+	return filepath.Abs(path)
+}

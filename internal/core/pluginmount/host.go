@@ -1,0 +1,136 @@
+// Package pluginmount runs the plugins of the catalog for mounts and database connections (ADR 38).
+// It makes a secrets or auth plugin an engine.Engine, and serves the plugin's calls to storage and to the server.
+package pluginmount
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/pluginhost"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Config is what a Host is built from.
+type Config struct {
+	Store      storage.Store // an open barrier
+	Catalog    *catalog.Catalog
+	Mounts     *mount.Manager
+	Identities *identity.Store // of the root namespace
+	Passwords  func(tx *storage.Tx, ns string) engine.Passwords
+	ClusterID  func(context.Context) (string, error) // nil: unknown
+	Version    string                                // of the server
+	Logger     hclog.Logger
+	Standby    bool // no plugin runs
+}
+
+// Host runs the plugins of one Session. Safe for concurrent use.
+type Host struct {
+	Config
+	pool *pluginhost.Pool
+
+	mu        sync.Mutex
+	backends  map[string]*running // by the UUID of their mount
+	databases map[*database]bool
+}
+
+// New returns a Host, and has c.Mounts use it. It starts nothing.
+func New(c Config) *Host {
+	h := &Host{Config: c, pool: pluginhost.NewPool(pluginhost.DefaultTimeouts()), backends: map[string]*running{}, databases: map[*database]bool{}}
+	c.Mounts.UsePlugins(h)
+	return h
+}
+
+// Close stops all plugins. Calls in progress fail.
+func (h *Host) Close() { h.pool.Close() }
+
+// Engine implements mount.Plugins.
+func (h *Host) Engine(ns string, e mount.Entry) engine.Engine {
+	return &backend{host: h, place: place{ns, e.UUID}, id: pluginID(e)}
+}
+
+// Drop implements mount.Plugins.
+func (h *Host) Drop(uuid string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r := h.backends[uuid]; r != nil {
+		r.Close()
+		delete(h.backends, uuid)
+	}
+}
+
+// place identifies a mount, also after it has moved.
+type place struct{ ns, uuid string }
+
+func pluginID(e mount.Entry) catalog.ID {
+	return catalog.ID{Type: catalog.MountType(e.Auth()), Name: e.Type}
+}
+
+var errStandby = errors.New("only the active node runs plugins")
+
+// errDisabled is the error of a plugin's call after its mount is gone.
+var errDisabled = errors.New("the mount has been disabled")
+
+// mounted returns the mount as tx sees it. A disabled mount is found until its leases are revoked.
+func (h *Host) mounted(ctx context.Context, tx *storage.Tx, at place) (*mount.Mounted, error) {
+	m, err := h.Mounts.ByUUID(ctx, tx, at.ns, at.uuid)
+	if m == nil && err == nil {
+		err = errDisabled
+	}
+	return m, err
+}
+
+// transact runs do on the mount, and commits if the mount is still there. It repeats do after a conflict.
+func (h *Host) transact(ctx context.Context, at place, do func(tx *storage.Tx, m *mount.Mounted) error) error {
+	for {
+		tx := storage.Begin(h.Store)
+		m, err := h.mounted(ctx, tx, at)
+		if err == nil {
+			err = do(tx, m)
+		}
+		if err == nil {
+			err = tx.Commit(ctx)
+		}
+		if !errors.Is(err, storage.ErrConflict) || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// current returns the mount as it is now.
+func (h *Host) current(ctx context.Context, at place) (current *mount.Mounted, err error) {
+	err = h.transact(ctx, at, func(_ *storage.Tx, m *mount.Mounted) error {
+		current = m
+		return nil
+	})
+	return current, err
+}
+
+// command returns how to start a version of a plugin.
+func (h *Host) command(ctx context.Context, id catalog.ID, version string) (pluginhost.Command, error) {
+	c, err := h.Catalog.Resolve(ctx, h.Store, id, version)
+	c.Log = h.logger(id)
+	return c, err
+}
+
+func (h *Host) logger(id catalog.ID) hclog.Logger { return h.Logger.Named(id.Type + "." + id.Name) }
+
+// MayCall reports whether a request to m may reach a plugin.
+func (h *Host) MayCall(ctx context.Context, m *mount.Mounted) bool {
+	if m.Entry.Type != "database" {
+		return m.Entry.Plugin != nil
+	}
+	ids, err := h.Catalog.List(ctx, h.Store)
+	for _, id := range ids {
+		if id.Type == catalog.Database {
+			return true
+		}
+	}
+	return err != nil
+}

@@ -1,0 +1,42 @@
+package pluginmount
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/core/catalog"
+)
+
+// Import implements takeover.Importer. The records are the plugin's own, so they are copied as they are.
+func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+	for key, err := range from.Keys("") {
+		if err != nil {
+			return err
+		}
+		value, err := from.Get(key)
+		if err != nil {
+			return err
+		}
+		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+			req.Storage.Put(key, value)
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ImportLease implements takeover.LeaseImporter.
+func (b *backend) ImportLease(l takeover.Lease) ([]byte, error) {
+	internal, err := json.Marshal(l.Internal)
+	if err != nil {
+		return nil, err
+	}
+	if b.id.Type == catalog.Auth {
+		return json.Marshal(login{Path: l.Path, Internal: internal, DisplayName: l.DisplayName, Alias: l.Alias, Groups: l.Groups, TTL: l.TTL, MaxTTL: l.MaxTTL, Period: l.Period})
+	}
+	return json.Marshal(secret{Path: l.Path, Internal: internal, Data: l.Data, TTL: l.TTL, MaxTTL: l.MaxTTL})
+}

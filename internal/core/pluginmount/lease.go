@@ -1,0 +1,95 @@
+package pluginmount
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// secret is what a lease stores to renew and revoke a plugin's secret (docs/format/plugins.md).
+type secret struct {
+	Path     string          `json:"path"`
+	Internal json.RawMessage `json:"internal"`
+	Data     json.RawMessage `json:"data,omitempty"` // of the response; the plugin gets it back
+	TTL      time.Duration   `json:"ttl,omitempty"`
+	MaxTTL   time.Duration   `json:"max_ttl,omitempty"`
+}
+
+// times returns a lease's limits, which may be missing or negative.
+func times(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool) {
+	if l == nil {
+		return 0, 0, false
+	}
+	return time.Duration(max(l.TTL, 0)), time.Duration(max(l.MaxTTL, 0)), l.Renewable
+}
+
+// newLease converts the secret of a response at path.
+func newLease(path string, resp *pluginwire.Response) (l *engine.Lease, err error) {
+	l = &engine.Lease{}
+	l.TTL, l.MaxTTL, l.Renewable = times(resp.Secret.Lease)
+	s := secret{Path: path, Internal: object(resp.Secret.Internal), Data: object(resp.Data), TTL: l.TTL, MaxTTL: l.MaxTTL}
+	if s.Internal == nil { // the SDK could not revoke it: it only says when to read again, as in a key-value store
+		l.Renewable = false
+		return l, nil
+	}
+	l.Revoke, err = json.Marshal(s)
+	return l, err
+}
+
+// secretRequest returns the request that renews or revokes a lease.
+func secretRequest(req *engine.Request, operation string, stored []byte) (secret, *pluginwire.Request, error) {
+	var s secret
+	if err := json.Unmarshal(stored, &s); err != nil {
+		return s, nil, fmt.Errorf("decode the lease of a plugin: %w", err)
+	}
+	o, out := origin(req), newRequest(req.Mount, operation, s.Path)
+	out.Data, out.Secret = orEmpty(s.Data), &pluginwire.Secret{Lease: leaseTimes(o, s.TTL, s.MaxTTL), Internal: orEmpty(s.Internal), LeaseID: text(o.LeaseID)}
+	return s, out, nil
+}
+
+// sendOnce is send for a handler that is repeated after a conflict. Later attempts get the first one's result.
+func (b *backend) sendOnce(ctx context.Context, req *engine.Request, out *pluginwire.Request) (*pluginwire.Response, error) {
+	return engine.Act(req, "plugin "+out.Operation+" "+origin(req).LeaseID, func() (*pluginwire.Response, error) { return b.send(ctx, out) })
+}
+
+// Revoke implements engine.Revoker.
+func (b *backend) Revoke(ctx context.Context, req *engine.Request, stored []byte) error {
+	_, out, err := secretRequest(req, "revoke", stored)
+	if err == nil {
+		_, err = b.sendOnce(ctx, req, out)
+	}
+	return err
+}
+
+// RenewLease implements engine.LeaseRenewer. It calculates the TTL as the SDK does, because the plugin has extended
+// the secret by that.
+func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.Lease) (engine.Lease, error) {
+	s, out, err := secretRequest(req, "renew", l.Revoke)
+	if err != nil {
+		return l, err
+	}
+	resp, err := b.sendOnce(ctx, req, out)
+	if err != nil {
+		return l, err
+	}
+	if resp == nil || resp.Secret == nil {
+		return l, engine.Invalidf("the %s did not renew the lease: request a new secret", b.id)
+	}
+	o := origin(req)
+	s.TTL, s.MaxTTL, l.Renewable = times(resp.Secret.Lease)
+	l.TTL = cmp.Or(o.Increment, s.TTL, req.Mount.DefaultTTL)
+	l.MaxTTL = time.Until(o.Issued.Add(min(cmp.Or(s.MaxTTL, req.Mount.MaxTTL), req.Mount.MaxTTL)))
+	if l.MaxTTL <= 0 {
+		return l, engine.Invalidf("the lease has reached its maximum TTL: request a new secret")
+	}
+	if internal := object(resp.Secret.Internal); internal != nil {
+		s.Internal = internal
+	}
+	l.Revoke, err = json.Marshal(s)
+	return l, err
+}

@@ -1,0 +1,108 @@
+package pluginmount
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// login is what a token stores so that its plugin can renew it (docs/format/plugins.md).
+type login struct {
+	Path        string          `json:"path"`
+	Internal    json.RawMessage `json:"internal,omitempty"`
+	DisplayName string          `json:"display_name,omitempty"`
+	Alias       string          `json:"alias,omitempty"`
+	Groups      []string        `json:"groups,omitempty"`
+	TTL         time.Duration   `json:"ttl,omitempty"`
+	MaxTTL      time.Duration   `json:"max_ttl,omitempty"`
+	Period      time.Duration   `json:"period,omitempty"`
+}
+
+// newGrant converts the result of a login at path.
+func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
+	g := &engine.Grant{Policies: auth.Policies, NoDefaultPolicy: auth.NoDefaultPolicy, DisplayName: auth.DisplayName, Metadata: auth.Metadata, Role: auth.Metadata["role"],
+		Period: time.Duration(auth.Period), ExplicitMaxTTL: time.Duration(auth.ExplicitMaxTTL), NumUses: int(auth.NumUses), BoundCIDRs: auth.BoundCIDRs}
+	var renewable, known bool
+	g.TTL, g.MaxTTL, renewable = times(auth.Lease)
+	g.NotRenewable = !renewable
+	g.Type, known = map[uint32]string{0: "", 1: "service", 2: "batch", 3: "service", 4: "batch"}[auth.TokenType]
+	switch {
+	case !known || g.Period < 0 || g.ExplicitMaxTTL < 0 || g.NumUses < 0:
+		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin asked for an unknown token type or a negative limit")
+	case auth.Alias != nil && strings.TrimSpace(auth.Alias.Name) == "":
+		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin returned an alias without a name")
+	case auth.Alias != nil:
+		g.Alias, g.AliasMetadata, g.CustomMetadata = auth.Alias.Name, auth.Alias.Metadata, auth.Alias.CustomMetadata
+		if g.AliasMetadata == nil { // the token's metadata must not reach policy templates
+			g.AliasMetadata = map[string]string{}
+		}
+	}
+	for _, group := range auth.Groups {
+		g.Groups = append(g.Groups, group.Name)
+	}
+	if !renewable {
+		return g, nil
+	}
+	proof, err := json.Marshal(login{Path: path, Internal: object(auth.Internal), DisplayName: g.DisplayName, Alias: g.Alias, Groups: g.Groups, TTL: g.TTL, MaxTTL: g.MaxTTL, Period: g.Period})
+	g.Proof = string(proof)
+	return g, err
+}
+
+// fromLogin marks the groups in a request to renew. If they come back, the plugin has not looked them up again.
+const fromLogin = "from-login"
+
+// Renew implements engine.Renewer.
+func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engine.Grant) (*engine.Grant, error) {
+	var l login
+	if json.Unmarshal([]byte(granted.Proof), &l) != nil {
+		return nil, engine.Invalidf("lease is not renewable")
+	}
+	out := newRequest(req.Mount, "renew", l.Path)
+	out.Connection = connection(req)
+	out.Auth = &pluginwire.Auth{Lease: leaseTimes(origin(req), l.TTL, l.MaxTTL), Internal: orEmpty(l.Internal), DisplayName: l.DisplayName,
+		Policies: granted.Policies, TokenPolicies: granted.Policies, Metadata: granted.Metadata, Period: int64(l.Period)}
+	if l.Alias != "" {
+		out.Auth.Alias = &pluginwire.Alias{Name: l.Alias, MountType: req.Mount.Type, MountAccessor: req.Mount.Accessor}
+	}
+	for _, name := range l.Groups {
+		out.Auth.Groups = append(out.Auth.Groups, &pluginwire.Alias{Name: name, ID: fromLogin})
+	}
+	resp, err := b.sendOnce(ctx, req, out)
+	if err != nil {
+		return nil, err
+	}
+	if resp == nil || resp.Auth == nil {
+		return nil, engine.Invalidf("the %s did not renew the token: log in again", b.id)
+	}
+	now, err := newGrant(l.Path, resp.Auth)
+	if err != nil {
+		return nil, err
+	}
+	unchanged := len(l.Groups) > 0 && slices.EqualFunc(resp.Auth.Groups, l.Groups, func(a *pluginwire.Alias, name string) bool { return a.ID == fromLogin && a.Name == name })
+	if now.Alias = l.Alias; unchanged { // they may be outdated
+		now.Alias = ""
+	}
+	return now, nil
+}
+
+// role names the role of a login at path, for quotas.
+func (b *backend) role(ctx context.Context, req *engine.Request, path string) string {
+	data, err := requestData(req.Body, nil)
+	if err != nil {
+		return ""
+	}
+	out := newRequest(req.Mount, "resolve-role", path)
+	out.Data, out.Connection = data, connection(req)
+	if resp, err := b.send(ctx, out); err == nil && resp != nil {
+		data = resp.Data
+	}
+	var named map[string]any
+	_ = json.Unmarshal([]byte(data), &named) // without a role, no role's quota applies
+	role, _ := named["role"].(string)
+	return role
+}

@@ -1,0 +1,81 @@
+package pluginmount
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/pluginhost"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Run starts the plugins of all mounts, and calls their rollback and periodic functions: now, and then every minute.
+// It returns when ctx is done. The calls themselves stop when the Host is closed.
+func (h *Host) Run(ctx context.Context) {
+	for {
+		if err := h.round(ctx); err != nil && ctx.Err() == nil {
+			h.Logger.Error("cannot list the mounts of plugins; retrying in a minute", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-beat.Next(time.Minute):
+		}
+	}
+}
+
+func (h *Host) round(ctx context.Context) error {
+	known, _ := h.selectInstances(all)
+	for _, r := range known {
+		if _, err := h.current(ctx, r.place); errors.Is(err, errDisabled) {
+			h.Drop(r.uuid)
+		}
+	}
+	ids, err := h.Catalog.List(ctx, h.Store)
+	if err != nil || len(ids) == 0 && len(known) == 0 { // most servers have no plugins, and may have many namespaces
+		return err
+	}
+	tree, err := namespace.Load(ctx, storage.Begin(h.Store))
+	if err != nil {
+		return err
+	}
+	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
+		table, err := mount.Load(ctx, storage.Begin(h.Store), n.ID)
+		if err != nil {
+			return err
+		}
+		for _, e := range table.Entries {
+			if e.Plugin != nil {
+				go h.instance(place{n.ID, e.UUID}, pluginID(e)).periodic()
+			}
+		}
+	}
+	return nil
+}
+
+// periodic sends the rollback operation, unless the last one is still running.
+func (r *running) periodic() {
+	if !r.working.CompareAndSwap(false, true) {
+		return
+	}
+	defer r.working.Store(false)
+	ctx := context.Background()
+	_ = r.use(ctx, func(a *pluginhost.Attachment) error { // use logs a failed start
+		m, err := r.host.current(ctx, r.place)
+		if err != nil {
+			return err
+		}
+		reply, err := handle(ctx, a, newRequest(m.Mount, "rollback", ""))
+		if err == nil {
+			err = replyError(reply)
+		}
+		if err != nil && engine.KindOf(err) != engine.Unsupported {
+			a.Command.Log.Warn("the plugin's periodic work failed; retrying in a minute", "mount", m.Entry.Path, "error", err)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,87 @@
+package pluginmount
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/pluginhost"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// probeTimeout bounds a probe, which a client waits for.
+const probeTimeout = 25 * time.Second
+
+// Description is what a plugin says of itself.
+type Description struct {
+	Type    string // "" if it names none
+	Version string // "" if it names none, or one that is not semantic
+}
+
+// Describe starts a binary to ask for its type and version. id.Type may be "".
+func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command) (Description, error) {
+	if id.Type == "" {
+		if d, err := h.Describe(ctx, catalog.ID{Type: catalog.Database, Name: id.Name}, c); err == nil {
+			return d, nil
+		}
+	}
+	e := mount.NewEntry(map[bool]string{true: "auth/probe/", false: "probe/"}[id.Type == catalog.Auth], id.Name, "", nil)
+	e.Plugin = &mount.Plugin{Backend: e.UUID}
+	d := Description{Type: id.Type}
+	c.Log = h.logger(catalog.ID{Type: cmp.Or(id.Type, "unknown"), Name: id.Name})
+	err := h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) (err error) {
+		var version pluginwire.Text
+		if a.Call(ctx, "/logical.PluginVersion/Version", &pluginwire.Empty{}, &version) == nil { // older plugins lack the method
+			if v, err := catalog.ParseVersion(version.Value); err == nil && !catalog.IsBuiltinVersion(v) {
+				d.Version = v
+			}
+		}
+		if id.Type != catalog.Database {
+			d.Type, err = reportedType(ctx, a)
+		}
+		return err
+	})
+	return d, err
+}
+
+// Try returns an error if the plugin of e does not start with e's options.
+func (h *Host) Try(ctx context.Context, e mount.Entry) error {
+	id := pluginID(e)
+	c, err := h.command(ctx, id, e.Plugin.Version)
+	if err == nil {
+		err = h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) error { return checkType(ctx, a, id) })
+	}
+	if err != nil {
+		return engine.Invalidf("the %s does not start: %v", id, err)
+	}
+	return nil
+}
+
+// probe runs ask on a temporary instance. The instance has storage of its own in memory, and is not initialized.
+func (h *Host) probe(ctx context.Context, kind string, c pluginhost.Command, e mount.Entry, ask func(context.Context, *pluginhost.Attachment) error) error {
+	if h.Standby {
+		return errStandby
+	}
+	spec := pluginhost.Spec{Protocol: h.protocol(kind), Command: func(context.Context) (pluginhost.Command, error) { return c, nil }}
+	spec.Setup, spec.Cleanup = func(context.Context, *pluginhost.Attachment) error { return nil }, "/dbplugin.v5.Database/Close"
+	if kind != catalog.Database {
+		m := &mount.Mounted{Entry: e, Mount: h.Mounts.Describe(e)}
+		callbacks := systemView{host: h, mount: func(context.Context, place) (*mount.Mounted, error) { return m, nil }}.callbacks()
+		maps.Copy(callbacks, storageCallbacks(&scratchStorage{records: map[string][]byte{}}))
+		spec.Setup = func(ctx context.Context, a *pluginhost.Attachment) error { return createBackend(ctx, a, e, callbacks) }
+		spec.Cleanup = backendService + "Cleanup"
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	instance := h.pool.Open(spec)
+	err := instance.Use(ctx, func(a *pluginhost.Attachment) error { return ask(ctx, a) })
+	select {
+	case <-instance.Close():
+	case <-ctx.Done():
+	}
+	return err
+}

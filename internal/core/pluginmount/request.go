@@ -1,0 +1,119 @@
+package pluginmount
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// newRequest returns a request without data. Plugins expect a connection in every request.
+func newRequest(m engine.Mount, operation, path string) *pluginwire.Request {
+	return &pluginwire.Request{ID: uuid.NewString(), Operation: operation, Path: text(path), Data: "{}",
+		MountPoint: m.Path, MountType: m.Type, MountAccessor: m.Accessor, Connection: &pluginwire.Connection{}}
+}
+
+// text makes s valid UTF-8, which the protocol demands. Decoding JSON would replace the same bytes.
+func text(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
+
+func origin(req *engine.Request) engine.Origin {
+	o, _ := req.Server.(engine.Origin)
+	return o
+}
+
+// clientRequest converts a client's request.
+func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
+	// A plugin may drop the slash or replace the bytes, and so reach a path that the policies did not see.
+	switch {
+	case !utf8.ValidString(req.Path):
+		return nil, engine.Invalidf("the path is not valid UTF-8")
+	case !req.Operation.Reads() && req.Operation != engine.Delete && strings.HasSuffix(req.Path, "/"):
+		return nil, engine.Invalidf("cannot write to a path ending in '/': remove the slash")
+	}
+	o := origin(req)
+	out := newRequest(req.Mount, string(req.Operation), pluginPath(req.Operation, req.Path))
+	data, err := requestData(req.Body, o.Query)
+	if err != nil {
+		return nil, err
+	}
+	out.Data, out.DisplayName, out.EntityID, out.Connection = data, text(req.Caller.DisplayName), req.Caller.EntityID, connection(req)
+	if o.RequestID != "" {
+		out.ID = o.RequestID
+	}
+	if o.WrapTTL > 0 {
+		out.WrapTTL = &pluginwire.Number{Value: int64(o.WrapTTL)}
+	}
+	out.Headers = map[string]*pluginwire.Header{}
+	for name, values := range req.Header {
+		header := &pluginwire.Header{}
+		for _, v := range values {
+			header.Values = append(header.Values, text(v))
+		}
+		out.Headers[name] = header
+	}
+	return out, nil
+}
+
+// requestData merges body and query as the policies' parameter rules did: the last member of a name counts, and the query overrides it.
+func requestData(body []byte, query map[string][]string) (string, error) {
+	var members map[string]json.RawMessage
+	if len(strings.TrimSpace(string(body))) > 0 && json.Unmarshal(body, &members) != nil {
+		return "", engine.Invalidf("failed to parse JSON input: the body must be an object")
+	}
+	data := map[string]any{}
+	for name, value := range members {
+		data[name] = value
+	}
+	for name, values := range query {
+		switch {
+		case name == "list" || name == "help":
+		case len(values) == 1:
+			data[name] = values[0]
+		default:
+			data[name] = values
+		}
+	}
+	encoded, err := json.Marshal(data)
+	return text(string(encoded)), err
+}
+
+func connection(req *engine.Request) *pluginwire.Connection {
+	c := &pluginwire.Connection{}
+	if req.Remote.IsValid() {
+		c.RemoteAddress, c.RemotePort = req.Remote.Addr().Unmap().String(), int32(req.Remote.Port())
+	}
+	if len(req.Peer) > 0 {
+		c.TLS = &pluginwire.TLS{HandshakeComplete: true, Peer: &pluginwire.Chain{}}
+		for _, cert := range req.Peer {
+			c.TLS.Peer.Certificates = append(c.TLS.Peer.Certificates, &pluginwire.Certificate{DER: cert.Raw})
+		}
+	}
+	return c
+}
+
+// leaseTimes describes a secret or token that is renewed or revoked.
+func leaseTimes(o engine.Origin, ttl, maxTTL time.Duration) *pluginwire.Lease {
+	return &pluginwire.Lease{TTL: int64(ttl), MaxTTL: int64(maxTTL), Renewable: true, Increment: int64(o.Increment),
+		Issued: &pluginwire.Timestamp{Seconds: o.Issued.Unix(), Nanos: int32(o.Issued.Nanosecond())}}
+}
+
+// object returns a JSON object of the plugin, or nil if it sent none.
+func object(encoded string) json.RawMessage {
+	if !strings.HasPrefix(encoded, "{") || !json.Valid([]byte(encoded)) {
+		return nil
+	}
+	return json.RawMessage(encoded)
+}
+
+// orEmpty returns the text of an object. The SDK cannot decode "".
+func orEmpty(object json.RawMessage) string {
+	if len(object) == 0 || string(object) == "null" {
+		return "{}"
+	}
+	return text(string(object))
+}

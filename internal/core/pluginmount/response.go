@@ -1,0 +1,171 @@
+package pluginmount
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// members returns the members of a response's data.
+func members(resp *pluginwire.Response) (data map[string]json.RawMessage) {
+	if resp != nil {
+		_ = json.Unmarshal([]byte(resp.Data), &data) // anything but an object counts as no data
+	}
+	return data
+}
+
+// failure returns the HTTP status and the text of a reply's error, or 0.
+func failure(reply *pluginwire.RequestReply) (status int, message string) {
+	data := members(reply.Response)
+	if raw := data["error"]; raw != nil && string(raw) != "null" && (len(data) == 1 || len(data) == 2 && data["data"] != nil) {
+		if status = http.StatusBadRequest; json.Unmarshal(raw, &message) != nil {
+			message = string(raw)
+		}
+	}
+	e := reply.Err
+	if e == nil {
+		return status, message
+	}
+	if status = http.StatusInternalServerError; reply.Response != nil {
+		status = http.StatusBadRequest
+	}
+	switch e.Type {
+	case pluginwire.ErrorUser, pluginwire.ErrorBadRequest, pluginwire.ErrorInvalidRequest:
+		status = http.StatusBadRequest
+	case pluginwire.ErrorUnsupportedOperation:
+		status = http.StatusMethodNotAllowed
+	case pluginwire.ErrorUnsupportedPath:
+		status = http.StatusNotFound
+	case pluginwire.ErrorPermissionDenied:
+		status = http.StatusForbidden
+	case pluginwire.ErrorWithStatus:
+		if e.Status >= 400 && e.Status < 600 {
+			status = int(e.Status)
+		}
+	default: // the SDK's other errors have no type on the wire
+		status = cmp.Or(map[string]int{"invalid credentials": http.StatusBadRequest, "upstream rate limited": http.StatusBadGateway}[e.Text], status)
+	}
+	return status, cmp.Or(message, e.Text)
+}
+
+// errorKind returns the kind that has an HTTP status, or false.
+func errorKind(status int) (engine.Kind, bool) {
+	kind, ok := map[int]engine.Kind{
+		http.StatusBadRequest: engine.Invalid, http.StatusForbidden: engine.Denied, http.StatusNotFound: engine.NotFound,
+		http.StatusMethodNotAllowed: engine.Unsupported, http.StatusPreconditionFailed: engine.Precondition, http.StatusTooManyRequests: engine.TooMany,
+		http.StatusInternalServerError: engine.Internal, http.StatusBadGateway: engine.Upstream, http.StatusServiceUnavailable: engine.Unavailable,
+	}[status]
+	return kind, ok
+}
+
+// replyError returns the error that a plugin replied with, or nil.
+func replyError(reply *pluginwire.RequestReply) error {
+	status, message := failure(reply)
+	if status == 0 {
+		return nil
+	}
+	kind, _ := errorKind(status)
+	return &engine.Error{Kind: kind, Text: cmp.Or(message, "the plugin returned an error without a message")}
+}
+
+// clientResponse converts the reply to a client's request at path.
+func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestReply) (*engine.Response, error) {
+	resp := reply.Response
+	header := allowedHeaders(req.Mount, resp)
+	if status, message := failure(reply); status != 0 {
+		if _, ok := errorKind(status); ok && len(header) == 0 {
+			return nil, replyError(reply)
+		}
+		// Such as Kerberos's 401 with WWW-Authenticate.
+		body, err := json.Marshal(map[string][]string{"errors": {message}})
+		return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body}}, err
+	}
+	data := members(resp)
+	if isMissing(req.Operation, resp, data) {
+		return nil, engine.ErrNotFound
+	}
+	if resp == nil {
+		return nil, nil
+	}
+	out := &engine.Response{Warnings: resp.Warnings, Header: header}
+	if data != nil {
+		out.Data = json.RawMessage(resp.Data)
+	}
+	if resp.WrapTTL != nil {
+		out.WrapTTL = time.Duration(max(resp.WrapTTL.Value, 0))
+	}
+	var err error
+	if resp.Secret != nil {
+		if out.Lease, err = newLease(path, resp); err != nil {
+			return nil, err
+		}
+	}
+	if resp.Auth != nil {
+		if out.Grant, err = newGrant(path, resp.Auth); err != nil {
+			return nil, err
+		}
+	}
+	if out.Raw = rawResponse(resp, data, header); out.Raw != nil {
+		out.Data, out.Header = nil, nil
+	}
+	return out, nil
+}
+
+// isMissing reports whether a read or list found nothing.
+func isMissing(op engine.Operation, resp *pluginwire.Response, data map[string]json.RawMessage) bool {
+	switch {
+	case resp == nil:
+		return op.Reads()
+	case op != engine.List || resp.Secret != nil:
+		return false
+	}
+	return string(data["keys"]) == "[]" || len(data) == 0 && len(resp.Warnings) == 0
+}
+
+// allowedHeaders returns the plugin's headers that are in the mount's allowed_response_headers.
+func allowedHeaders(m engine.Mount, resp *pluginwire.Response) http.Header {
+	header := http.Header{}
+	if resp == nil {
+		return header
+	}
+	for name, h := range resp.Headers {
+		if h != nil && slices.ContainsFunc(m.ResponseHeaders, func(allowed string) bool { return strings.EqualFold(allowed, name) }) {
+			header[http.CanonicalHeaderKey(name)] = h.Values
+		}
+	}
+	return header
+}
+
+// rawResponse returns the redirect or the complete HTTP response that a plugin asks for, or nil.
+func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, header http.Header) *engine.Raw {
+	if resp.Redirect != "" {
+		header.Set("Location", resp.Redirect)
+		return &engine.Raw{Status: http.StatusTemporaryRedirect, ContentType: "text/plain", Header: header}
+	}
+	var status int
+	if json.Unmarshal(data["http_status_code"], &status) != nil || status < 200 || status > 599 {
+		return nil
+	}
+	member := func(name string) (value string) {
+		_ = json.Unmarshal(data[name], &value) // all of them are optional
+		return value
+	}
+	for from, to := range map[string]string{"http_raw_cache_control": "Cache-Control", "http_raw_pragma": "Pragma", "http_www_authenticate": "Www-Authenticate"} {
+		if value := member(from); value != "" {
+			header.Set(to, value)
+		}
+	}
+	// JSON does not tell a plugin's bytes from its strings, so a body that is valid base64 is taken for bytes.
+	body, err := base64.StdEncoding.DecodeString(member("http_raw_body"))
+	if err != nil || string(data["http_raw_body_already_json_decoded"]) == "true" {
+		body = []byte(member("http_raw_body"))
+	}
+	return &engine.Raw{Status: status, ContentType: cmp.Or(member("http_content_type"), "application/octet-stream"), Header: header, Body: body}
+}

@@ -1,0 +1,131 @@
+package pluginmount
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/pluginhost"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// systemView is what a plugin may ask the server. It sees only the namespace of its mount.
+type systemView struct {
+	host *Host
+	place
+	mount func(context.Context, place) (*mount.Mounted, error)
+}
+
+func (s systemView) callbacks() map[string]pluginhost.Callback {
+	const service = "/pb.SystemView/"
+	return map[string]pluginhost.Callback{
+		service + "DefaultLeaseTTL":            s.ofMount(func(m *mount.Mounted) int64 { return int64(m.Mount.DefaultTTL) }),
+		service + "MaxLeaseTTL":                s.ofMount(func(m *mount.Mounted) int64 { return int64(m.Mount.MaxTTL) }),
+		service + "LocalMount":                 s.ofMount(func(m *mount.Mounted) int64 { return number(m.Entry.Local) }),
+		service + "CachingDisabled":            s.ofMount(func(m *mount.Mounted) int64 { return number(m.Entry.Config.ForceNoCache) }),
+		service + "Tainted":                    pluginhost.Handle(s.disabled),
+		service + "ReplicationState":           pluginhost.Handle(nothing),
+		service + "MlockEnabled":               pluginhost.Handle(nothing),
+		service + "PluginEnv":                  pluginhost.Handle(s.environment),
+		service + "ClusterInfo":                pluginhost.Handle(s.cluster),
+		service + "EntityInfo":                 pluginhost.Handle(s.entity),
+		service + "GroupsForEntity":            pluginhost.Handle(s.groups),
+		service + "GeneratePasswordFromPolicy": pluginhost.Handle(s.password),
+		// Plugins cancel their scheduled rotation whenever a configuration has none. Scheduling one is refused.
+		service + "DeregisterRotationJob": pluginhost.Handle(nothing),
+		// Plugins fail or warn if these return an error.
+		"/pb.Events/SendEvent":               pluginhost.Handle(nothing),
+		"/pb.Observations/RecordObservation": pluginhost.Handle(nothing),
+	}
+}
+
+// nothing responds with the zero value of any message.
+func nothing(context.Context, *pluginwire.Empty) (*pluginwire.Empty, error) {
+	return &pluginwire.Empty{}, nil
+}
+
+func number(b bool) int64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func (s systemView) ofMount(value func(*mount.Mounted) int64) pluginhost.Callback {
+	return pluginhost.Handle(func(ctx context.Context, _ *pluginwire.Empty) (*pluginwire.Number, error) {
+		m, err := s.mount(ctx, s.place)
+		if err != nil {
+			return nil, err
+		}
+		return &pluginwire.Number{Value: value(m)}, nil
+	})
+}
+
+func (s systemView) disabled(ctx context.Context, _ *pluginwire.Empty) (*pluginwire.Number, error) {
+	disabled, err := mount.Disabled(ctx, s.host.Store, s.uuid)
+	return &pluginwire.Number{Value: number(disabled)}, err
+}
+
+func (s systemView) environment(context.Context, *pluginwire.Empty) (*pluginwire.Environment, error) {
+	return &pluginwire.Environment{ServerVersion: &pluginwire.Text{Value: s.host.Version}}, nil
+}
+
+func (s systemView) cluster(ctx context.Context, _ *pluginwire.Empty) (*pluginwire.Cluster, error) {
+	if s.host.ClusterID == nil {
+		return nil, errors.New("the cluster has no ID")
+	}
+	id, err := s.host.ClusterID(ctx)
+	return &pluginwire.Cluster{ID: id}, err
+}
+
+func (s systemView) password(ctx context.Context, policy *pluginwire.Text) (*pluginwire.Text, error) {
+	password, err := s.host.Passwords(storage.Begin(s.host.Store), s.ns).Generate(ctx, policy.Value)
+	return &pluginwire.Text{Value: password}, err
+}
+
+// withEntity runs do if the namespace has an entity with that ID.
+func (s systemView) withEntity(ctx context.Context, id string, do func(*storage.Tx, *identity.Store, *identity.Entity) error) error {
+	if id == "" || s.ns == "" { // a probe has no namespace
+		return nil
+	}
+	identities := s.host.Identities.In(s.ns)
+	return s.host.transact(ctx, s.place, func(tx *storage.Tx, _ *mount.Mounted) error {
+		e, err := identities.Entity(ctx, tx, id)
+		if err != nil || e == nil {
+			return err
+		}
+		return do(tx, identities, e)
+	})
+}
+
+func (s systemView) entity(ctx context.Context, id *pluginwire.Text) (*pluginwire.EntityReply, error) {
+	reply := &pluginwire.EntityReply{}
+	return reply, s.withEntity(ctx, id.Value, func(tx *storage.Tx, _ *identity.Store, e *identity.Entity) error {
+		routing, err := s.host.Mounts.Routing(ctx, tx, s.ns)
+		if err != nil {
+			return err
+		}
+		reply.Entity = &pluginwire.Entity{ID: e.ID, Name: e.Name, Metadata: e.Metadata, Disabled: e.Disabled, NamespaceID: s.ns}
+		for _, a := range e.Aliases {
+			kind := cmp.Or(routing.ByAccessor(a.Accessor), &mount.Mounted{}).Entry.Type
+			reply.Entity.Aliases = append(reply.Entity.Aliases,
+				&pluginwire.Alias{ID: a.ID, Name: a.Name, MountType: kind, MountAccessor: a.Accessor, Metadata: a.Metadata, CustomMetadata: a.Custom, NamespaceID: s.ns})
+		}
+		return nil
+	})
+}
+
+func (s systemView) groups(ctx context.Context, id *pluginwire.Text) (*pluginwire.Groups, error) {
+	reply := &pluginwire.Groups{}
+	return reply, s.withEntity(ctx, id.Value, func(tx *storage.Tx, identities *identity.Store, e *identity.Entity) error {
+		groups, err := identities.GroupsOf(ctx, tx, e)
+		reply.Groups = nil
+		for _, g := range groups {
+			reply.Groups = append(reply.Groups, &pluginwire.Group{ID: g.ID, Name: g.Name, Metadata: g.Metadata, NamespaceID: s.ns})
+		}
+		return err
+	})
+}

@@ -1,0 +1,194 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// recordTimeout bounds the commit of a plugin's result, which goes on if the client has left.
+const recordTimeout = 30 * time.Second
+
+// pluginOf returns the plugin that serves v, or nil.
+func pluginOf(v *visit) engine.Plugin {
+	if v.Mount == nil {
+		return nil
+	}
+	p, _ := v.Mount.Engine.(engine.Plugin)
+	return p
+}
+
+// routeToPlugin sets the route of a request to a plugin's mount. rest is the path on the mount.
+//
+// If the plugin is not running, the route reports that. It needs a token, because the reason may name files.
+// Only a login is told without one.
+func routeToPlugin(ctx context.Context, v *visit, rest string) error {
+	p := pluginOf(v)
+	if p == nil {
+		return nil
+	}
+	route, cause := p.Route(ctx, v.req.Operation, rest)
+	if errors.Is(cause, storage.ErrNotLeader) {
+		return cause
+	}
+	if cause != nil {
+		route = &engine.Route{Path: "{path...}", External: true, FreeForm: true}
+		if v.Mount.Entry.Auth() && (v.req.Token == "" || rest == "login" || strings.HasPrefix(rest, "login/")) {
+			route.Public, cause = true, engine.Errorf(engine.Upstream, "the plugin of %s is not running: the server's log says why", v.Mount.Entry.Path)
+		}
+		fail := func(context.Context, *engine.Request) (*engine.Response, error) { return nil, cause }
+		route.Read, route.Write, route.Delete, route.List, route.Patch = fail, fail, fail, fail, fail
+	}
+	v.route = route
+	return nil
+}
+
+// describeToPlugin gives a plugin what it may know of a request besides its data.
+func describeToPlugin(v *visit, out *engine.Request) {
+	out.Server = engine.Origin{RequestID: v.req.ID, Query: v.query(), WrapTTL: v.req.WrapTTL}
+	out.Header = http.Header{}
+	for _, name := range v.Mount.Entry.Config.PassthroughRequestHeaders {
+		name = http.CanonicalHeaderKey(name)
+		values := slices.DeleteFunc(slices.Clone(v.req.Header[name]), func(value string) bool {
+			return name == "X-Vault-Token" || v.req.Token != "" && strings.Contains(value, v.req.Token)
+		})
+		if len(values) > 0 {
+			out.Header[name] = values
+		}
+	}
+}
+
+// mayCheckExistence keeps a request from a plugin if the caller may neither create nor update its path.
+func mayCheckExistence(v *visit) bool {
+	if pluginOf(v) == nil || v.route.Public {
+		return true
+	}
+	return v.checkPolicies(engine.Create) == nil || v.checkPolicies(engine.Update) == nil
+}
+
+// callPlugin sends a request to a plugin, at most once (ADR 38). One commit counts the use of the token before,
+// and another one stores the lease, token or wrapped response afterwards.
+func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
+	if err := v.spend(v.Tx, v.Token); err != nil {
+		return nil, err
+	}
+	if err := v.Tx.Commit(ctx); err != nil {
+		return nil, err
+	}
+	result, err := v.handler(ctx, v.engReq)
+	if err != nil {
+		return nil, final(err)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
+	defer cancel()
+	var resp *Response
+	err = retry(ctx, func() (err error) {
+		resp, err = g.recordResult(ctx, *v, result)
+		return err
+	})
+	if err != nil {
+		g.lender.revokeUnrecorded(ctx, v, result)
+		return nil, final(err)
+	}
+	if resp.LeaseID != "" { // with an act, the lease is withdrawn if the response cannot be audited
+		resp.act, resp.acted = func(context.Context) error { return nil }, func() {}
+	}
+	return resp, nil
+}
+
+// recordResult makes one attempt to store what a plugin's result asks for. v is a copy.
+func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Response) (*Response, error) {
+	v.Tx = storage.Begin(g.store)
+	v.handler = func(context.Context, *engine.Request) (*engine.Response, error) { return result, nil }
+	if result == nil {
+		return g.commitResult(ctx, &v)
+	}
+	auth, leased := v.Mount.Entry.Auth(), result.Lease != nil && len(result.Lease.Revoke) > 0
+	switch {
+	case result.Grant != nil && (!auth || !v.route.Public):
+		return nil, engine.Errorf(engine.Upstream, "no token was issued: a plugin can grant one only as an auth method, at a path that needs no token")
+	case leased && (auth || v.Token == nil):
+		return nil, engine.Errorf(engine.Upstream, "no secret was issued: a plugin can lease one only as a secrets engine, at a path that needs a token")
+	case result.WrapTTL > 0 && (v.Wrap.TTL == 0 || result.WrapTTL < v.Wrap.TTL):
+		v.Wrap.TTL = result.WrapTTL
+	}
+	if leased || result.Grant != nil || v.Wrap.TTL > 0 {
+		m, err := committer{g, v.Namespace, v.Mount.Entry.UUID}.mount(ctx, v.Tx)
+		if err == errNoMount || err == nil && m.Entry.Path != v.Mount.Entry.Path {
+			err = engine.Errorf(engine.NotFound, "%s was disabled or moved while its plugin served the request", v.Mount.Entry.Path)
+		}
+		if err == nil {
+			err = v.stillThere(ctx)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return g.commitResult(ctx, &v)
+}
+
+func (g *Gateway) commitResult(ctx context.Context, v *visit) (*Response, error) {
+	resp, err := g.perform(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	if err := v.beside(ctx, resp); err != nil {
+		return nil, err
+	}
+	return resp, v.Tx.Commit(ctx)
+}
+
+// revokeUnrecorded has a plugin revoke a secret whose lease was not stored.
+func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.Response) {
+	if result == nil || result.Lease == nil || len(result.Lease.Revoke) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
+	defer cancel()
+	req := &engine.Request{Mount: v.Mount.Mount, Server: engine.Origin{Issued: time.Now()}}
+	if err := v.Mount.Engine.(engine.Revoker).Revoke(ctx, req, result.Lease.Revoke); err != nil {
+		l.logger.Error("a plugin created a secret that has no lease, and did not revoke it: remove it at its source",
+			"path", v.Here.Path+v.path, "request_id", v.req.ID, "error", err)
+	}
+}
+
+// final converts the error of a request that has reached a plugin, so that nothing repeats the request, and so that
+// the client is not told that nothing happened.
+func final(err error) error {
+	repeats := errors.Is(err, storage.ErrConflict) || errors.Is(err, storage.ErrNotLeader)
+	if e, ok := err.(*engine.Error); ok && !repeats && e != errContended {
+		return e
+	}
+	return engine.Errorf(engine.Upstream, "the plugin served the request, but its result could not be stored (%v): check what it changed before you try again", err)
+}
+
+// pluginHelp returns a plugin's own help for the path rest.
+func pluginHelp(ctx context.Context, v *visit, rest string) (*Response, error) {
+	resp, err := pluginOf(v).Help(ctx, &engine.Request{Path: rest, Mount: v.Mount.Mount})
+	if engine.KindOf(err) == engine.Upstream { // every token may ask for help
+		err = engine.Errorf(engine.Upstream, "the plugin of %s is not running: the server's log says why", v.Mount.Entry.Path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Response{Response: *resp}, nil
+}
+
+// MountAt returns the mount that serves a path, as far as this node knows; otherwise nil.
+func (g *Gateway) MountAt(ctx context.Context, namespace, path string) (m *mount.Mounted) {
+	_ = retry(ctx, func() error {
+		v, err := g.places.locate(ctx, &Request{Namespace: namespace, Path: path})
+		if err == nil {
+			m, _, _ = v.Routing.Find(v.path)
+		}
+		return err
+	})
+	return m
+}

@@ -1,0 +1,54 @@
+package migrate
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/core/mount"
+)
+
+// registeredPlugin returns the plugin that serves m here, or nil if none has its name. at is the mount's path in the report.
+func registeredPlugin(ctx context.Context, r *run, m *oldMount, at string) (*mount.Plugin, error) {
+	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.kind()}
+	e, err := r.Plugins.Get(ctx, r.Store, id)
+	if err != nil || len(e.Versions) == 0 {
+		return nil, err
+	}
+	p := &mount.Plugin{Version: m.Version, Backend: m.Backend}
+	if _, same := e.Find(m.Version); same && (e.Pinned == "" || e.Pinned == m.Version) {
+		return p, nil
+	}
+	if p.Version, err = r.Plugins.Choose(ctx, r.Store, id, ""); err == nil && m.Version != "" {
+		r.report.Note(at, fmt.Sprintf("the old server ran version %s of the %s, and this one runs another: check that it reads that data", m.Version, id))
+	}
+	return p, err
+}
+
+// pluginLease converts the lease of a secret or token for the plugin of the mount e.
+func pluginLease(e *mount.Entry, old *oldLease) takeover.Lease {
+	l := takeover.Lease{Path: strings.TrimPrefix(old.Path, e.Path)}
+	if s := old.Secret; s != nil {
+		l.Internal, l.TTL, l.MaxTTL, l.Data = s.Internal, s.TTL, s.MaxTTL, old.Data
+		return l
+	}
+	a := old.Auth
+	l.Internal, l.TTL, l.MaxTTL, l.Period, l.DisplayName, l.Alias = a.Internal, a.TTL, a.MaxTTL, a.Period, a.DisplayName, a.Alias.Name
+	for _, group := range a.Groups {
+		l.Groups = append(l.Groups, group.Name)
+	}
+	return l
+}
+
+// leaseData returns what the engine of m needs to revoke an imported secret.
+func leaseData(m *mount.Mounted, old *oldLease) ([]byte, error) {
+	switch importer := m.Engine.(type) {
+	case takeover.LeaseImporter:
+		return importer.ImportLease(pluginLease(&m.Entry, old))
+	case takeover.Lender:
+		return importer.Lent(old.Secret.Internal)
+	}
+	return nil, fmt.Errorf("leases of a %q mount cannot be imported", m.Entry.Type)
+}

@@ -1,0 +1,173 @@
+package sys
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// registration has the parameters of sys/plugins/catalog.
+type registration struct {
+	Type      string          `param:"type" help:"auth, database or secret."`
+	Name      string          `param:"name" help:"Name of the plugin."`
+	Version   string          `param:"version" help:"Semantic version. By default, the one that the plugin reports."`
+	Command   string          `param:"command" help:"Name of the file in plugin_directory."`
+	SHA256    string          `param:"sha256" help:"SHA-256 of the file, in hexadecimal."`
+	OldSHA256 string          `param:"sha_256" of:"sha256" help:"The old name of sha256."`
+	Args      json.RawMessage `param:"args" help:"List of the plugin's arguments."`
+	Env       json.RawMessage `param:"env" help:"List of the plugin's variables, as NAME=VALUE."`
+	Image     string          `param:"oci_image" help:"Not supported: plugins do not run in containers."`
+	Runtime   string          `param:"runtime" help:"Not supported: plugins do not run in containers."`
+	Download  bool            `param:"download" help:"Not supported: plugins are not downloaded."`
+}
+
+// stringList decodes a list of strings, or a single one. It does not split at commas, which arguments may contain.
+func stringList(name string, raw json.RawMessage) (list []string, err error) {
+	var one string
+	switch {
+	case len(raw) == 0 || json.Unmarshal(raw, &list) == nil:
+		return list, nil
+	case json.Unmarshal(raw, &one) != nil:
+		return nil, engine.Invalidf("%s must be a list of strings", name)
+	case one == "":
+		return nil, nil
+	}
+	return []string{one}, nil
+}
+
+// plugin checks the parameters.
+func (in registration) plugin() (p catalog.Plugin, err error) {
+	if in.Image != "" || in.Runtime != "" || in.Download {
+		return p, engine.Invalidf("oci_image, runtime and download are not supported: put the plugin's file into plugin_directory, and name it with command")
+	}
+	if p.SHA256, err = hex.DecodeString(cmp.Or(in.SHA256, in.OldSHA256)); err != nil || len(p.SHA256) != sha256.Size {
+		return p, engine.Invalidf("sha256 must be the 64 hexadecimal digits that sha256sum prints for the plugin's file")
+	}
+	if p.Version, err = catalog.ParseVersion(in.Version); err != nil {
+		return p, err
+	}
+	if catalog.IsBuiltinVersion(p.Version) {
+		return p, engine.Invalidf("the version %s is reserved for built-in plugins: remove \"builtin\" from it", p.Version)
+	}
+	if p.Args, err = stringList("args", in.Args); err != nil {
+		return p, err
+	}
+	if p.Env, err = stringList("env", in.Env); err != nil {
+		return p, err
+	}
+	switch words := strings.Fields(in.Command); {
+	case len(words) == 0:
+		return p, engine.Invalidf("command is missing: name the plugin's file in plugin_directory")
+	case len(words) > 1 && len(p.Args) > 0:
+		return p, engine.Invalidf("both command and args have arguments: put all of them into args")
+	default:
+		p.Command, p.Args = words[0], append(p.Args, words[1:]...)
+	}
+	return p, catalog.CheckEnv(p.Env)
+}
+
+func requireRoot(c *call.Call) error {
+	if !c.Here.Root() {
+		return engine.Invalidf("all namespaces share the plugin catalog: change it in the root namespace")
+	}
+	return nil
+}
+
+// refuseBuiltin keeps a plugin from taking a built-in name. The server treats some mounts by their type's name.
+func (r pluginRoutes) refuseBuiltin(id catalog.ID) error {
+	if id.Type == catalog.Database && slices.Contains(r.builtinNames(id.Type), id.Name) || id.Type != catalog.Database && mount.Reserved(r.mounts.Types(), id.Name) {
+		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: give a plugin another name, such as %s-plugin", id.Name, id.Name)
+	}
+	return nil
+}
+
+func (r pluginRoutes) registerTyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	id := catalog.ID{Type: req.Data.String("type"), Name: req.Data.String("name")}
+	if id.Type == "unknown" {
+		id.Type = ""
+	} else if err := catalog.CheckType(id.Type); err != nil {
+		return nil, err
+	}
+	return r.register(ctx, c, req, id)
+}
+
+func (r pluginRoutes) registerUntyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	return r.register(ctx, c, req, catalog.ID{Name: req.Data.String("type")})
+}
+
+// register checks the file on this node, and asks the plugin for its version, and for its type if id has none.
+func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Request, id catalog.ID) (*engine.Response, error) {
+	in, err := param.Decode[registration](req.Data)
+	if err = cmp.Or(requireRoot(c), err, catalog.CheckName(id.Name), r.refuseBuiltin(id)); err != nil {
+		return nil, err
+	}
+	p, err := in.plugin()
+	if err != nil {
+		return nil, err
+	}
+	command, err := r.host.Catalog.Command(p)
+	if err == nil {
+		err = command.Verify()
+	}
+	if err != nil {
+		return nil, engine.Invalidf("the plugin was not registered: %v", err)
+	}
+	var resp *engine.Response
+	reported, err := engine.Once(req, "description", func() (pluginmount.Description, error) { return r.host.Describe(ctx, id, command) })
+	switch {
+	case id.Type == "" && (err != nil || reported.Type == ""):
+		return nil, engine.Invalidf("the plugin did not report its type: register it as auth, database or secret")
+	case err != nil: // it may need something that only a real mount gives it
+		resp = &engine.Response{Warnings: []string{"The plugin is registered, but did not start when it was asked for its version: " + err.Error()}}
+	case p.Version != "" && reported.Version != "" && p.Version != reported.Version:
+		return nil, engine.Invalidf("the plugin reports the version %s, not %s: leave version out, or correct it", reported.Version, p.Version)
+	}
+	id.Type, p.Version = cmp.Or(id.Type, reported.Type), cmp.Or(p.Version, reported.Version)
+	if err := r.refuseBuiltin(id); err != nil {
+		return nil, err
+	}
+	return resp, r.host.Catalog.Register(ctx, c.Tx, id, p)
+}
+
+func (r pluginRoutes) deregister(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	id, err := pluginID(req)
+	if err != nil {
+		return nil, err
+	}
+	return nil, r.remove(ctx, c, req, id)
+}
+
+func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	var found []catalog.ID
+	err := r.eachEntry(ctx, c, func(id catalog.ID, _ catalog.Entry) {
+		if id.Name == req.Data.String("type") {
+			found = append(found, id)
+		}
+	})
+	switch {
+	case err != nil || len(found) == 0:
+		return nil, cmp.Or(requireRoot(c), err)
+	case len(found) > 1:
+		return nil, engine.Invalidf("plugins of several types have the name %q: name the type too", found[0].Name)
+	}
+	return nil, r.remove(ctx, c, req, found[0])
+}
+
+func (r pluginRoutes) remove(ctx context.Context, c *call.Call, req *engine.Request, id catalog.ID) error {
+	version, err := catalog.ParseVersion(req.Data.String("version"))
+	if err = cmp.Or(requireRoot(c), err, r.refuseBuiltin(id)); err != nil {
+		return err
+	}
+	return r.host.Catalog.Deregister(ctx, c.Tx, id, version)
+}
