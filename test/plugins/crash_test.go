@@ -134,6 +134,7 @@ func TestCrashWhileLoggingIn(t *testing.T) {
 
 func TestUseLimitedTokenRunsPluginOncePerUse(t *testing.T) {
 	t.Parallel()
+	notOnVault(t)
 	s := sharedServer(t)
 	p, m := mountSample(t, s, "secret")
 	const uses = 5

@@ -89,7 +89,8 @@ func sign(t *testing.T, key *ecdsa.PrivateKey, subject string) string {
 	t.Helper()
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, nil)
 	must(t, err)
-	token, err := jwt.Signed(signer).Claims(object{"sub": subject, "aud": "vault", "groups": []string{"admins"}, "exp": time.Now().Add(time.Hour).Unix()}).Serialize()
+	now := time.Now().Unix()
+	token, err := jwt.Signed(signer).Claims(object{"sub": subject, "aud": "vault", "groups": []string{"admins"}, "iat": now, "exp": now + 3600}).Serialize()
 	must(t, err)
 	return token
 }
