@@ -151,11 +151,11 @@ func TestServerRunsNoOtherProgram(t *testing.T) {
 			switch n := n.(type) {
 			case *ast.ImportSpec:
 				if slices.Contains([]string{`"os/exec"`, `"golang.org/x/sys/execabs"`, `"plugin"`}, n.Path.Value) {
-					t.Errorf("%s imports %s, but docs/threat-model.md promises that the server runs no other program", path, n.Path.Value)
+					t.Errorf("%s imports %s, but docs/threat-model.md promises that only pluginhost starts programs", path, n.Path.Value)
 				}
 			case *ast.SelectorExpr:
 				if p, ok := n.X.(*ast.Ident); ok && slices.Contains([]string{"os", "syscall", "unix"}, p.Name) && slices.Contains([]string{"StartProcess", "Exec", "ForkExec"}, n.Sel.Name) {
-					t.Errorf("%s calls %s.%s, but docs/threat-model.md promises that the server runs no other program", path, p.Name, n.Sel.Name)
+					t.Errorf("%s calls %s.%s, but docs/threat-model.md promises that only pluginhost starts programs", path, p.Name, n.Sel.Name)
 				}
 			}
 			return true
