@@ -11,18 +11,18 @@ import (
 
 func pluginGroup() *command {
 	return &command{
-		name: "plugin", synopsis: "Show available engines and auth methods",
-		help: "All secrets engines and auth methods are built into the server. External plugins cannot be registered.",
+		name: "plugin", synopsis: "Manage the catalog of plugins",
+		help: "The catalog lists the built-in secrets engines, auth methods and databases, and the plugins that you register.",
 		sub: []*command{
-			pluginInfoCommand(), pluginListCommand(),
-			absent("deregister"), absent("register"), absent("reload"), absent("reload-status"), absent("runtime"), absent("pin"),
+			pluginDeregisterCommand(), pluginInfoCommand(), pluginListCommand(), pluginRegisterCommand(),
+			pluginReloadCommand(), pluginReloadStatusCommand(), pluginRuntimeCommand(), absent("pin"),
 		},
 	}
 }
 
 func pluginListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List the built-in engines and auth methods",
+		name: "list", synopsis: "List built-in and registered plugins",
 		usage: "[options] [TYPE]", max: 1, output: formatted,
 		help: "Lists the secrets engines and auth methods that can be enabled, or those of a TYPE: auth, secret or database.",
 		setup: func(f *flag.FlagSet) action {
@@ -51,14 +51,14 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 	plugins := slices.DeleteFunc(slices.Clone(listed.Details), func(p api.PluginDetails) bool {
 		return kind != api.PluginTypeUnknown && p.Type != kind.String()
 	})
-	slices.SortFunc(plugins, func(a, b api.PluginDetails) int {
+	slices.SortStableFunc(plugins, func(a, b api.PluginDetails) int { // versions keep the server's order
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 	})
 	var data any = plugins
 	if !detailed {
 		names := map[string][]string{}
 		for _, p := range plugins {
-			names[p.Type] = append(names[p.Type], p.Name)
+			names[p.Type] = slices.Compact(append(names[p.Type], p.Name))
 		}
 		data = names
 	}
@@ -69,7 +69,7 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 		}
 		rows := make([]string, 0, len(plugins)+1)
 		add := func(cells []any) {
-			if typed { // the type is the same in every row
+			if typed && !detailed { // the type is the same in every row
 				cells = slices.Delete(cells, 1, 2)
 			}
 			rows = append(rows, row(cells...))
@@ -88,10 +88,10 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 
 func pluginInfoCommand() *command {
 	return &command{
-		name: "info", synopsis: "Print the details of an engine or auth method",
+		name: "info", synopsis: "Print the details of a plugin",
 		usage: "[options] TYPE NAME", min: 2, max: 2, output: fielded,
 		help: `
-Prints what is known of a secrets engine or an auth method.
+Prints the catalog entry of a plugin. TYPE is auth, secret or database.
 
     $ {cmd} secret kv`,
 		setup: func(f *flag.FlagSet) action {

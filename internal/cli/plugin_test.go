@@ -24,9 +24,9 @@ func TestCatalogue(t *testing.T) {
 userpass    auth      v1.0.0+builtin
 kv          secret    n/a
 `},
-		{args: []string{"plugin", "list", "-detailed", "secret"}, answers: answers, stdout: `Name    Version    Container    Deprecation Status
-----    -------    ---------    ------------------
-kv      n/a        false        supported
+		{args: []string{"plugin", "list", "-detailed", "secret"}, answers: answers, stdout: `Name    Type      Version    Container    Deprecation Status
+----    ----      -------    ---------    ------------------
+kv      secret    n/a        false        supported
 `},
 		{args: []string{"plugin", "list", "-format=json"}, answers: answers, stdout: `{
   "auth": [
@@ -51,7 +51,6 @@ sha256                n/a
 version               n/a
 `},
 		{args: []string{"plugin", "info", "-field=builtin", "secret", "kv"}, answers: answers, stdout: "true"},
-		{args: []string{"plugin", "register", "x"}, code: 1, stderr: "\"vault plugin register\" is a Vault command that this release does not have yet.\n"},
 		{args: []string{"version-history"}, answers: answers, stdout: `Version    Installation Time       Build Date
 -------    -----------------       ----------
 1.0.0      2026-01-02T03:04:05Z    n/a

@@ -79,7 +79,7 @@ func (m *mount) tuneBuiltin(ctx context.Context, at string, entry, have map[stri
 // enable has the new server have the mount that entry describes.
 func (m *mount) enable(ctx context.Context, at string, entry, have map[string]any) bool {
 	if _, known := contents[m.class()]; !known {
-		m.lose(m.path, "not copied: the new server has no mounts of the type "+m.kind+" here")
+		m.lose(m.path, "not copied: the type "+m.kind+" is not built in. If it is a plugin, register it on the new server and import a snapshot")
 		return false
 	}
 	if have != nil && text(have["type"]) != m.kind {

@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"net/http"
+
+	"github.com/hashicorp/vault/api"
+)
+
+const noContainerPlugins = "plugins do not run in containers. Put the binary into plugin_directory, and register it with -sha256"
+
+func pluginRegisterCommand() *command {
+	return &command{
+		name: "register", synopsis: "Add a plugin to the catalog",
+		usage: "[options] TYPE NAME", min: 1, max: 2, output: plain,
+		help: `
+Registers a binary in the server's plugin_directory. TYPE is auth, secret or database.
+A plugin that is already running uses the new registration after "{program} plugin reload".
+
+    $ {cmd} -sha256=d3f0a8b... -version=v1.0.0 secret my-plugin`,
+		setup: func(f *flag.FlagSet) action {
+			var in api.RegisterPluginInput
+			f.StringVar(&in.SHA256, "sha256", "", "SHA-256 checksum of the binary, in hexadecimal. Required.")
+			f.StringVar(&in.Command, "command", "", "Name of the binary in plugin_directory. The default is NAME.")
+			f.StringVar(&in.Version, "version", "", "Semantic version to register, such as v1.0.0.")
+			f.Var((*values)(&in.Args), "args", "`Argument` for the plugin. May be given more than once.")
+			f.Var((*values)(&in.Env), "env", "Environment variable for the plugin, as `key=value`. May be given more than once.")
+			refuseString(f, "oci_image", noContainerPlugins)
+			refuseString(f, "runtime", noContainerPlugins)
+			refuseBool(f, "download", "the server does not download plugins. Put the binary into plugin_directory, and register it with -sha256")
+			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+				if in.SHA256 == "" {
+					return usagef("-sha256 is missing: pass the checksum that sha256sum prints for the binary")
+				}
+				if in.Name = c.args[len(c.args)-1]; len(c.args) == 2 { // as in Vault, the type may be left to the server
+					if in.Type, err = pluginTypeArgument(c.args[0]); err != nil {
+						return err
+					}
+				}
+				if in.Command == "" {
+					in.Command = in.Name
+				}
+				resp, err := client.Sys().RegisterPluginWithContextDetailed(ctx, &in)
+				if err != nil {
+					return apiError("Error registering plugin "+in.Name, err)
+				}
+				c.warnings(resp.Warnings)
+				c.printf("Success! Registered plugin: %s", in.Name)
+				return nil
+			}).action()
+		},
+	}
+}
+
+// pluginTypeArgument parses the TYPE of register and deregister, which exit with 2 for an invalid one, as Vault's do.
+func pluginTypeArgument(text string) (api.PluginType, error) {
+	kind, err := api.ParsePluginType(text)
+	if err != nil {
+		return kind, answerf("Error parsing type %q: it must be auth, secret or database", text)
+	}
+	return kind, nil
+}
+
+func pluginDeregisterCommand() *command {
+	return &command{
+		name: "deregister", synopsis: "Remove a plugin from the catalog",
+		usage: "[options] TYPE NAME", min: 2, max: 2, output: plain,
+		help: `
+Removes one version of a plugin from the catalog. It succeeds if that version is not registered.
+
+    $ {cmd} -version=v1.0.0 secret my-plugin`,
+		setup: func(f *flag.FlagSet) action {
+			var version string
+			f.StringVar(&version, "version", "", "Version to remove. The default is the registration without a version.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				kind, err := pluginTypeArgument(c.args[0])
+				if err != nil {
+					return err
+				}
+				name := c.args[1]
+				// The read only improves the message, so a token that may only delete goes on.
+				found, err := client.Sys().GetPluginWithContext(ctx, &api.GetPluginInput{Name: name, Type: kind, Version: version})
+				if resp, ok := errors.AsType[*api.ResponseError](err); ok && resp.StatusCode == http.StatusNotFound {
+					c.printf("Nothing to remove: the catalog has no %s plugin %q with version %q", kind, name, version)
+					return nil
+				}
+				if found != nil && found.Builtin {
+					return answerf("Cannot deregister %s plugin %q: it is built into the server", kind, name)
+				}
+				if err := client.Sys().DeregisterPluginWithContext(ctx, &api.DeregisterPluginInput{Name: name, Type: kind, Version: version}); err != nil {
+					return apiError("Error deregistering plugin "+name, err)
+				}
+				c.printf("Success! Deregistered %s plugin: %s", kind, name)
+				return nil
+			}).action()
+		},
+	}
+}
+
+func pluginRuntimeCommand() *command {
+	return &command{
+		name: "runtime", synopsis: "Not supported: plugins do not run in containers",
+		max: -1, output: plain, verbatim: true,
+		help: "Always fails: plugins run only as binaries in plugin_directory.",
+		setup: func(*flag.FlagSet) action {
+			return func(context.Context, *call) error {
+				return usagef("Cannot manage plugin runtimes: %s", noContainerPlugins)
+			}
+		},
+	}
+}
