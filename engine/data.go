@@ -59,6 +59,8 @@ func (f Field) IsZeroWord(raw json.RawMessage) bool {
 type Data struct {
 	values []parameter // at most one for each field: too few for a map to pay
 	fields []Field
+	// FreeForm is Route.FreeForm for one request: a handler sets it if it has used parameters that no field declares.
+	FreeForm bool
 }
 
 // parameter is a value that the caller gave.

@@ -203,8 +203,10 @@ type Lease struct {
 	// whose end finds nothing to end. If it fails, the lease ends and the caller
 	// gets the error; after a NothingDone nothing is revoked. A handler that lends has no other effect, and is not External.
 	Act func(ctx context.Context) error
-	// Completes says that the secret comes from the other system: Act fills in what Response.Data points to, and may lower TTL.
+	// Completes says that the secret comes from the other system: Act fills in what Response.Data points to, may lower TTL, and may replace Revoke.
 	Completes bool
+	// Undo reverses Act if the Revoke that Act has replaced cannot be stored. It logs its own failure.
+	Undo func(ctx context.Context)
 }
 
 // NothingDone is why a Lease's Act has had no effect, for sure.

@@ -232,6 +232,12 @@ func (b *Book) Shorten(tx *storage.Tx, l *Lease, ttl int64) error {
 	return b.put(tx, l, l.Expires)
 }
 
+// SetRevoke replaces what the engine needs to revoke l.
+func (b *Book) SetRevoke(tx *storage.Tx, l *Lease, revoke []byte) error {
+	l.Revoke = revoke
+	return storage.PutJSON(tx, b.idKey(l.ID), l)
+}
+
 // End has l ended as soon as may be, by whoever works its mount's queue off.
 func (b *Book) End(tx *storage.Tx, l *Lease) error {
 	now := time.Now()

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/strongroom/strongroom/engine"
@@ -12,19 +14,20 @@ import (
 
 // completion is what was stored of a response before its lease's Act completed it (engine.Lease.Completes).
 type completion struct {
-	asked   *engine.Lease // the engine's, whose TTL Act may lower
+	asked   *engine.Lease // the engine's, whose TTL Act may lower, and whose Revoke it may replace
 	granted *engine.Lease // the response's
+	stored  []byte        // the lease's Revoke before Act
 
 	wrapped   *Response // the response behind the wrapping token; nil if it is not wrapped
 	tokens    *token.Store
 	wrapperID string
 }
 
-// complete updates the stored lease and the wrapped response after Act. It writes nothing if the TTL is the same and the response is not wrapped.
+// complete updates the stored lease and the wrapped response after Act. It writes nothing if Act has not changed the lease and the response is not wrapped.
 func (l *lender) complete(ctx context.Context, resp *Response) error {
 	c := resp.completion
 	shortened := c.asked.TTL > 0 && c.asked.TTL < c.granted.TTL
-	if !shortened && c.wrapped == nil {
+	if !shortened && !c.replaced() && c.wrapped == nil {
 		return nil
 	}
 	if shortened {
@@ -35,16 +38,33 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 		inner.Warnings = append(inner.Warnings, fmt.Sprintf("the TTL is %s instead of %s, because the system that issued the secret has shortened it", c.asked.TTL, c.granted.TTL))
 		c.granted.TTL = c.asked.TTL
 	}
-	if err := retry(ctx, func() error { return c.store(ctx, storage.Begin(l.revoker.store), resp.LeaseID) }); err != nil {
+	ctx = context.WithoutCancel(ctx) // the secret exists, whether or not the client still waits
+	storing, cancel := context.WithTimeout(ctx, revokeTimeout)
+	defer cancel()
+	if err := retry(storing, func() error { return c.store(storing, storage.Begin(l.revoker.store), resp.LeaseID) }); err != nil {
+		if c.replaced() && c.asked.Undo != nil {
+			undoing, cancel := context.WithTimeout(ctx, revokeTimeout)
+			defer cancel()
+			c.asked.Undo(undoing)
+		}
 		// The cause is not wrapped: after storage.ErrNotLeader the request would run again, although it has had an effect.
 		return engine.Errorf(engine.Unavailable, "the secret was created, but its response could not be stored (%v): request a new one", err)
 	}
 	return nil
 }
 
+// replaced reports whether only the engine knows how to revoke the secret, until complete has stored that.
+func (c *completion) replaced() bool { return !bytes.Equal(c.stored, c.asked.Revoke) }
+
 func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) error {
 	book := lease.Open(lease.Namespace(leaseID))
 	rec, _, err := book.Get(ctx, tx, leaseID)
+	if err == nil && c.replaced() {
+		if rec == nil {
+			return errors.New("its lease was revoked meanwhile")
+		}
+		err = book.SetRevoke(tx, rec, c.asked.Revoke)
+	}
 	if err == nil && rec != nil {
 		err = book.Shorten(tx, rec, seconds(c.granted.TTL))
 	}

@@ -65,7 +65,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	out.Lease = &engine.Lease{TTL: ttl, MaxTTL: limit, Renewable: asked.Renewable, Completes: asked.Completes}
 	out.act = asked.Act
 	if asked.Completes {
-		out.completion = &completion{asked: asked, granted: out.Lease}
+		out.completion = &completion{asked: asked, granted: out.Lease, stored: asked.Revoke}
 	}
 	return nil
 }
@@ -98,11 +98,11 @@ func (l *lender) act(ctx context.Context, resp *Response) error {
 	}
 	err := func() error {
 		defer resp.acted() // also after a panic: the end of the lease waits for it
-		return resp.act(ctx)
+		if err := resp.act(ctx); err != nil || resp.completion == nil {
+			return err
+		}
+		return l.complete(ctx, resp) // before acted: a revocation needs what this stores
 	}()
-	if err == nil && resp.completion != nil {
-		err = l.complete(ctx, resp)
-	}
 	if _, nothing := errors.AsType[engine.NothingDone](err); nothing {
 		l.forget(ctx, resp)
 	} else if err != nil {

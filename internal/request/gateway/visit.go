@@ -82,7 +82,7 @@ func (v *visit) keep(ctx context.Context) error {
 
 // warn tells the client which parameters the route does not know.
 func (v *visit) warn(out *Response) {
-	if len(v.ignored) > 0 && !v.route.FreeForm {
+	if len(v.ignored) > 0 && !v.route.FreeForm && !v.engReq.Data.FreeForm {
 		out.Warnings = append(out.Warnings, "Endpoint ignored these unrecognized parameters: ["+strings.Join(v.ignored, " ")+"]")
 		out.Empty = false
 	}
