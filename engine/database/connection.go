@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -54,7 +55,7 @@ func (b *backend) connectionRoutes() []engine.Route {
 	fields := slices.Concat([]engine.Field{named}, commonFields(), sqlFields(), kindFields())
 	return []engine.Route{
 		{Path: "config", Help: "The names of all connections.", Fields: listFields(), Answers: lists(), List: list(connectionPrefix)},
-		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(Connection{}), Exists: exists(connectionPrefix), External: true,
+		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(engine.Either{Connection{}, PluginConnection{}}), Exists: exists(connectionPrefix), External: true,
 			Read: readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
 		{Path: "reset/{name}", Help: "Close a connection's pool and connect anew.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
 		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections of a plugin. They reconnect on their next use.", External: true, Write: b.servers.reload,
@@ -87,6 +88,9 @@ func (c *connection) save(v storage.View) error {
 
 // sameLogin reports whether c and other log in to the same server as the same user.
 func (c *connection) sameLogin(other *connection) bool {
+	if c.External != nil && other.External != nil && !reflect.DeepEqual(c.External.Config, other.External.Config) {
+		return false // any of a plugin's parameters may name the server
+	}
 	return c.URL == other.URL && c.Username == other.Username && c.Redis.Host == other.Redis.Host && c.Redis.Port == other.Redis.Port
 }
 
@@ -119,6 +123,9 @@ func matches(pattern, text string) bool {
 
 // settings returns the settings of the pool of c, with that password.
 func (c *connection) settings(password string) dbms.Settings {
+	if c.External != nil {
+		return c.pluginSettings(password)
+	}
 	s := dbms.Settings{
 		URL: c.URL, Username: c.Username, Password: dbms.Secret(password), CA: dbms.Secret(c.CA), Certificate: dbms.Secret(c.Certificate), Key: dbms.Secret(c.Key),
 		Escaped: c.Escaped, Hash: c.Hash, MaxOpen: c.open(), MaxIdle: c.idle(), MaxLifetime: time.Duration(c.MaxLifetime) * time.Second,
@@ -130,8 +137,8 @@ func (c *connection) settings(password string) dbms.Settings {
 // server is the pool of c. While the password of c is being changed, it is that of
 // whichever of the two works.
 func (b *backend) server(ctx context.Context, c *connection) (srv server, pending bool, err error) {
-	k, ok := b.kinds[c.Plugin]
-	if !ok {
+	k := b.kindOf(c)
+	if k.open == nil {
 		return nil, false, engine.Invalidf("the connection %q is of the kind %q, which this server does not have", c.name, c.Plugin)
 	}
 	srv, err = b.servers.get(c.name, k, c.settings(c.Password))
@@ -141,9 +148,13 @@ func (b *backend) server(ctx context.Context, c *connection) (srv server, pendin
 	if err = srv.Run(ctx, nil, dbms.Values{}); !refused(err) {
 		return srv, false, err
 	}
+	current := srv
 	srv, perr := b.servers.get(pendingOf(c.name), k, c.settings(c.Root.Pending))
 	if perr == nil {
 		perr = srv.Run(ctx, nil, dbms.Values{})
+	}
+	if perr != nil && c.External != nil { // its verification may fail with any password
+		return current, false, nil
 	}
 	if perr != nil {
 		return nil, false, err
@@ -159,11 +170,14 @@ func readConnection(ctx context.Context, req *engine.Request) (*engine.Response,
 	if c == nil {
 		return nil, engine.ErrNotFound
 	}
-	details := Details{Username: c.Username, Template: c.Template}
-	c.params().show(c, &details)
-	return &engine.Response{Data: Connection{
-		Plugin: c.Plugin, AllowedRoles: texts(c.AllowedRoles), PasswordPolicy: c.PasswordPolicy, Rotation: texts(c.Rotation), Verify: c.Verify, Details: details,
-	}}, nil
+	shown := Connection{Plugin: c.Plugin, AllowedRoles: texts(c.AllowedRoles), PasswordPolicy: c.PasswordPolicy, Rotation: texts(c.Rotation), Verify: c.Verify}
+	if c.External != nil {
+		shown.PluginVersion = c.External.Version
+		return &engine.Response{Data: PluginConnection{shown, c.pluginDetails()}}, nil
+	}
+	shown.Details = Details{Username: c.Username, Template: c.Template}
+	c.params().show(c, &shown.Details)
+	return &engine.Response{Data: shown}, nil
 }
 
 func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -175,6 +189,9 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if c == nil {
 		c = &connection{name: d.String("name"), poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}
 	}
+	if b.usesPlugin(c, d) {
+		return b.writePluginConnection(ctx, req, c)
+	}
 	k, err := c.takeKind(b.kinds, d)
 	if err != nil {
 		return nil, err
@@ -183,10 +200,7 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
-	if d.Has("password") && c.Root.Pending != "" { // the word of who gives a password counts
-		req.Work.Remove(c.Root.Next, rootWork+c.name)
-		c.Root = root{}
-	}
+	c.cancelRotation(req)
 	if _, err := parseTemplate(c.Template); err != nil {
 		return nil, engine.Invalidf("username_template: %v", err)
 	}
@@ -204,6 +218,14 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	}
 	b.servers.close(c.name)
 	return warn(warnings), c.save(req.Storage)
+}
+
+// cancelRotation drops a pending password if the request gives one, which takes precedence.
+func (c *connection) cancelRotation(req *engine.Request) {
+	if req.Data.Has("password") && c.Root.Pending != "" {
+		req.Work.Remove(c.Root.Next, rootWork+c.name)
+		c.Root = root{}
+	}
 }
 
 // warn returns a response that has only the warnings, or nil if there are none.
@@ -254,7 +276,9 @@ func (b *backend) reset(ctx context.Context, req *engine.Request) (*engine.Respo
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	srv, _, err := b.server(ctx, c)
-	if err == nil {
+	if p, ok := srv.(*pluginServer); ok && !c.Verify {
+		err = p.start(ctx)
+	} else if err == nil {
 		err = srv.Run(ctx, nil, dbms.Values{})
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ rule "charset" { charset = "-" min-chars = 1 }`
 type lent struct {
 	Connection string   `json:"connection"`
 	Role       string   `json:"role"`
-	Name       string   `json:"name"`                 // of the user
+	Name       string   `json:"name"`                 // of the user; "": a plugin has not returned it
 	Revocation []string `json:"revocation,omitempty"` // the role's, for when it is gone
 	// Maker is the backend that makes the user, which does not begin after Until (Unix).
 	Maker string `json:"maker,omitempty"`
@@ -65,6 +65,9 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if !c.allows(r.name) {
 		return nil, c.notAllowed(r.name)
 	}
+	if c.External != nil {
+		return b.pluginCreds(ctx, req, c, r)
+	}
 	user, err := c.username(b.kinds[c.Plugin], req.Caller.DisplayName, r.name)
 	if err != nil {
 		return nil, engine.Invalidf("%v", err)
@@ -95,7 +98,7 @@ func (b *backend) make(ctx context.Context, until time.Time, c *connection, r *r
 	if err != nil {
 		return engine.NothingDone{Err: upstream(what, err)}
 	}
-	err = srv.Create(ctx, r.Creation, v)
+	err = srv.(creator).Create(ctx, r.Creation, v)
 	if f, ok := errors.AsType[*dbms.Failure](err); ok && (f.Taken || f.NotStarted) {
 		return engine.NothingDone{Err: upstream(what, err)} // neither a rollback nor a revocation may drop somebody else's user
 	}
@@ -113,6 +116,12 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	if err := json.Unmarshal(revoke, &l); err != nil {
 		return fmt.Errorf("database: decode what a lease keeps: %w", err)
 	}
+	if l.Name == "" {
+		if l.Maker != b.id { // otherwise pluginUser has deleted the user, or logged its name
+			l.logUnknown(b)
+		}
+		return nil
+	}
 	c, err := needConnection(ctx, req.Storage, l.Connection)
 	if err != nil {
 		return err
@@ -128,7 +137,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	found := false
 	srv, _, err := b.server(ctx, c)
 	if err == nil {
-		found, err = srv.Drop(ctx, statements, l.Name)
+		found, err = engine.Once(req, "drop", func() (bool, error) { return srv.Drop(ctx, statements, l.Name) }) // a plugin may fail for a user that is gone
 	}
 	if err == nil && !found && b.mayBegin(l) {
 		return engine.Errorf(engine.Unavailable, "the user %q is not there, and may yet be made by the node that was asked for it: its lease ends when that is over, within a minute", l.Name)
@@ -150,6 +159,9 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 	if err := json.Unmarshal(lease.Revoke, &l); err != nil {
 		return lease, fmt.Errorf("database: decode what a lease keeps: %w", err)
 	}
+	if l.Name == "" {
+		return lease, engine.Invalidf("the lease has no user, because its creation was interrupted: request new credentials")
+	}
 	r, err := loadRole(ctx, req.Storage, l.Role)
 	if err != nil {
 		return lease, err
@@ -162,7 +174,7 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 		return lease, err
 	}
 	statements := r.Renewal
-	if k, known := b.kinds[c.Plugin]; known && len(statements) == 0 {
+	if k, known := b.kinds[c.Plugin]; known && c.External == nil && len(statements) == 0 {
 		if k.renewal == "" {
 			return lease, nil // the user has no expiry in the database
 		}
@@ -172,7 +184,9 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 	defer cancel()
 	srv, _, err := b.server(ctx, c)
 	if err == nil {
-		err = srv.Run(ctx, statements, dbms.Values{Name: l.Name, Expiration: time.Now().Add(lease.TTL + grace)})
+		_, err = engine.Once(req, "renew", func() (bool, error) {
+			return true, srv.Run(ctx, statements, dbms.Values{Name: l.Name, Expiration: time.Now().Add(lease.TTL + grace)})
+		})
 	}
 	return lease, upstream("the user does not live longer", err)
 }

@@ -5,7 +5,7 @@
 //
 // Nothing it does elsewhere comes before what it intends is durable (ADR 27), and
 // while it waits for a database it holds neither a lock nor a transaction of the
-// store. A kind of database is a folder and a line in kinds.
+// store. A kind of database is a folder and a line in kinds; any other runs as a plugin.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/databases
 package database
@@ -33,15 +33,19 @@ const operation = 30 * time.Second
 type server interface {
 	// Run runs the statements, in one transaction if the database can. Without any, it only connects.
 	Run(ctx context.Context, statements []string, v dbms.Values) error
-	// Create is Run for what makes the user v.Name, of which nothing begins after the
-	// deadline of ctx.
-	Create(ctx context.Context, statements []string, v dbms.Values) error
 	// Drop takes the user called name away by the statements, or as the database has it
 	// if there are none. A user that is not found is no error, and no reason to run
 	// them: then no Create of it has begun that might yet succeed.
 	Drop(ctx context.Context, statements []string, name string) (found bool, err error)
 	// Close closes the connections, each that is in use after its use.
 	Close()
+}
+
+// creator is a server that creates users under a given name. A plugin chooses the name itself.
+type creator interface {
+	// Create is Run for what makes the user v.Name, of which nothing begins after the
+	// deadline of ctx.
+	Create(ctx context.Context, statements []string, v dbms.Values) error
 }
 
 // kind is one kind of database.
@@ -86,7 +90,15 @@ type backend struct {
 func Factory(env engine.Env) (engine.Engine, error) { return newBackend(env, kinds()), nil }
 
 func newBackend(env engine.Env, kinds map[string]kind) *backend {
-	return &backend{id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers()}
+	return &backend{importing: importing{env.Databases}, id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers()}
+}
+
+// kindOf returns the kind of c. Its open is nil if this server has no such kind.
+func (b *backend) kindOf(c *connection) kind {
+	if c.External != nil {
+		return pluginKind(b.plugins)
+	}
+	return b.kinds[c.Plugin]
 }
 
 // Routes serves Vault's database API.

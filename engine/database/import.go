@@ -11,16 +11,18 @@ import (
 )
 
 // importing imports what another server has stored.
-type importing struct{}
+type importing struct {
+	plugins engine.DatabasePlugins // nil: the server runs none
+}
 
 // credentialTypes are the kinds of credentials by the numbers that they are stored as.
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
 // Import implements takeover.Importer. It connects to no database.
-func (importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	refused := map[string]*connection{} // their plugins and allowed roles
 	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
-		stored, err := importConnection(ctx, into, name, r)
+		stored, err := i.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
 			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // otherwise it allows none
@@ -46,8 +48,13 @@ func (importing) Import(ctx context.Context, from takeover.Foreign, into takeove
 }
 
 // importConnection stores a connection without verifying it, and reports whether it was stored.
-func importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
+func (i importing) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
 	at := "config/" + name
+	_, builtin := kinds()[r.Text("plugin_name")]
+	details, external := r["connection_details"], !builtin && i.plugins != nil
+	if external {
+		r.Drop("connection_details")
+	}
 	r.Lift("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
 	verify := !r.Blank("verify_connection")
 	scheduled := r.Blank("disable_automated_rotation") && !(r.Blank("rotation_period") && r.Blank("rotation_schedule") && r.Blank("rotation_policy"))
@@ -63,7 +70,13 @@ func importConnection(ctx context.Context, into takeover.Target, name string, r 
 	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // as the client sent it, so not in nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
-	stored, err := into.TryWrite(ctx, at, r.Set("verify_connection", false))
+	var stored bool
+	var err error
+	if external {
+		stored, err = i.importPluginConnection(ctx, into, name, r, details)
+	} else {
+		stored, err = into.TryWrite(ctx, at, r.Set("verify_connection", false))
+	}
 	if err != nil {
 		return false, err
 	}

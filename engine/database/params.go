@@ -27,6 +27,8 @@ type params interface {
 type kindParams struct {
 	Redis redisConfig `json:"redis,omitzero"`
 	MySQL mysqlConfig `json:"mysql,omitzero"`
+	// External is nil unless the connection uses a plugin, which has no params.
+	External *externalConfig `json:"external,omitempty"`
 }
 
 // kindFields are the parameters that only one kind has.
@@ -53,8 +55,8 @@ func (c *connection) params() params { return paramsOf(c.Plugin) }
 // commonFields are the parameters that every kind has.
 func commonFields() []engine.Field {
 	return []engine.Field{
-		{Name: "plugin_name", Help: "Kind of the database: " + pluginNames(kinds()) + "."},
-		{Name: "plugin_version", Help: "Only the one that is built in, which is empty."},
+		{Name: "plugin_name", Help: "Kind of the database: " + pluginNames(kinds()) + ", or a registered plugin."},
+		{Name: "plugin_version", Help: "Version of a registered plugin."},
 		{Name: "username", Help: "Database user that creates the other users."},
 		{Name: "password", Help: "Its password; it is never shown."},
 		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Connect before the settings are stored."},
@@ -62,8 +64,8 @@ func commonFields() []engine.Field {
 		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user, with {{username}} and {{password}}."},
 		{Name: "password_policy", Help: "Password policy for generated passwords."},
 		{Name: "username_template", Help: "Template for generated user names."},
-		{Name: "auth_type", Help: "Not supported."},
-		{Name: "service_account_json", Help: "Not supported."},
+		{Name: "auth_type", Help: "Only for plugins."},
+		{Name: "service_account_json", Help: "Only for plugins."},
 	}
 }
 
@@ -82,27 +84,39 @@ func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error
 		return k, engine.Invalidf("plugin_name is missing: give one of %s", pluginNames(kinds))
 	case !ok:
 		return k, engine.Invalidf("plugin_name %q: this server knows %s only", c.Plugin, pluginNames(kinds))
-	case before != "" && paramsOf(before) != c.params():
-		return k, engine.Invalidf("the connection %q uses %s: delete it first, or choose another name", c.name, before)
+	case before != "" && paramsOf(before) != c.params() || c.External != nil:
+		return k, c.otherKind(before)
 	}
 	return k, nil
 }
 
-// take copies the parameters that d has into c, and keeps the others.
-func (c *connection) take(d engine.Data) (warnings []string, err error) {
-	takeStrings(d, map[string]*string{"username": &c.Username, "password": &c.Password, "password_policy": &c.PasswordPolicy, "username_template": &c.Template})
+// otherKind is the error for a write that would change the type of database of c.
+func (c *connection) otherKind(before string) error {
+	return engine.Invalidf("the connection %q uses %s: delete it first, or choose another name", c.name, before)
+}
+
+// takeCommon copies the parameters that the server itself uses, whatever the kind is.
+func (c *connection) takeCommon(d engine.Data) (err error) {
+	takeStrings(d, map[string]*string{"password_policy": &c.PasswordPolicy})
 	if d.Has("allowed_roles") {
 		c.AllowedRoles = d.Strings("allowed_roles")
-	}
-	if c.Rotation, err = statements(d, "root_rotation_statements", c.Rotation); err != nil {
-		return nil, err
 	}
 	if d.Has("verify_connection") {
 		c.Verify = d.Bool("verify_connection")
 	}
+	c.Rotation, err = c.statements(d, "root_rotation_statements", c.Rotation)
+	return err
+}
+
+// take copies the parameters that d has into c, and keeps the others.
+func (c *connection) take(d engine.Data) (warnings []string, err error) {
+	takeStrings(d, map[string]*string{"username": &c.Username, "password": &c.Password, "username_template": &c.Template})
+	if err := c.takeCommon(d); err != nil {
+		return nil, err
+	}
 	switch {
 	case d.String("plugin_version") != "":
-		return nil, engine.Invalidf("plugin_version must be empty: the kinds of databases are part of this server")
+		return nil, engine.Invalidf("plugin_version must be empty, because %s is built in", c.Plugin)
 	case d.String("auth_type") != "" || d.String("service_account_json") != "":
 		return nil, engine.Invalidf("auth_type and service_account_json are not supported: give username and password, or a client certificate")
 	case unquotable(c.Username):

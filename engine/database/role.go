@@ -109,8 +109,12 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if d.Has("db_name") {
 		r.Connection = d.String("db_name")
 	}
+	c, err := loadConnection(ctx, req.Storage, r.Connection)
+	if err != nil {
+		return nil, err
+	}
 	for name, list := range map[string]*[]string{"creation_statements": &r.Creation, "revocation_statements": &r.Revocation, "rollback_statements": &r.Rollback, "renew_statements": &r.Renewal} {
-		if *list, err = statements(d, name, *list); err != nil {
+		if *list, err = c.statements(d, name, *list); err != nil {
 			return nil, err
 		}
 	}
@@ -118,10 +122,6 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 		if d.Has(name) {
 			*seconds = int64(d.Duration(name).Seconds())
 		}
-	}
-	c, err := loadConnection(ctx, req.Storage, r.Connection)
-	if err != nil {
-		return nil, err
 	}
 	var warnings []string
 	usesRules := c != nil && c.params() == redisParams{}
@@ -133,7 +133,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	switch {
 	case r.Connection == "":
 		return nil, engine.Invalidf("database name (db_name) is missing: name a connection")
-	case len(r.Creation) == 0 && !usesRules:
+	case len(r.Creation) == 0 && !usesRules && (c == nil || c.External == nil):
 		return nil, engine.Invalidf("creation_statements are missing: give the statements that create a user, such as CREATE USER '{{name}}' IDENTIFIED BY '{{password}}' for MySQL, or CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' for PostgreSQL")
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:
 		return nil, engine.Invalidf("default_ttl cannot be greater than max_ttl")

@@ -34,6 +34,9 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
 	}
+	if err := b.startPlugin(ctx, c); err != nil {
+		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
+	}
 	if durability.RootRisk != "" {
 		return nil, engine.Invalidf("unable to rotate root credentials: %s", durability.RootRisk)
 	}
@@ -44,7 +47,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 			return err
 		case c.Username == "" || c.Password == "":
 			return engine.Invalidf("unable to rotate root credentials: the connection %q has no username and password of its own", name)
-		case c.URL != "" && !strings.Contains(c.URL, "{{password}}"):
+		case c.URL != "" && !strings.Contains(c.URL, "{{password}}") && (c.External == nil || maskAny(c.URL) != c.URL):
 			return engine.Invalidf("unable to rotate root credentials: connection_url of %q must name {{username}} and {{password}}, not the password itself", name)
 		}
 		if c.Root.Pending == "" {
@@ -152,6 +155,9 @@ func postpone(ctx context.Context, committer engine.Committer, c *connection) er
 // trySetRoot sets the password that c intends, and says whether it is set. Of that it
 // is sure only if a login has shown which of the two works.
 func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
+	if c.External != nil {
+		return b.trySetPluginRoot(ctx, c)
+	}
 	srv, already, err := b.server(ctx, c)
 	if err != nil {
 		return false, false, err

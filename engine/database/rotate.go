@@ -117,7 +117,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 		return err
 	}
 	statements := s.Rotation
-	if len(statements) == 0 {
+	if len(statements) == 0 && c.External == nil {
 		statements = []string{b.kinds[c.Plugin].rotation}
 	}
 	acting, cancel := context.WithTimeout(ctx, operation)
@@ -127,7 +127,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	if connected {
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
 	}
-	if connected && err != nil && !doubtful(err) && s.Doubt > 1 && b.kinds[c.Plugin].works(acting, c, s.Username, s.Pending) {
+	if connected && err != nil && !doubtful(err) && s.Doubt > 1 && b.kindOf(c).works(acting, srv, c, s.Username, s.Pending) {
 		err = nil // an earlier attempt has set it, and the database does not take the same one twice
 	}
 	if err != nil {
@@ -166,7 +166,10 @@ func rotated(name string) engine.Event {
 
 // works reports whether user can log in to the database of c with that password. It is false for a connection
 // without a URL: with Redis, a login does not show that the password is saved.
-func (k kind) works(ctx context.Context, c *connection, user, password string) bool {
+func (k kind) works(ctx context.Context, srv server, c *connection, user, password string) bool {
+	if p, ok := srv.(*pluginServer); ok {
+		return p.accepts(ctx, user, password)
+	}
 	if !strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}") {
 		return false
 	}

@@ -32,7 +32,8 @@ func texts(list []string) []string {
 
 // statements is a parameter of statements: a list, or a text that is one statement or
 // several, a list in JSON, or either of these in base64. had, if it is not given.
-func statements(d engine.Data, name string, had []string) ([]string, error) {
+// A plugin gets a text as it is, because its own syntax may be JSON. c may be nil.
+func (c *connection) statements(d engine.Data, name string, had []string) ([]string, error) {
 	if !d.Has(name) {
 		return had, nil
 	}
@@ -41,6 +42,8 @@ func statements(d engine.Data, name string, had []string) ([]string, error) {
 	raw := d.Raw(name)
 	switch {
 	case json.Unmarshal(raw, &list) == nil:
+	case c != nil && c.External != nil && json.Unmarshal(raw, &text) == nil:
+		list = []string{text}
 	case json.Unmarshal(raw, &text) == nil:
 		if b, err := base64.StdEncoding.DecodeString(text); err == nil {
 			text = string(b)

@@ -227,7 +227,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 	if s.Username == c.Username {
 		return engine.Invalidf("%q is the connection's own user: rotate-root/%s changes its password", s.Username, c.name)
 	}
-	if s.Rotation, err = statements(d, "rotation_statements", s.Rotation); err != nil {
+	if s.Rotation, err = c.statements(d, "rotation_statements", s.Rotation); err != nil {
 		return err
 	}
 	return s.keep(ctx, req)

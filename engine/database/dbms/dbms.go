@@ -29,6 +29,13 @@ type Settings struct {
 	MaxLifetime time.Duration
 	Redis       Redis
 	MySQL       MySQL
+	Plugin      Plugin
+}
+
+// Plugin holds the settings that only a plugin has.
+type Plugin struct {
+	Name, Version string
+	Config        Secret // JSON, without URL, Username and Password
 }
 
 // MySQL holds the settings that only MySQL and MariaDB have. Settings.Key holds their client certificate too.

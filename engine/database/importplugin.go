@@ -1,0 +1,48 @@
+package database
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+)
+
+// importPluginConnection stores a connection whose plugin is not built in, and reports whether it was stored. It does not start the plugin.
+// r has the parameters that the server uses, and details those of the plugin.
+func (i importing) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
+	at, plugin := "config/"+name, r.Text("plugin_name")
+	body, unknown := r.Fill(commonFields())
+	if len(unknown) > 0 {
+		into.Alert(at, takeover.UnknownParameters(unknown))
+		return false, nil
+	}
+	c, config := &connection{name: name, AllowedRoles: []string{}}, map[string]any{}
+	d, _, err := engine.Decode(commonFields(), body, nil, nil)
+	if err == nil {
+		err = c.takePlugin(ctx, i.plugins, d)
+	}
+	if engine.KindOf(err) == engine.Invalid && err != nil {
+		into.Lost(at, fmt.Sprintf("not imported: %v. To import it with its roles, register %s here before the import", err, describePlugin(plugin, r.Text("plugin_version"))))
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	var given map[string]any
+	if len(details) > 0 && json.Unmarshal(details, &given) != nil {
+		return false, takeover.Malformed("the stored connection %s", name)
+	}
+	maps.Copy(config, given)
+	c.setPluginConfig(config)
+	return true, into.Do(ctx, func(_ context.Context, req *engine.Request) error { return c.save(req.Storage) })
+}
+
+func describePlugin(name, version string) string {
+	if version == "" {
+		return fmt.Sprintf("the database plugin %q", name)
+	}
+	return fmt.Sprintf("version %s of the database plugin %q", version, name)
+}

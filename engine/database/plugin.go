@@ -1,0 +1,132 @@
+package database
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"regexp"
+	"sync/atomic"
+
+	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+)
+
+// networkError matches an error in which a plugin reports that it has lost contact with its database.
+// The protocol has only a message, and no code that tells this from a refusal.
+var networkError = regexp.MustCompile(`(?i)time[d ]*out|deadline|cancel|\bEOF\b|connection|broken pipe|network|socket|unavailable|\b5\d\d\b`)
+
+// pluginServer is an instance of a plugin, initialized with the settings of one connection. It implements server.
+type pluginServer struct {
+	plugins  engine.DatabasePlugins
+	settings dbms.Settings
+	instance engine.PluginInstance
+	returned atomic.Pointer[structpb.Struct] // the configuration that Initialize returned
+}
+
+// pluginKind is the kind of all connections that use a plugin.
+func pluginKind(plugins engine.DatabasePlugins) kind {
+	return kind{open: func(s dbms.Settings) (server, error) {
+		if plugins == nil {
+			return nil, fmt.Errorf("the plugin %q cannot run, because this server runs no plugins: set plugin_directory", s.Plugin.Name)
+		}
+		return openPlugin(plugins, s, false), nil
+	}}
+}
+
+// openPlugin does no I/O: the plugin is initialized before the first call. With verify, it also logs in to the database then.
+func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *pluginServer {
+	p := &pluginServer{plugins: plugins, settings: s}
+	p.instance = plugins.Open(s.Plugin.Name, s.Plugin.Version, func(ctx context.Context, conn engine.PluginConn) error {
+		config, err := structpb.NewStruct(pluginConfigOf(s))
+		if err != nil {
+			return errors.New("its configuration cannot be encoded") // err may quote a value
+		}
+		var out pluginwire.DatabaseConfig
+		if err := conn.Call(ctx, pluginwire.DatabaseInitialize, &pluginwire.DatabaseConfig{Config: config, Verify: verify}, &out); err != nil {
+			if e, ok := errors.AsType[*engine.PluginError](err); ok { // the host may log it
+				return &engine.PluginError{Text: redact(e.Text, s), NotSent: e.NotSent, Responded: e.Responded}
+			}
+			return err
+		}
+		p.returned.Store(out.Config)
+		return nil
+	}, pluginwire.DatabaseClose)
+	return p
+}
+
+// call calls the plugin, and returns its error as a *dbms.Failure without the connection's secrets or password.
+func (p *pluginServer) call(ctx context.Context, method string, in, out any, password dbms.Secret) error {
+	err := p.instance.Call(ctx, method, in, out)
+	if err == nil {
+		return nil
+	}
+	f := &dbms.Failure{Text: redact(err.Error(), p.settings, string(password)), Doubt: true}
+	if e, ok := errors.AsType[*engine.PluginError](err); ok {
+		setup, _ := errors.AsType[*engine.PluginError](e.Err)
+		f.NotStarted = e.NotSent
+		f.Doubt = !e.NotSent && (!e.Responded || networkError.MatchString(e.Text))
+		f.Login = e.NotSent && setup != nil && setup.Responded
+	}
+	return f
+}
+
+// start starts and initializes the plugin, unless it is running.
+func (p *pluginServer) start(ctx context.Context) error {
+	return p.call(ctx, pluginwire.DatabaseType, &pluginwire.Empty{}, &pluginwire.Text{}, "")
+}
+
+// login has a new instance log in as user. Any error that the plugin returns counts as a refusal.
+func (p *pluginServer) login(ctx context.Context, user, password string) error {
+	s := p.settings
+	s.Username, s.Password = user, dbms.Secret(password)
+	probe := openPlugin(p.plugins, s, true)
+	defer probe.Close()
+	return probe.start(ctx)
+}
+
+// accepts reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
+func (p *pluginServer) accepts(ctx context.Context, user, password string) bool {
+	return p.login(ctx, user, password) == nil && refused(p.login(ctx, user, rand.Text()))
+}
+
+// Run sets the password or the expiration that v has. Without a user, it logs in.
+func (p *pluginServer) Run(ctx context.Context, statements []string, v dbms.Values) error {
+	in, commands := &pluginwire.UpdateUser{Username: v.Name}, &pluginwire.Statements{Commands: statements}
+	switch {
+	case v.Name == "":
+		return p.login(ctx, p.settings.Username, string(p.settings.Password))
+	case v.Password != "":
+		in.Password = &pluginwire.ChangePassword{Password: string(v.Password), Statements: commands}
+	default:
+		in.Expiration = &pluginwire.ChangeExpiration{Expiration: timestamppb.New(v.Expiration), Statements: commands}
+	}
+	return p.call(ctx, pluginwire.DatabaseUpdateUser, in, &pluginwire.Empty{}, v.Password)
+}
+
+// newUser creates a user for the role r, and returns the name that the plugin has chosen.
+func (p *pluginServer) newUser(ctx context.Context, r *role, displayName string, v dbms.Values) (string, error) {
+	var name pluginwire.Text
+	err := p.call(ctx, pluginwire.DatabaseNewUser, &pluginwire.NewUser{
+		Names:    &pluginwire.UsernameConfig{DisplayName: plain(displayName), RoleName: plain(r.name)},
+		Password: string(v.Password), Expiration: timestamppb.New(v.Expiration),
+		Creation: &pluginwire.Statements{Commands: r.Creation}, Rollback: &pluginwire.Statements{Commands: r.Rollback},
+	}, &name, v.Password)
+	if err == nil && name.Value == "" {
+		err = &dbms.Failure{Text: "the plugin returned no username", Doubt: true}
+	}
+	return name.Value, err
+}
+
+// Drop deletes a user. The plugin does not say whether it existed.
+func (p *pluginServer) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
+	in := &pluginwire.DeleteUser{Username: name, Statements: &pluginwire.Statements{Commands: statements}}
+	return true, p.call(ctx, pluginwire.DatabaseDeleteUser, in, &pluginwire.Empty{}, "")
+}
+
+// Close drops the instance once its calls have returned.
+func (p *pluginServer) Close() { p.instance.Close() }

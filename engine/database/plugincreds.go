@@ -1,0 +1,82 @@
+package database
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// newUserTimeout is longer than operation, because the name of the user is lost if the server stops waiting.
+const newUserTimeout = 55 * time.Second
+
+// pluginUser is a user that a plugin creates. The plugin chooses the name, so the lease is stored without one first.
+type pluginUser struct {
+	backend    *backend
+	connection *connection
+	role       *role
+	record     lent
+}
+
+// pluginCreds issues a user of a connection that uses a plugin. It calls nothing: a handler may run again, Act does not.
+func (b *backend) pluginCreds(ctx context.Context, req *engine.Request, c *connection, r *role) (*engine.Response, error) {
+	if types, ok := c.External.Config["supported_credential_types"].([]any); ok && !slices.Contains(types, any("password")) {
+		return nil, engine.Invalidf("the plugin %q does not support passwords, and this server supports no other credential_type", c.Plugin)
+	}
+	secret, err := c.password(ctx, req, r.PasswordPolicy)
+	if err != nil {
+		return nil, err
+	}
+	u := &pluginUser{b, c, r, lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}}
+	creds, displayName := &Credentials{Password: secret}, req.Caller.DisplayName
+	lease := &engine.Lease{Renewable: true, Completes: true, Undo: u.undo}
+	lease.TTL, lease.MaxTTL = r.lives(req.Mount)
+	lease.Act = func(ctx context.Context) (err error) {
+		if err := u.create(ctx, displayName, dbms.Values{Password: dbms.Secret(secret), Expiration: time.Now().Add(lease.TTL + grace)}); err != nil {
+			return engine.NothingDone{Err: err} // without a name, there is nothing that a revocation could delete
+		}
+		creds.Username = u.record.Name
+		lease.Revoke, err = json.Marshal(u.record)
+		return err
+	}
+	lease.Revoke, err = json.Marshal(u.record)
+	return &engine.Response{Data: creds, Lease: lease}, err
+}
+
+// create calls NewUser once, and waits for the name even if the client has gone.
+func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Values) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), newUserTimeout)
+	defer cancel()
+	srv, _, err := u.backend.server(ctx, u.connection)
+	if err == nil {
+		u.record.Name, err = srv.(*pluginServer).newUser(ctx, u.role, displayName, v)
+		if err != nil && doubtful(err) {
+			u.record.logUnknown(u.backend, "display_name", displayName, "error", err)
+			return upstream(fmt.Sprintf("creating a user for the role %q failed, and the database may have one without a lease", u.role.name), err)
+		}
+	}
+	return upstream(fmt.Sprintf("no user was created for the role %q", u.role.name), err)
+}
+
+// undo deletes the user, whose name could not be stored in its lease.
+func (u *pluginUser) undo(ctx context.Context) {
+	srv, _, err := u.backend.server(ctx, u.connection)
+	if err == nil {
+		_, err = srv.Drop(ctx, u.role.Revocation, u.record.Name)
+	}
+	if err != nil {
+		u.backend.logger.Error("a database user has no lease and could not be deleted: delete it in the database",
+			"connection", u.record.Connection, "role", u.record.Role, "username", u.record.Name, "error", err)
+	}
+}
+
+// logUnknown reports that a plugin may have created the user of l, whose name the server never stored.
+func (l lent) logUnknown(b *backend, details ...any) {
+	requested := time.Unix(l.Until, 0).Add(-newUserTimeout).UTC().Format(time.RFC3339)
+	b.logger.Error("a plugin may have created a database user that has no lease: look for a user of this role and time, and delete it",
+		append([]any{"connection", l.Connection, "role", l.Role, "requested", requested}, details...)...)
+}

@@ -1,0 +1,234 @@
+package database
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// secretName matches the names of a plugin's parameters whose values are removed from its errors.
+var secretName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|pem|json`)
+
+// externalConfig is the stored form of what only a connection with a plugin has.
+type externalConfig struct {
+	Version string `json:"version,omitempty"`
+	// Config is what the plugin returned, without the parameters that are stored as the connection's URL, Username and Password.
+	Config map[string]any `json:"config"`
+}
+
+// PluginConnection is what a read of config/<name> returns for a connection that uses a plugin.
+type PluginConnection struct {
+	Connection
+	Details map[string]any `json:"connection_details" help:"The plugin's parameters, without password, private_key and service_account_json."`
+}
+
+// serverParameters are the parameters of config/<name> that a plugin does not get.
+func serverParameters() []string {
+	return []string{"name", "plugin_name", "plugin_version", "allowed_roles", "verify_connection", "root_rotation_statements", "password_policy",
+		"skip_static_role_import_rotation", "rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation"}
+}
+
+// setPluginConfig stores the whole configuration of the plugin of c, and takes ownership of the map.
+func (c *connection) setPluginConfig(config map[string]any) {
+	for name, field := range map[string]*string{"connection_url": &c.URL, "username": &c.Username, "password": &c.Password} {
+		if *field, _ = config[name].(string); *field != "" {
+			delete(config, name)
+		}
+	}
+	c.External.Config = config
+}
+
+// pluginSettings returns the settings of c, which uses a plugin, with that password.
+func (c *connection) pluginSettings(password string) dbms.Settings {
+	config, _ := json.Marshal(c.External.Config) // it was decoded from JSON
+	return dbms.Settings{URL: c.URL, Username: c.Username, Password: dbms.Secret(password),
+		Plugin: dbms.Plugin{Name: c.Plugin, Version: c.External.Version, Config: dbms.Secret(config)}}
+}
+
+// pluginConfigOf returns the whole configuration that a plugin gets.
+func pluginConfigOf(s dbms.Settings) map[string]any {
+	var config map[string]any
+	if json.Unmarshal([]byte(s.Plugin.Config), &config) != nil || config == nil {
+		config = map[string]any{}
+	}
+	for name, value := range map[string]string{"connection_url": s.URL, "username": s.Username, "password": string(s.Password)} {
+		if value != "" {
+			config[name] = value
+		}
+	}
+	return config
+}
+
+// pluginDetails returns the configuration as a read shows it.
+func (c *connection) pluginDetails() map[string]any {
+	details := pluginConfigOf(c.pluginSettings(""))
+	for name, value := range details {
+		switch text, isString := value.(string); strings.ToLower(name) { // plugins ignore case
+		case "password", "private_key", "service_account_json":
+			delete(details, name)
+		case "connection_url":
+			if isString {
+				details[name] = maskAny(text)
+			}
+		}
+	}
+	return details
+}
+
+// maskAny hides the password in a connection_url of unknown syntax: a URL, key=value pairs, or user:password@host.
+func maskAny(url string) string {
+	masked := mask(url)
+	if m := inlinePassword.FindStringSubmatchIndex(masked); m != nil && !strings.Contains(masked, "://") && masked[m[2]:m[3]] != "{{password}}" {
+		return masked[:m[2]] + "*****" + masked[m[3]:]
+	}
+	return masked
+}
+
+// inlinePassword finds the password in user:password@host, and in Oracle's user/password@host.
+var inlinePassword = regexp.MustCompile(`^[^:/@=\s]+[:/](.+)@`)
+
+// redact removes the secrets of s, and the others, from a plugin's message.
+func redact(text string, s dbms.Settings, others ...string) string {
+	secrets := slices.Concat(others, secretsIn(pluginConfigOf(s), false))
+	if masked := maskAny(s.URL); masked != s.URL {
+		before, after := masked[:strings.Index(masked, "*****")], masked[strings.LastIndex(masked, "*****")+len("*****"):]
+		inline := strings.TrimSuffix(strings.TrimPrefix(s.URL, before), after)
+		decoded, _ := url.PathUnescape(inline)
+		secrets = append(secrets, inline, decoded)
+	}
+	var forms []string
+	for _, secret := range secrets {
+		if quoted, _ := json.Marshal(secret); secret != "" {
+			forms = append(forms, secret, url.QueryEscape(secret), url.PathEscape(secret), string(quoted[1:len(quoted)-1]))
+		}
+	}
+	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) }) // one secret may start with another
+	var pairs []string
+	for _, form := range forms {
+		pairs = append(pairs, form, "[redacted]")
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// secretsIn returns the strings in a JSON value that are below a secretName.
+func secretsIn(value any, secret bool) (found []string) {
+	switch value := value.(type) {
+	case string:
+		if secret {
+			return []string{value}
+		}
+	case []any:
+		for _, item := range value {
+			found = append(found, secretsIn(item, secret)...)
+		}
+	case map[string]any:
+		for name, member := range value {
+			found = append(found, secretsIn(member, secret || secretName.MatchString(name))...)
+		}
+	}
+	return found
+}
+
+// usesPlugin reports whether c needs a plugin after a write of d.
+func (b *backend) usesPlugin(c *connection, d engine.Data) bool {
+	name := c.Plugin
+	if d.Has("plugin_name") {
+		name = d.String("plugin_name")
+	}
+	_, builtin := b.kinds[name]
+	return b.plugins != nil && name != "" && (!builtin || c.External != nil && name == c.Plugin)
+}
+
+// writePluginConnection has the plugin check the parameters, and stores the configuration that it returns.
+func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request, c *connection) (*engine.Response, error) {
+	req.Data.FreeForm = true
+	if err := c.takePlugin(ctx, b.plugins, req.Data); err != nil {
+		return nil, err
+	}
+	if err := c.takePluginConfig(req); err != nil {
+		return nil, err
+	}
+	c.cancelRotation(req)
+	ctx, cancel := context.WithTimeout(ctx, operation)
+	defer cancel()
+	config, err := initialize(ctx, b.plugins, c, c.Password)
+	if refused(err) && c.Root.Pending != "" {
+		if _, perr := initialize(ctx, b.plugins, c, c.Root.Pending); perr == nil {
+			err = nil // the returned configuration is not stored: it has the pending password
+		}
+	}
+	if refused(err) {
+		return nil, engine.Invalidf("error creating database object: %v", err)
+	}
+	if err != nil {
+		return nil, upstream("error creating database object", err)
+	}
+	if len(config) > 0 {
+		c.setPluginConfig(config)
+	}
+	b.servers.close(c.name)
+	return nil, c.save(req.Storage)
+}
+
+// initialize returns the configuration that a new instance of the plugin of c wants stored.
+func initialize(ctx context.Context, plugins engine.DatabasePlugins, c *connection, password string) (map[string]any, error) {
+	p := openPlugin(plugins, c.settings(password), c.Verify) // apart from the pool, which others may use meanwhile
+	defer p.Close()
+	if err := p.start(ctx); err != nil {
+		return nil, err
+	}
+	return p.returned.Load().AsMap(), nil
+}
+
+// takePlugin stores the parameters that the server itself uses, and looks the plugin up in the catalog.
+func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlugins, d engine.Data) (err error) {
+	before := c.Plugin
+	if before != "" && c.External == nil {
+		return c.otherKind(before)
+	}
+	c.External = cmp.Or(c.External, &externalConfig{})
+	if takeStrings(d, map[string]*string{"plugin_name": &c.Plugin}); c.Plugin != before {
+		c.External.Version = ""
+	}
+	takeStrings(d, map[string]*string{"plugin_version": &c.External.Version})
+	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
+		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid {
+			return engine.Invalidf("plugin_name %q is not built in (%s are): %v", c.Plugin, pluginNames(kinds()), err)
+		}
+		return err
+	}
+	return c.takeCommon(d)
+}
+
+// takePluginConfig adds the request's other parameters to the plugin's configuration.
+func (c *connection) takePluginConfig(req *engine.Request) error {
+	var given map[string]any
+	if len(bytes.TrimSpace(req.Body)) > 0 && json.Unmarshal(req.Body, &given) != nil {
+		return engine.Invalidf("a parameter is a number that is too large: send it as a string")
+	}
+	for _, name := range serverParameters() {
+		delete(given, name)
+	}
+	config := pluginConfigOf(c.settings(c.Password))
+	maps.Copy(config, given)
+	if err := c.takeURL(req.Data, maskAny); err != nil {
+		return err
+	}
+	for name, value := range map[string]string{"connection_url": c.URL, "username": req.Data.String("username"), "password": req.Data.String("password")} {
+		if req.Data.Has(name) { // as strings, also if the client sent a number
+			config[name] = value
+		}
+	}
+	c.setPluginConfig(config)
+	return nil
+}
