@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -29,6 +30,9 @@ var streams = []string{"follow/*", "subscribe/kv*", "subscribe/" + onlyKV2}
 
 // ErrNone says that the login may not subscribe to events, or that the server has none.
 var ErrNone = errors.New("the login may not subscribe to the server's events, or there are none")
+
+// ErrInvalidToken comes with ErrNone if the server does not know the token, for example after a restore. A new login may subscribe.
+var ErrInvalidToken = errors.New("the server does not know the token: log in again")
 
 // Away is the error of a server that cannot be reached, or answers that it is not ready.
 type Away struct {
@@ -77,6 +81,8 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 			return nil, &Away{Status: response.StatusCode}
 		case response.StatusCode == http.StatusTooManyRequests:
 			return nil, fmt.Errorf("the server has no event stream to spare (HTTP %d)", response.StatusCode)
+		case i == 0 && invalidToken(response): // later, the first attempt may have spent the token's last use
+			return nil, fmt.Errorf("%w: %w", ErrNone, ErrInvalidToken)
 		case response.StatusCode == http.StatusForbidden:
 			denied = true
 			continue
@@ -89,6 +95,15 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 		return nil, fmt.Errorf("%w: its policies lack read on sys/events/subscribe/%s", ErrNone, onlyKV2)
 	}
 	return nil, ErrNone
+}
+
+// invalidToken reports whether a handshake was refused because of the token itself, not its policies.
+func invalidToken(response *http.Response) bool {
+	if response.StatusCode != http.StatusForbidden || response.Body == nil {
+		return false
+	}
+	body, _ := io.ReadAll(response.Body) // websocket.Dial has buffered its first kilobyte
+	return strings.Contains(string(body), "invalid token")
 }
 
 // HTTP1 is a transport like t for WebSockets, which HTTP/2 cannot carry. It reuses no connection, so the attempt

@@ -223,6 +223,7 @@ func TestEvents(t *testing.T) {
 		{"an answer about rights that is lost", testLostAnswer},
 		{"a change between reading and following", testBetween},
 		{"a server that goes and comes back", testOutage},
+		{"a server that is restored from a snapshot", testRestore},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, w) })
 	}

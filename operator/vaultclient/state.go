@@ -18,18 +18,30 @@ const (
 	// after 0.2, 0.4, … seconds, 4.2 in all.
 	behindRepeats = 6
 	behindPause   = 200 * time.Millisecond
+
+	// stateGrace is how long requests still name a state after its stream has ended. It covers the repeats of one request.
+	stateGrace = 5 * time.Second
 )
 
 // seenState is the latest state of a server that an event told of. Requests name it, so that no standby answers from
 // before the event. Safe for concurrent use.
 type seenState struct{ index atomic.Pointer[string] }
 
-// saw notes the state of an event; what cannot be a header's value is passed over.
-func (s *seenState) saw(index string) {
+// saw notes the state of an event, and returns it for expire. It returns nil if index cannot be a header's value.
+func (s *seenState) saw(index string) *string {
 	if index == "" || len(index) > maxIndex || strings.ContainsFunc(index, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return
+		return nil
 	}
 	s.index.Store(&index)
+	return &index
+}
+
+// expire drops the last state of a stream that has ended, unless a later event replaces it. The next server may have been
+// restored from a snapshot: its index starts again, and it would refuse every request that names the old one.
+func (s *seenState) expire(last *string) {
+	if last != nil {
+		time.AfterFunc(stateGrace, func() { s.index.CompareAndSwap(last, nil) })
+	}
 }
 
 func (s *seenState) ask(request *vault.Request) {

@@ -1,6 +1,7 @@
 package vaultclient
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -39,15 +40,21 @@ func (p *Pool) Subscribe(ctx context.Context, login Login, namespace string, con
 		header.Set("X-Vault-Namespace", namespace)
 	}
 	stream, err := p.connections.openEvents(ctx, login.Server, header)
+	if errors.Is(err, eventstream.ErrInvalidToken) {
+		dead = true
+		return eventstream.ErrInvalidToken // not ErrNoEvents: the next try has a new login
+	}
 	if err != nil {
 		return p.breakers.suspect(ctx, login.Server, err)
 	}
 	defer stream.Close()
 	connected(stream.Follows)
+	var last *string
 	dead, err = stream.Run(ctx, func(event Event) {
-		s.state.saw(event.Index)
+		last = cmp.Or(s.state.saw(event.Index), last)
 		told(event)
 	})
+	s.state.expire(last)
 	return err
 }
 
