@@ -81,6 +81,13 @@ func TestGitOps(t *testing.T) {
 // testSelfRestore deletes the servers with their volumes. The same values must then restore them without anybody's help,
 // although they also have initialize blocks.
 func testSelfRestore(t *testing.T, p *pods, token string) {
+	defer func() {
+		if t.Failed() { // the operator does not log an unreachable server for each resource
+			status, _ := p.command(t.Context(), "get", "vault", "-A", "-o",
+				"custom-columns=KIND:.kind,NAME:.metadata.name,STATUS:.status.status,MESSAGE:.status.conditions[*].message").CombinedOutput()
+			t.Logf("the operator's resources:\n%s", status)
+		}
+	}()
 	s3 := s3test.SeaweedFS(t)
 	p.connectBucket(t, s3)
 	p.awaitBucket(t)
