@@ -69,8 +69,9 @@ path "M/config" {
 
 func TestRequestsAreAudited(t *testing.T) {
 	t.Parallel()
-	s := newServer(t, serverOptions{})
-	file := filepath.Join(t.TempDir(), "audit.log")
+	dir := t.TempDir()
+	s := newServer(t, serverOptions{config: fmt.Sprintf("audit_directories = [%q]", dir)})
+	file := filepath.Join(dir, "audit.log")
 	s.root.write(t, "sys/audit/file", object{"type": "file", "options": object{"file_path": file}})
 	p, m := mountSample(t, s, "secret")
 	const value = "a-value-that-must-be-hashed"

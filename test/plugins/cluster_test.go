@@ -33,7 +33,7 @@ func TestStandbyForwardsAndTakesOver(t *testing.T) {
 	standby.write(t, "sys/leases/renew", object{"lease_id": secret.LeaseID})
 	standby.withToken("").read(t, m+"/public")
 	runsOn(t, standby, m, leader)
-	equal(t, "processes", p.count(t, "start"), 1)
+	equal(t, "initialized instances", p.count(t, "initialize"), 1)
 	pid := pidOf(t, standby, m)
 
 	// The leader dies in a GET that has created a user. The standby must not repeat it, as it does other reads.
@@ -50,7 +50,7 @@ func TestStandbyForwardsAndTakesOver(t *testing.T) {
 	runsOn(t, standby, m, leader)
 	equal(t, "config after the failover", standby.read(t, m+"/config").Data["value"], "one")
 	standby.withToken(token).write(t, "auth/token/renew-self", nil)
-	must(t, standby.Sys().Revoke(secret.LeaseID))
+	must(t, standby.tryRevoke(secret.LeaseID))
 	equal(t, "users", p.users(t), "[]")
 }
 
@@ -73,7 +73,7 @@ func TestNodeWithoutBinaryServesEverythingElse(t *testing.T) {
 		return err == nil && leader != first
 	})
 	refused(t, c.tryRead(m+"/info"), 0, p.command)
-	refused(t, c.Sys().Revoke(secret.LeaseID), 0, p.command)
+	refused(t, c.tryRevoke(secret.LeaseID), 0, p.command)
 	c.write(t, "sys/mounts/kv", object{"type": "kv"})
 	c.write(t, "kv/a", object{"a": "b"})
 	equal(t, "type in the mount table", c.read(t, sysPath(m)).Data["type"], p.name)
@@ -81,7 +81,7 @@ func TestNodeWithoutBinaryServesEverythingElse(t *testing.T) {
 	s.install(t, p.binary)
 	awaitMount(t, c, m)
 	runsOn(t, c, m, s.Nodes[second])
-	must(t, c.Sys().Revoke(secret.LeaseID))
+	must(t, c.tryRevoke(secret.LeaseID))
 	equal(t, "users", p.users(t), "[]")
 }
 

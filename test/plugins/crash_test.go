@@ -93,11 +93,11 @@ func TestCrashWhileRenewing(t *testing.T) {
 func TestCrashWhileRevoking(t *testing.T) {
 	atEveryStorageCall(t, "secret", "revoke", 2, func(t *testing.T, c crash) {
 		id := c.root.read(t, c.path+"/creds").LeaseID
-		c.during(t, func() error { return c.root.Sys().Revoke(id) })
+		c.during(t, func() error { return c.root.tryRevoke(id) })
 		if leases(t, c.root, c.path) == "[]" && len(c.users(t)) > 0 {
 			t.Error("the user has lost its lease")
 		}
-		must(t, c.root.Sys().Revoke(id))
+		must(t, c.root.tryRevoke(id))
 		equal(t, "users", c.users(t), "[]")
 		equal(t, "stored users", c.root.list(t, c.path+"/data/users"), "[]")
 		equal(t, "leases", leases(t, c.root, c.path), "[]")

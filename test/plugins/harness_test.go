@@ -290,6 +290,10 @@ func (c client) tryRead(path string) error {
 	return err
 }
 
+func (c client) tryRevoke(leaseID string) error {
+	return c.tryWrite("sys/leases/revoke", object{"lease_id": leaseID, "sync": true})
+}
+
 func (c client) tryWrite(path string, data object) error {
 	_, err := c.Logical().Write(path, data)
 	return err

@@ -145,10 +145,12 @@ func (p *sample) count(t *testing.T, kind string) int {
 	return len(p.events(t, kind))
 }
 
-// requests returns the requests for one path of the mount, without existence checks and alias lookaheads.
+// requests returns the requests for one path of the mount, without those that the server sends by itself.
 func (p *sample) requests(t *testing.T, path string) []event {
 	t.Helper()
-	return slices.DeleteFunc(p.events(t, "request"), func(e event) bool { return e.Path != path || e.Operation == "alias-lookahead" })
+	return slices.DeleteFunc(p.events(t, "request"), func(e event) bool {
+		return e.Path != path || slices.Contains([]string{"alias-lookahead", "resolve-role", "revoke"}, e.Operation)
+	})
 }
 
 // users returns the credentials that exist in the outside world, sorted.

@@ -103,13 +103,14 @@ func (r pluginRoutes) describeAll(ctx context.Context, c *call.Call) (all []plug
 	return all, err
 }
 
+// eachEntry reads outside the transaction, so that a reload does not conflict with the registration of another plugin.
 func (r pluginRoutes) eachEntry(ctx context.Context, c *call.Call, visit func(catalog.ID, catalog.Entry)) error {
 	ids, err := r.host.Catalog.List(ctx, c.Tx.Store())
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		e, err := r.host.Catalog.Get(ctx, c.Tx, id)
+		e, err := r.host.Catalog.Get(ctx, c.Tx.Store(), id)
 		if err != nil {
 			return err
 		}
