@@ -481,6 +481,18 @@ export interface components {
             username?: string;
             username_template?: string;
         };
+        DatabasePluginConnection: {
+            allowed_roles: string[];
+            /** @description The plugin's parameters, without password, private_key and service_account_json. */
+            connection_details: {
+                [key: string]: unknown;
+            };
+            password_policy: string;
+            plugin_name: string;
+            plugin_version: string;
+            root_credentials_rotate_statements: string[];
+            verify_connection: boolean;
+        };
         DatabaseReloaded: {
             connections: string[];
             count: number;
@@ -1484,7 +1496,7 @@ export interface components {
                 data: components["schemas"]["Keys"];
             };
             "database/config/{name}": components["schemas"]["Envelope"] & {
-                data: components["schemas"]["DatabaseConnection"];
+                data: components["schemas"]["DatabaseConnection"] | components["schemas"]["DatabasePluginConnection"];
             };
             "database/creds/{name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["DatabaseCredentials"];
@@ -2050,6 +2062,9 @@ export interface components {
             } & components["schemas"]["SysPlugin"];
             "sys/plugins/pins": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysPluginPins"];
+            };
+            "sys/plugins/pins/{type}/{name}": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["SysPluginPin"];
             };
             "sys/policies/acl": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysPolicyNames"];
@@ -2722,6 +2737,7 @@ export interface components {
                 [key: string]: string;
             };
             passthrough_request_headers?: string[];
+            plugin_version?: string;
             token_type?: string;
             trim_request_trailing_slashes?: boolean;
             /** @description Seconds. */
@@ -2788,24 +2804,34 @@ export interface components {
             token: string;
         };
         SysPlugin: {
-            args: string[];
+            args: string[] | null;
             builtin: boolean;
             command: string;
-            deprecation_status: string;
+            /** @description A plugin block of the server's configuration registers it. */
+            declarative?: boolean;
+            deprecation_status?: string;
             name: string;
             sha256: string;
-            type: string;
+            type?: string;
             version: string;
         };
         SysPluginInfo: {
             builtin: boolean;
-            deprecation_status: string;
+            /** @description A plugin block of the server's configuration registers it. */
+            declarative?: boolean;
+            deprecation_status?: string;
+            name: string;
+            sha256?: string;
+            type: string;
+            version: string;
+        };
+        SysPluginPin: {
             name: string;
             type: string;
             version: string;
         };
         SysPluginPins: {
-            pinned_versions: string[];
+            pinned_versions: components["schemas"]["SysPluginPin"][];
         };
         SysPlugins: {
             auth: string[];
@@ -6644,6 +6670,43 @@ export interface components {
                     };
                 };
             };
+            "sys/plugins/catalog/{type}": {
+                answers: null;
+                takes: {
+                    args?: unknown;
+                    command?: string;
+                    download?: boolean;
+                    env?: unknown;
+                    name?: string;
+                    oci_image?: string;
+                    runtime?: string;
+                    sha256?: string;
+                    sha_256?: string;
+                    version?: string;
+                };
+            };
+            "sys/plugins/catalog/{type}/{name}": {
+                answers: null;
+                takes: {
+                    args?: unknown;
+                    command?: string;
+                    download?: boolean;
+                    env?: unknown;
+                    oci_image?: string;
+                    runtime?: string;
+                    sha256?: string;
+                    sha_256?: string;
+                    version?: string;
+                };
+            };
+            "sys/plugins/pins/{type}/{name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: Record<string, never> | null;
+                };
+                takes: {
+                    version?: string;
+                };
+            };
             "sys/plugins/reload/backend": {
                 answers: components["schemas"]["Envelope"] & {
                     data: components["schemas"]["SysReloaded"];
@@ -6651,6 +6714,14 @@ export interface components {
                 takes: {
                     mounts?: string[];
                     plugin?: string;
+                    scope?: string;
+                };
+            };
+            "sys/plugins/reload/{type}/{name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["SysReloaded"];
+                } & components["schemas"]["SysReloaded"];
+                takes: {
                     scope?: string;
                 };
             };
@@ -7508,6 +7579,7 @@ export type DatabaseConnection = components['schemas']['DatabaseConnection'];
 export type DatabaseCredentialConfig = components['schemas']['DatabaseCredentialConfig'];
 export type DatabaseCredentials = components['schemas']['DatabaseCredentials'];
 export type DatabaseDetails = components['schemas']['DatabaseDetails'];
+export type DatabasePluginConnection = components['schemas']['DatabasePluginConnection'];
 export type DatabaseReloaded = components['schemas']['DatabaseReloaded'];
 export type DatabaseRole = components['schemas']['DatabaseRole'];
 export type DatabaseStaticCredentials = components['schemas']['DatabaseStaticCredentials'];
@@ -7678,6 +7750,7 @@ export type SysPasswordPolicyText = components['schemas']['SysPasswordPolicyText
 export type SysPlainToken = components['schemas']['SysPlainToken'];
 export type SysPlugin = components['schemas']['SysPlugin'];
 export type SysPluginInfo = components['schemas']['SysPluginInfo'];
+export type SysPluginPin = components['schemas']['SysPluginPin'];
 export type SysPluginPins = components['schemas']['SysPluginPins'];
 export type SysPlugins = components['schemas']['SysPlugins'];
 export type SysPolicyNames = components['schemas']['SysPolicyNames'];

@@ -28,11 +28,11 @@ export async function mountsChanged(client: QueryClient) {
   await Promise.all([['mounts'], ['openapi']].map((queryKey) => client.invalidateQueries({ queryKey })))
 }
 
-/** The types of engines and methods that this server has. */
+/** The types of engines and methods that this server has: built in, or registered as plugins. */
 export const plugins = queryOptions({
   queryKey: ['plugins'],
   retry: false,
-  staleTime: Infinity, // it changes with the program
+  staleTime: 0, // a plugin can be registered at any time
   queryFn: async ({ signal }) => (await read('sys/plugins/catalog', { signal })).data,
 })
 

@@ -3,11 +3,11 @@ import { Link, useParams } from '@tanstack/react-router'
 import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
-import { Badge, capital, Empty, Icon, Loading, PageHead, Problem, SearchField, Table } from '../../kit'
+import { Badge, capital, Empty, Icon, Loading, Note, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
 import { Config } from './Config'
 import { LoginTest } from './LoginTest'
-import { type Items, itemNames, useMethod } from './methods'
+import { type Items, itemNames, kinds, useMethod } from './methods'
 
 /** One auth method: its roles, how it is configured, and whether that works. */
 export default function Method() {
@@ -50,15 +50,22 @@ function Shown({ at }: { at: string }) {
             id: 'about',
             label: 'About',
             show: () => (
-              <Card title="About this method">
-                <Facts
-                  of={[
-                    ['Type', mount.type],
-                    ['Accessor', <code>{mount.accessor}</code>],
-                    ['API', <code>/v1/auth/{at}/</code>],
-                  ]}
-                />
-              </Card>
+              <div className="stack">
+                {!kinds[mount.type] && (
+                  <Note>
+                    This method has no forms. Manage it with the CLI. <code>vault path-help auth/{at}</code> lists its paths.
+                  </Note>
+                )}
+                <Card title="About this method">
+                  <Facts
+                    of={[
+                      ['Type', mount.type],
+                      ['Accessor', <code>{mount.accessor}</code>],
+                      ['API', <code>/v1/auth/{at}/</code>],
+                    ]}
+                  />
+                </Card>
+              </div>
             ),
           },
         ]}

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { writeIn } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Button, toast } from '../../kit'
+import { Button, Note, toast } from '../../kit'
 import { RecordPage, RotateButton } from '../engines/RecordPage'
 import { record } from '../engines/records'
 import { connections, isStatements, toFields } from './database'
@@ -29,6 +29,15 @@ export function Connection({ mount, name }: { mount: string; name: string }) {
         begin: chosen.connection,
         fixed: { plugin_name: chosen.plugin, verify_connection: true },
       }}
+      instead={
+        stored &&
+        !type && (
+          <Note>
+            This connection uses the plugin <code className="break">{String(stored.plugin_name)}</code>, whose parameters this page does not know. Use{' '}
+            <code>vault read</code> and <code>vault write</code> on <code className="break">{`${mount}config/${name}`}</code>.
+          </Note>
+        )
+      }
       actions={
         <>
           <Reconnect mount={mount} name={name} />

@@ -17,6 +17,14 @@ test('variants of a plugin have its type', () => {
   expect(plugins.map((p) => typeOf(p)?.plugin)).toEqual(['mysql-database-plugin', 'redis-database-plugin', undefined])
 })
 
+test('a registered plugin has no type, even with a similar name', () => {
+  expect(['postgresql-custom', 'mysql-v2-database-plugin', 'redis-elasticache-database-plugin'].filter(typeOf)).toEqual([])
+})
+
+test('the parameters of a plugin can have any type', () => {
+  expect(toFields({ connection_details: { init_statements: 'a', more_statements: null } })).toEqual({ init_statements: 'a', more_statements: null })
+})
+
 test('the secrets of all types are masked', () => {
   const fields = new Set(databaseTypes.flatMap((t) => [...t.first, ...t.own]))
   expect([...fields].filter((f) => isSecret(f) || isPrivateKey(f)).sort()).toEqual(['password', 'private_key', 'tls_certificate_key'])

@@ -38,6 +38,6 @@ export function toFields(data: Fields): Fields {
   const { connection_details, root_credentials_rotate_statements, ...rest } = data
   const all: Fields = { ...rest, ...(connection_details as Fields | undefined) }
   if (root_credentials_rotate_statements) all.root_rotation_statements = root_credentials_rotate_statements
-  for (const [name, value] of Object.entries(all)) if (isStatements(name)) all[name] = joinStatements(value as string[])
+  for (const [name, value] of Object.entries(all)) if (isStatements(name) && Array.isArray(value)) all[name] = joinStatements(value.map(String))
   return all
 }

@@ -6,7 +6,7 @@ export interface DatabaseType {
   label: string
   /** The plugin_name of a new connection. */
   plugin: string
-  /** Matches every plugin_name of this type. */
+  /** Matches the built-in names of this type, and no name of a registered plugin. */
   names: RegExp
   /** The required fields of a connection. */
   needs: string[]
@@ -40,7 +40,7 @@ const sql = [
 const postgresql: DatabaseType = {
   label: 'PostgreSQL',
   plugin: 'postgresql-database-plugin',
-  names: /^postgresql-/,
+  names: /^postgresql-database-plugin$/,
   needs: ['connection_url'],
   first: ['connection_url', ...account],
   own: [...sql, 'password_authentication', 'tls_certificate', 'private_key'],
@@ -53,7 +53,7 @@ export const databaseTypes: DatabaseType[] = [
   {
     label: 'MySQL or MariaDB',
     plugin: 'mysql-database-plugin',
-    names: /^(mysql|mariadb)-/,
+    names: /^mysql(-aurora|-rds|-legacy)?-database-plugin$/,
     needs: ['connection_url'],
     first: ['connection_url', ...account],
     own: [...sql, 'tls_certificate_key', 'tls_server_name', 'tls_skip_verify'],
@@ -63,7 +63,7 @@ export const databaseTypes: DatabaseType[] = [
   {
     label: 'Redis or Valkey',
     plugin: 'redis-database-plugin',
-    names: /^(redis|valkey)-/,
+    names: /^(redis|valkey)-database-plugin$/,
     needs: ['host', 'port', 'username', 'password'],
     first: ['host', 'port', ...account, 'tls'],
     own: ['host', 'port', 'tls', 'insecure_tls', 'ca_cert', 'tls_certificate', 'private_key', 'persistence_mode', 'single_node'],

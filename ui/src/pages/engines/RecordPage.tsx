@@ -28,6 +28,7 @@ export function RecordPage({
   of,
   name,
   form,
+  instead,
   toFields,
   actions,
   children,
@@ -36,6 +37,8 @@ export function RecordPage({
   of: Collection
   name: string
   form: FormLayout
+  /** Replaces the form, for a record that it cannot edit. */
+  instead?: ReactNode
   /** Converts what a read returns to the fields of a write, if they differ. */
   toFields?: (read: Fields) => Fields
   actions?: ReactNode
@@ -66,7 +69,9 @@ export function RecordPage({
       </PageHead>
       <div className="stack">
         {name && children}
-        <Settings {...form} one={of.one} under={`${mount}${of.id}/`} name={name} replaces={false} found={found} shown={readOnlyValue} saved={saved} />
+        {instead || (
+          <Settings {...form} one={of.one} under={`${mount}${of.id}/`} name={name} replaces={false} found={found} shown={readOnlyValue} saved={saved} />
+        )}
       </div>
     </div>
   )

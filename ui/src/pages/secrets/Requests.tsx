@@ -26,7 +26,8 @@ export function Requests({ mount, type }: { mount: string; type: string }) {
         if (!one)
           return (
             <Note>
-              The server describes no requests of this engine to you. <code>vault path-help {mount}</code> lists what it can do.
+              This engine has no forms: it is a plugin, or the server does not describe it to your token. Manage it with the CLI.{' '}
+              <code>vault path-help {mount}</code> lists its paths.
             </Note>
           )
         return (
