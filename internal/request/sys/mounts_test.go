@@ -126,7 +126,7 @@ func TestPluginCatalog(t *testing.T) {
 		t.Errorf("kv: %v", one)
 	}
 	s.Fails(engine.NotFound, "", s.Root, engine.Read, "sys/plugins/catalog/auth/kv", "")
-	s.Fails(engine.Invalid, "cannot be registered", s.Root, engine.Update, "sys/plugins/catalog/secret/mine", `{"sha256":"aa","command":"x"}`)
+	s.Fails(engine.Invalid, "no plugin_directory", s.Root, engine.Update, "sys/plugins/catalog/secret/mine", `{"sha256":"`+strings.Repeat("aa", 32)+`","command":"x"}`)
 }
 
 // Terraform replaces a mount, with all its data, if one of these reads back differently.
