@@ -47,11 +47,7 @@ Enables an auth method at a path below auth/, its type unless -path says otherwi
 				if err := client.Sys().EnableAuthWithOptionsWithContext(ctx, cleanPath(path), m.input(kind)); err != nil {
 					return apiError("Error enabling "+kind+" auth", err)
 				}
-				what := kind + " auth method"
-				if kind == "plugin" {
-					what = m.pluginName + " plugin"
-				}
-				c.printf("Success! Enabled %s at: %s", what, path)
+				c.printf("Success! Enabled %s at: %s", m.label(kind, "auth method"), path)
 				return nil
 			}).action()
 		},

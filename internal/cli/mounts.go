@@ -89,6 +89,17 @@ func (m *mountFlags) input(kind string) *api.MountInput {
 	return input
 }
 
+// label names what enable has mounted, such as "my-plugin auth method version v1.0.0".
+func (m *mountFlags) label(kind, what string) string {
+	if kind == "plugin" && m.pluginName != "" {
+		kind = m.pluginName
+	}
+	if m.pluginVersion != "" {
+		what += " version " + m.pluginVersion
+	}
+	return kind + " " + what
+}
+
 func (m *mountFlags) allOptions() map[string]string {
 	if m.version == 0 {
 		return m.options

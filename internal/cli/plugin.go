@@ -46,7 +46,7 @@ func pluginListCommand() *command {
 	}
 }
 
-// printPlugins prints what is of the type, in the order of type and name. As data it is lists of names by their type, or all that is known of each.
+// printPlugins prints the plugins of a type, sorted by type and name. Its JSON has the names by type and "details"; with detailed, it is only the details.
 func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType, detailed bool) error {
 	plugins := slices.DeleteFunc(slices.Clone(listed.Details), func(p api.PluginDetails) bool {
 		return kind != api.PluginTypeUnknown && p.Type != kind.String()
@@ -60,7 +60,11 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 		for _, p := range plugins {
 			names[p.Type] = slices.Compact(append(names[p.Type], p.Name))
 		}
-		data = names
+		withDetails := map[string]any{"details": plugins}
+		for kind, list := range names {
+			withDetails[kind] = list
+		}
+		data = withDetails
 	}
 	return c.print(data, func() string {
 		heads, typed := []any{"Name", "Type", "Version"}, kind != api.PluginTypeUnknown

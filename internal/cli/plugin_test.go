@@ -32,6 +32,21 @@ kv      secret    n/a        false        supported
   "auth": [
     "userpass"
   ],
+  "details": [
+    {
+      "type": "auth",
+      "name": "userpass",
+      "version": "v1.0.0+builtin",
+      "builtin": true,
+      "deprecation_status": "supported"
+    },
+    {
+      "type": "secret",
+      "name": "kv",
+      "builtin": true,
+      "deprecation_status": "supported"
+    }
+  ],
   "secret": [
     "kv"
   ]
@@ -56,6 +71,14 @@ version               n/a
 1.0.0      2026-01-02T03:04:05Z    n/a
 1.1.0      2026-02-02T03:04:05Z    2026-02-01T00:00:00Z
 `},
+	})
+}
+
+func TestEnableNamesPluginAndVersion(t *testing.T) {
+	answers := map[string]answer{"POST sys/auth/p": ok(`{}`), "POST sys/mounts/p": ok(`{}`)}
+	runGolden(t, []goldenCase{
+		{args: []string{"auth", "enable", "-plugin-version=v1.0.0", "p"}, answers: answers, stdout: "Success! Enabled p auth method version v1.0.0 at: p/\n"},
+		{args: []string{"secrets", "enable", "-plugin-name=p", "plugin"}, answers: answers, stdout: "Success! Enabled the p secrets engine at: p/\n"},
 	})
 }
 

@@ -39,7 +39,6 @@ Enables a secrets engine at a path, its type unless -path says otherwise.
 						path = mountPath(m.pluginName)
 					}
 				}
-				label := kind
 				if kind == "kv-v2" { // an alias: the engine is kv
 					kind, m.version = "kv", 2
 				}
@@ -47,11 +46,7 @@ Enables a secrets engine at a path, its type unless -path says otherwise.
 				if err := client.Sys().MountWithContext(ctx, cleanPath(path), input); err != nil {
 					return apiError("Error enabling", err)
 				}
-				what := "the " + label + " secrets engine"
-				if c.args[0] == "plugin" {
-					what = "the " + m.pluginName + " plugin"
-				}
-				c.printf("Success! Enabled %s at: %s", what, path)
+				c.printf("Success! Enabled the %s at: %s", m.label(c.args[0], "secrets engine"), path)
 				return nil
 			}).action()
 		},
