@@ -49,7 +49,10 @@ func (r mountRoutes) enablePlugin(ctx context.Context, c *call.Call, req *engine
 
 // tuneVersion sets the version that the plugin of e runs after its next start.
 func (r mountRoutes) tuneVersion(ctx context.Context, c *call.Call, req *engine.Request, e *mount.Entry, version string) error {
-	if e.Plugin == nil || version == "" || version == e.Plugin.Version {
+	if e.Plugin == nil {
+		return checkBuiltinVersion(version)
+	}
+	if version == "" || version == e.Plugin.Version {
 		return nil
 	}
 	return r.choosePlugin(ctx, c, req, e, version)

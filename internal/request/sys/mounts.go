@@ -317,7 +317,7 @@ func (r mountRoutes) enable(ctx context.Context, c *call.Call, table *mount.Tabl
 	if !mount.Reserved(r.mounts.Types(), kind) {
 		return r.enablePlugin(ctx, c, req, table, e, in.version())
 	}
-	if err := checkBuiltinVersion(in.PluginVersion); err != nil {
+	if err := checkBuiltinVersion(in.version()); err != nil {
 		return err
 	}
 	if t, ok := r.mounts.Type(kind, e.Auth()); ok && t.Auth != e.Auth() {
