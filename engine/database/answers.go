@@ -10,10 +10,15 @@ import (
 
 // Connection is what a read of config/<name> answers.
 type Connection struct {
+	CommonSettings
+	Details Details `json:"connection_details"`
+}
+
+// CommonSettings are the settings of a connection that the server itself uses.
+type CommonSettings struct {
 	Plugin         string   `json:"plugin_name"`
 	PluginVersion  string   `json:"plugin_version"`
 	AllowedRoles   []string `json:"allowed_roles"`
-	Details        Details  `json:"connection_details"`
 	PasswordPolicy string   `json:"password_policy"`
 	Rotation       []string `json:"root_credentials_rotate_statements"`
 	Verify         bool     `json:"verify_connection"`

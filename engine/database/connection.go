@@ -170,14 +170,14 @@ func readConnection(ctx context.Context, req *engine.Request) (*engine.Response,
 	if c == nil {
 		return nil, engine.ErrNotFound
 	}
-	shown := Connection{Plugin: c.Plugin, AllowedRoles: texts(c.AllowedRoles), PasswordPolicy: c.PasswordPolicy, Rotation: texts(c.Rotation), Verify: c.Verify}
+	shown := CommonSettings{Plugin: c.Plugin, AllowedRoles: texts(c.AllowedRoles), PasswordPolicy: c.PasswordPolicy, Rotation: texts(c.Rotation), Verify: c.Verify}
 	if c.External != nil {
 		shown.PluginVersion = c.External.Version
 		return &engine.Response{Data: PluginConnection{shown, c.pluginDetails()}}, nil
 	}
-	shown.Details = Details{Username: c.Username, Template: c.Template}
-	c.params().show(c, &shown.Details)
-	return &engine.Response{Data: shown}, nil
+	details := Details{Username: c.Username, Template: c.Template}
+	c.params().show(c, &details)
+	return &engine.Response{Data: Connection{shown, details}}, nil
 }
 
 func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"regexp"
+	"sync"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/types/known/structpb"
@@ -16,16 +16,16 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
-// networkError matches an error in which a plugin reports that it has lost contact with its database.
-// The protocol has only a message, and no code that tells this from a refusal.
-var networkError = regexp.MustCompile(`(?i)time[d ]*out|deadline|cancel|\bEOF\b|connection|broken pipe|network|socket|unavailable|\b5\d\d\b`)
-
 // pluginServer is an instance of a plugin, initialized with the settings of one connection. It implements server.
 type pluginServer struct {
 	plugins  engine.DatabasePlugins
 	settings dbms.Settings
 	instance engine.PluginInstance
 	returned atomic.Pointer[structpb.Struct] // the configuration that Initialize returned
+
+	mu     sync.Mutex
+	calls  int // in flight
+	closed bool
 }
 
 // pluginKind is the kind of all connections that use a plugin.
@@ -60,7 +60,10 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 }
 
 // call calls the plugin, and returns its error as a *dbms.Failure without the connection's secrets or password.
+// Every call that was sent may have had its effect: a plugin's error does not tell a refusal from a lost connection.
 func (p *pluginServer) call(ctx context.Context, method string, in, out any, password dbms.Secret) error {
+	p.update(func() { p.calls++ })
+	defer p.update(func() { p.calls-- })
 	err := p.instance.Call(ctx, method, in, out)
 	if err == nil {
 		return nil
@@ -68,8 +71,7 @@ func (p *pluginServer) call(ctx context.Context, method string, in, out any, pas
 	f := &dbms.Failure{Text: redact(err.Error(), p.settings, string(password)), Doubt: true}
 	if e, ok := errors.AsType[*engine.PluginError](err); ok {
 		setup, _ := errors.AsType[*engine.PluginError](e.Err)
-		f.NotStarted = e.NotSent
-		f.Doubt = !e.NotSent && (!e.Responded || networkError.MatchString(e.Text))
+		f.NotStarted, f.Doubt = e.NotSent, !e.NotSent
 		f.Login = e.NotSent && setup != nil && setup.Responded
 	}
 	return f
@@ -128,5 +130,14 @@ func (p *pluginServer) Drop(ctx context.Context, statements []string, name strin
 	return true, p.call(ctx, pluginwire.DatabaseDeleteUser, in, &pluginwire.Empty{}, "")
 }
 
-// Close drops the instance once its calls have returned.
-func (p *pluginServer) Close() { p.instance.Close() }
+// Close drops the instance once its calls have returned, including those that still wait for it to start.
+func (p *pluginServer) Close() { p.update(func() { p.closed = true }) }
+
+// update runs change under the lock, and closes the instance if it is no longer needed.
+func (p *pluginServer) update(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if change(); p.closed && p.calls == 0 {
+		p.instance.Close()
+	}
+}

@@ -28,7 +28,7 @@ type externalConfig struct {
 
 // PluginConnection is what a read of config/<name> returns for a connection that uses a plugin.
 type PluginConnection struct {
-	Connection
+	CommonSettings
 	Details map[string]any `json:"connection_details" help:"The plugin's parameters, without password, private_key and service_account_json."`
 }
 
@@ -151,6 +151,12 @@ func (b *backend) usesPlugin(c *connection, d engine.Data) bool {
 
 // writePluginConnection has the plugin check the parameters, and stores the configuration that it returns.
 func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request, c *connection) (*engine.Response, error) {
+	// A rotation in flight could not store its password after this write: see sameLogin.
+	release, err := b.locks.Take(ctx, rootWork+c.name)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	req.Data.FreeForm = true
 	if err := c.takePlugin(ctx, b.plugins, req.Data); err != nil {
 		return nil, err
@@ -200,9 +206,12 @@ func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlug
 	if takeStrings(d, map[string]*string{"plugin_name": &c.Plugin}); c.Plugin != before {
 		c.External.Version = ""
 	}
+	if c.Plugin == before && !d.Has("plugin_version") {
+		return c.takeCommon(d) // it keeps its version, also while a pin overrides that
+	}
 	takeStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
-		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid {
+		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid && c.Plugin != before {
 			return engine.Invalidf("plugin_name %q is not built in (%s are): %v", c.Plugin, pluginNames(kinds()), err)
 		}
 		return err

@@ -21,13 +21,16 @@ func (b *backend) startPlugin(ctx context.Context, c *connection) error {
 }
 
 // trySetPluginRoot is trySetRoot for a connection that uses a plugin. A plugin's verification may check nothing or always fail,
-// and its database may apply a change late. So the pending password is dropped only if logins and the plugin agree that it is not set.
+// and its database may apply a change late. So the pending password is kept until it is set.
 func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	srv, already, err := b.server(ctx, c)
-	if err != nil || already {
-		return already, already, err
+	if err != nil {
+		return false, false, err
 	}
 	p, change := srv.(*pluginServer), dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
+	if already && p.accepts(ctx, c.Username, c.Root.Pending) {
+		return true, true, nil
+	}
 	// setWith uses a new instance, which must log in: see trySetRoot.
 	setWith := func(password string) error {
 		own := openPlugin(b.plugins, c.settings(password), false)
@@ -35,20 +38,18 @@ func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sur
 		return own.Run(ctx, c.Rotation, change)
 	}
 	err = setWith(c.Password)
-	if err != nil && doubtful(err) && c.Root.Tries == 0 {
+	if err != nil && c.Root.Tries == 0 {
 		return false, false, err
 	}
 	newLogin := p.login(ctx, c.Username, c.Root.Pending)
 	unchanged := refused(newLogin) && p.login(ctx, c.Username, c.Password) == nil
 	switch {
 	case err != nil && unchanged:
-		return false, !doubtful(err) && c.Root.Tries == 0, err
+		return false, false, err
 	case err != nil: // an earlier attempt may have set it, which only a change with the new password can show
-		set = c.Root.Tries > 0 && setWith(c.Root.Pending) == nil
-		if set {
-			err = nil
+		if setWith(c.Root.Pending) != nil {
+			return false, false, err
 		}
-		return set, set, err
 	case unchanged:
 		return false, false, &dbms.Failure{Text: "the plugin reported success, but only the old password logs in: check root_rotation_statements"}
 	case newLogin != nil && c.Verify:

@@ -127,7 +127,8 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	if connected {
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
 	}
-	if connected && err != nil && !doubtful(err) && s.Doubt > 1 && b.kindOf(c).works(acting, srv, c, s.Username, s.Pending) {
+	mayBeRefusal := connected && err != nil && (!doubtful(err) || c.External != nil)
+	if mayBeRefusal && s.Doubt > 1 && b.kindOf(c).works(acting, srv, c, s.Username, s.Pending) {
 		err = nil // an earlier attempt has set it, and the database does not take the same one twice
 	}
 	if err != nil {
