@@ -17,13 +17,15 @@ type dbFault struct {
 func atEveryFault(t *testing.T, method string, config object, test func(t *testing.T, f dbFault)) {
 	t.Parallel()
 	notOnVault(t)
-	s := sharedServer(t)
+	neighbor := newSampleDB(t, sharedServer(t), nil) // shares the process, which saves most starts
+	neighbor.issue(t)
 	for _, when := range []string{"before", "after"} {
 		for _, how := range []string{"exit", "fail"} {
 			t.Run(how+" "+when, func(t *testing.T) {
-				f := dbFault{newSampleDB(t, s, config), method, when, how}
+				f := dbFault{mountSampleDB(t, neighbor.server, *neighbor.sample, config), method, when, how}
 				test(t, f)
-				f.issue(t) // the plugin runs again, and the connection's password is valid
+				neighbor.issue(t)
+				f.issue(t) // the connection's password is valid
 				f.checkNoPassword(t, nil)
 				f.root.delete(t, sysPath(f.path))
 			})

@@ -23,12 +23,19 @@ type sampleDB struct {
 func newSampleDB(t *testing.T, s *server, config object) sampleDB {
 	t.Helper()
 	p := &sample{binary: buildTestdata(t, "sampledb"), kind: "database", name: uniqueName("sampledb")}
-	p.dir, p.args = filepath.Join(sharedDir, p.name), []string{"-label=" + p.name} // different arguments give it its own process
-	d := sampleDB{p, s, s.root, uniqueName("m")}
+	p.args = []string{"-label=" + p.name} // different arguments give it its own process
+	p.register(t, s)
+	return mountSampleDB(t, s, *p, config)
+}
+
+// mountSampleDB is newSampleDB for a plugin that is registered. Each mount has its own database.
+func mountSampleDB(t *testing.T, s *server, p sample, config object) sampleDB {
+	t.Helper()
+	d := sampleDB{&p, s, s.root, uniqueName("m")}
+	p.dir = filepath.Join(sharedDir, d.path)
 	must(t, os.MkdirAll(filepath.Join(p.dir, "users"), 0o700))
 	d.put(t, "users/admin", rootPassword)
 	d.put(t, "users/app", "first")
-	p.register(t, s)
 	d.root.write(t, sysPath(d.path), object{"type": "database"})
 	d.root.write(t, d.path+"/config/db", d.connection(config))
 	d.root.write(t, d.path+"/roles/role", object{"db_name": "db", "creation_statements": `["a", "b"]`})
