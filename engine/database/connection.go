@@ -2,8 +2,8 @@ package database
 
 import (
 	"context"
+	"crypto/subtle"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -88,7 +88,7 @@ func (c *connection) save(v storage.View) error {
 
 // sameLogin reports whether c and other log in to the same server as the same user.
 func (c *connection) sameLogin(other *connection) bool {
-	if c.External != nil && other.External != nil && !reflect.DeepEqual(c.External.Config, other.External.Config) {
+	if c.External != nil && other.External != nil && subtle.ConstantTimeCompare([]byte(c.settings("").Plugin.Config), []byte(other.settings("").Plugin.Config)) == 0 {
 		return false // any of a plugin's parameters may name the server
 	}
 	return c.URL == other.URL && c.Username == other.Username && c.Redis.Host == other.Redis.Host && c.Redis.Port == other.Redis.Port
@@ -137,7 +137,7 @@ func (c *connection) settings(password string) dbms.Settings {
 // server is the pool of c. While the password of c is being changed, it is that of
 // whichever of the two works.
 func (b *backend) server(ctx context.Context, c *connection) (srv server, pending bool, err error) {
-	k := b.kindOf(c)
+	k := kindOf(b, c)
 	if k.open == nil {
 		return nil, false, engine.Invalidf("the connection %q is of the kind %q, which this server does not have", c.name, c.Plugin)
 	}
@@ -189,8 +189,8 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if c == nil {
 		c = &connection{name: d.String("name"), poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}
 	}
-	if b.usesPlugin(c, d) {
-		return b.writePluginConnection(ctx, req, c)
+	if p := (pluginConnections{b}); p.serves(c, d) {
+		return p.write(ctx, req, c)
 	}
 	k, err := c.takeKind(b.kinds, d)
 	if err != nil {

@@ -66,7 +66,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 		return nil, c.notAllowed(r.name)
 	}
 	if c.External != nil {
-		return b.pluginCreds(ctx, req, c, r)
+		return pluginConnections{b}.creds(ctx, req, c, r)
 	}
 	user, err := c.username(b.kinds[c.Plugin], req.Caller.DisplayName, r.name)
 	if err != nil {

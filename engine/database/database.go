@@ -94,7 +94,7 @@ func newBackend(env engine.Env, kinds map[string]kind) *backend {
 }
 
 // kindOf returns the kind of c. Its open is nil if this server has no such kind.
-func (b *backend) kindOf(c *connection) kind {
+func kindOf(b *backend, c *connection) kind {
 	if c.External != nil {
 		return pluginKind(b.plugins)
 	}

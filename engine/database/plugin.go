@@ -16,6 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
+// pluginConnections is the part of a backend that differs for connections with a plugin.
+type pluginConnections struct{ *backend }
+
 // pluginServer is an instance of a plugin, initialized with the settings of one connection. It implements server.
 type pluginServer struct {
 	plugins  engine.DatabasePlugins

@@ -22,8 +22,8 @@ type pluginUser struct {
 	record     lent
 }
 
-// pluginCreds issues a user of a connection that uses a plugin. It calls nothing: a handler may run again, Act does not.
-func (b *backend) pluginCreds(ctx context.Context, req *engine.Request, c *connection, r *role) (*engine.Response, error) {
+// creds issues a user of a connection that uses a plugin. It calls nothing: a handler may run again, Act does not.
+func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *connection, r *role) (*engine.Response, error) {
 	if types, ok := c.External.Config["supported_credential_types"].([]any); ok && !slices.Contains(types, any("password")) {
 		return nil, engine.Invalidf("the plugin %q does not support passwords, and this server supports no other credential_type", c.Plugin)
 	}
@@ -31,7 +31,7 @@ func (b *backend) pluginCreds(ctx context.Context, req *engine.Request, c *conne
 	if err != nil {
 		return nil, err
 	}
-	u := &pluginUser{b, c, r, lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}}
+	u := &pluginUser{b.backend, c, r, lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}}
 	creds, displayName := &Credentials{Password: secret}, req.Caller.DisplayName
 	lease := &engine.Lease{Renewable: true, Completes: true, Undo: u.undo}
 	lease.TTL, lease.MaxTTL = r.lives(req.Mount)

@@ -139,8 +139,8 @@ func secretsIn(value any, secret bool) (found []string) {
 	return found
 }
 
-// usesPlugin reports whether c needs a plugin after a write of d.
-func (b *backend) usesPlugin(c *connection, d engine.Data) bool {
+// serves reports whether c needs a plugin after a write of d.
+func (b pluginConnections) serves(c *connection, d engine.Data) bool {
 	name := c.Plugin
 	if d.Has("plugin_name") {
 		name = d.String("plugin_name")
@@ -149,8 +149,8 @@ func (b *backend) usesPlugin(c *connection, d engine.Data) bool {
 	return b.plugins != nil && name != "" && (!builtin || c.External != nil && name == c.Plugin)
 }
 
-// writePluginConnection has the plugin check the parameters, and stores the configuration that it returns.
-func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request, c *connection) (*engine.Response, error) {
+// write has the plugin check the parameters, and stores the configuration that it returns.
+func (b pluginConnections) write(ctx context.Context, req *engine.Request, c *connection) (*engine.Response, error) {
 	// A rotation in flight could not store its password after this write: see sameLogin.
 	release, err := b.locks.Take(ctx, rootWork+c.name)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// startPlugin starts the plugin of c, if it has one, so that a plugin that cannot run leaves no rotation pending. c may be nil.
-func (b *backend) startPlugin(ctx context.Context, c *connection) error {
+// start starts the plugin of c, if it has one, so that a plugin that cannot run leaves no rotation pending. c may be nil.
+func (b pluginConnections) start(ctx context.Context, c *connection) error {
 	if c == nil || c.External == nil {
 		return nil
 	}
@@ -20,9 +20,9 @@ func (b *backend) startPlugin(ctx context.Context, c *connection) error {
 	return srv.(*pluginServer).start(ctx)
 }
 
-// trySetPluginRoot is trySetRoot for a connection that uses a plugin. A plugin's verification may check nothing or always fail,
+// trySetRoot is backend.trySetRoot for a connection that uses a plugin. A plugin's verification may check nothing or always fail,
 // and its database may apply a change late. So the pending password is kept until it is set.
-func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
+func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	srv, already, err := b.server(ctx, c)
 	if err != nil {
 		return false, false, err
@@ -31,7 +31,7 @@ func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sur
 	if already && p.accepts(ctx, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
-	// setWith uses a new instance, which must log in: see trySetRoot.
+	// setWith uses a new instance, which must log in: see backend.trySetRoot.
 	setWith := func(password string) error {
 		own := openPlugin(b.plugins, c.settings(password), false)
 		defer own.Close()

@@ -34,7 +34,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
 	}
-	if err := b.startPlugin(ctx, c); err != nil {
+	if err := (pluginConnections{b}).start(ctx, c); err != nil {
 		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
 	}
 	if durability.RootRisk != "" {
@@ -156,7 +156,7 @@ func postpone(ctx context.Context, committer engine.Committer, c *connection) er
 // is sure only if a login has shown which of the two works.
 func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	if c.External != nil {
-		return b.trySetPluginRoot(ctx, c)
+		return pluginConnections{b}.trySetRoot(ctx, c)
 	}
 	srv, already, err := b.server(ctx, c)
 	if err != nil {

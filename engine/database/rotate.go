@@ -128,7 +128,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
 	}
 	mayBeRefusal := connected && err != nil && (!doubtful(err) || c.External != nil)
-	if mayBeRefusal && s.Doubt > 1 && b.kindOf(c).works(acting, srv, c, s.Username, s.Pending) {
+	if mayBeRefusal && s.Doubt > 1 && kindOf(b, c).works(acting, srv, c, s.Username, s.Pending) {
 		err = nil // an earlier attempt has set it, and the database does not take the same one twice
 	}
 	if err != nil {

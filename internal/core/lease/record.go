@@ -223,19 +223,13 @@ func (b *Book) Extend(tx *storage.Tx, l *Lease, now time.Time, ttl time.Duration
 	return b.put(tx, l, l.Expires)
 }
 
-// Shorten lowers the lifetime of l, counted from its issue, to ttl seconds. It never extends l, which may have been revoked.
-func (b *Book) Shorten(tx *storage.Tx, l *Lease, ttl int64) error {
-	if l.Issued+ttl >= l.Expires {
-		return nil
+// Complete stores l with revoke, and lowers its lifetime, counted from its issue, to ttl seconds. It never extends l, which may have been revoked.
+func (b *Book) Complete(tx *storage.Tx, l *Lease, ttl int64, revoke []byte) error {
+	if l.Revoke = revoke; l.Issued+ttl >= l.Expires {
+		return storage.PutJSON(tx, b.idKey(l.ID), l)
 	}
 	l.TTL, l.Expires, l.ExpiresEarly = ttl, l.Issued+ttl, l.IssuedEarly
 	return b.put(tx, l, l.Expires)
-}
-
-// SetRevoke replaces what the engine needs to revoke l.
-func (b *Book) SetRevoke(tx *storage.Tx, l *Lease, revoke []byte) error {
-	l.Revoke = revoke
-	return storage.PutJSON(tx, b.idKey(l.ID), l)
 }
 
 // End has l ended as soon as may be, by whoever works its mount's queue off.

@@ -1,8 +1,8 @@
 package gateway
 
 import (
-	"bytes"
 	"context"
+	"crypto/subtle"
 	"errors"
 	"fmt"
 
@@ -54,19 +54,18 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 }
 
 // replaced reports whether only the engine knows how to revoke the secret, until complete has stored that.
-func (c *completion) replaced() bool { return !bytes.Equal(c.stored, c.asked.Revoke) }
+func (c *completion) replaced() bool {
+	return subtle.ConstantTimeCompare(c.stored, c.asked.Revoke) == 0
+}
 
 func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) error {
 	book := lease.Open(lease.Namespace(leaseID))
 	rec, _, err := book.Get(ctx, tx, leaseID)
-	if err == nil && c.replaced() {
-		if rec == nil {
-			return errors.New("its lease was revoked meanwhile")
-		}
-		err = book.SetRevoke(tx, rec, c.asked.Revoke)
+	if err == nil && rec == nil && c.replaced() {
+		return errors.New("its lease was revoked meanwhile")
 	}
 	if err == nil && rec != nil {
-		err = book.Shorten(tx, rec, seconds(c.granted.TTL))
+		err = book.Complete(tx, rec, seconds(c.granted.TTL), c.asked.Revoke)
 	}
 	if err != nil {
 		return err
