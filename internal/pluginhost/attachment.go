@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -41,7 +42,11 @@ type Attachment struct {
 	timeouts Timeouts
 	calls    sync.WaitGroup // of Instance.Use
 	servers  []*grpc.Server // of Serve
+	hung     atomic.Bool
 }
+
+// usable reports whether the attachment takes new calls. One that hung gets no cleanup either, which could block its process.
+func (a *Attachment) usable() bool { return !a.hung.Load() && a.worker.usable() }
 
 // Call calls a gRPC method at most once. It keeps ctx's deadline but ignores its cancellation, so that the result is
 // not lost. Every error is a *CallError.
@@ -65,13 +70,14 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 	return a.explain(status.Convert(err), len(header)+len(trailer) > 0, time.Since(start), !time.Now().Before(deadline))
 }
 
-// explain classifies a failed call, and replaces the process if it is at fault.
+// explain classifies a failed call, and has the instance restarted if it hangs.
 func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration, late bool) error {
 	switch {
 	case late || s.Code() == codes.DeadlineExceeded:
 		if took >= a.timeouts.Hung { // its handler may hold a lock for good
-			a.Command.Log.Warn("a call to the plugin has timed out, so the plugin is restarted")
-			a.worker.replace(a.timeouts.Drain)
+			a.Command.Log.Warn("a call to the plugin has timed out, so its mount or connection moves to a new process")
+			a.worker.retired.Store(true)
+			a.hung.Store(true)
 		}
 		return &CallError{Err: fmt.Errorf("it did not respond within %s", took.Round(time.Second))}
 	case s.Code() == codes.ResourceExhausted:
@@ -100,7 +106,7 @@ func (a *Attachment) drain(cleanup string) {
 	case <-idle:
 	case <-ctx.Done():
 	}
-	if cleanup != "" && a.worker.usable() {
+	if cleanup != "" && a.usable() {
 		_ = a.Call(ctx, cleanup, &pluginwire.Empty{}, &pluginwire.Empty{}) // the instance is dropped either way
 	}
 	for _, s := range a.servers {

@@ -110,7 +110,7 @@ func (i *Instance) next() (*Attachment, *attempt, error) {
 		return nil, c, nil
 	case c.err != nil && time.Since(c.at) < i.pool.timeouts.Retry:
 		return nil, nil, c.err
-	case c.err == nil && c.attachment.worker.usable():
+	case c.err == nil && c.attachment.usable():
 		c.attachment.calls.Add(1)
 		return c.attachment, nil, nil
 	}
@@ -193,7 +193,7 @@ func (i *Instance) Close() <-chan struct{} {
 func (i *Instance) Running() (Command, bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if a := i.running(); a != nil && a.worker.usable() {
+	if a := i.running(); a != nil && a.usable() {
 		return a.Command, true
 	}
 	return Command{}, false

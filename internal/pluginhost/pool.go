@@ -21,7 +21,7 @@ type Timeouts struct {
 	Retry time.Duration // between a failed start and the next one
 	Call  time.Duration
 	Ping  time.Duration // between two health checks
-	Hung  time.Duration // a process is replaced if a call or health check times out after at least this long
+	Hung  time.Duration // a call that times out after this long restarts its instance; a health check, its process
 	Drain time.Duration // for the calls of an instance that is stopped
 	Close time.Duration // the same when the pool is closed
 }
@@ -55,9 +55,8 @@ type worker struct {
 	shared  bool
 	err     error
 
-	users   int         // under Pool.mu
-	retired atomic.Bool // it gets no new instances, and no new calls if hung is set too
-	hung    atomic.Bool
+	users   int             // under Pool.mu
+	retired atomic.Bool     // it gets no new instances
 	ctx     context.Context // is done when the process must exit
 	kill    context.CancelFunc
 	gone    chan struct{} // closed when it has exited
@@ -201,14 +200,6 @@ func (w *worker) usable() bool {
 	case <-w.process.child.exited:
 		return false
 	default:
-		return w.ctx.Err() == nil && !w.hung.Load()
-	}
-}
-
-// replace has all instances move to a new process, and gives their calls some time to finish in this one.
-func (w *worker) replace(drain time.Duration) {
-	w.retired.Store(true)
-	if w.hung.CompareAndSwap(false, true) {
-		time.AfterFunc(drain, w.kill)
+		return w.ctx.Err() == nil
 	}
 }

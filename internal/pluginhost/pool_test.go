@@ -124,7 +124,7 @@ func TestErrorSaysWhetherThePluginResponded(t *testing.T) {
 }
 
 // The process still passes its health checks.
-func TestHungCallReplacesTheProcess(t *testing.T) {
+func TestHungCallRestartsOnlyItsInstance(t *testing.T) {
 	timeouts := DefaultTimeouts()
 	timeouts.Ping, timeouts.Hung, timeouts.Drain = time.Hour, 200*time.Millisecond, 100*time.Millisecond
 	f := newFixture(t, timeouts)
@@ -138,9 +138,10 @@ func TestHungCallReplacesTheProcess(t *testing.T) {
 	if _, err := call(ctx, a, "Hang"); err == nil || err.Responded || err.NotSent {
 		t.Fatalf("got %+v", err)
 	}
-	if second := pidOf(t, b); second == first || pidOf(t, a) != second {
-		t.Error("the instances have not moved to one new process")
+	if pidOf(t, a) == first || pidOf(t, b) != first {
+		t.Error("only the instance that hung must move to a new process")
 	}
+	b.Close()
 	awaitExit(t, first)
 }
 
