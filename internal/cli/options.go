@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"net/http"
@@ -165,6 +166,7 @@ func (c *call) bareClient() (*api.Client, error) {
 	config.DisableRedirects = o.noRedirects
 	config.OutputCurlString = o.curl
 	config.OutputPolicy = o.policy
+	config.CheckRetry = mayRetry
 	trust.Reconnect(config)
 	client, err := api.NewClient(config)
 	if err != nil {
@@ -269,4 +271,12 @@ func (p *pairs) Set(text string) error {
 	}
 	(*p)[strings.TrimSpace(key)] = value
 	return nil
+}
+
+// mayRetry is the client's retry policy, except for the two statuses after which a request may have taken effect.
+func mayRetry(ctx context.Context, resp *http.Response, err error) (bool, error) {
+	if resp != nil && (resp.StatusCode == http.StatusInternalServerError || resp.StatusCode == http.StatusBadGateway) {
+		return false, nil
+	}
+	return api.DefaultRetryPolicy(ctx, resp, err)
 }

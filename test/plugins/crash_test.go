@@ -132,6 +132,19 @@ func TestCrashWhileLoggingIn(t *testing.T) {
 	})
 }
 
+func TestCommandLineDoesNotRepeatFailedRequest(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	p, m := mountSample(t, s, "secret")
+	p.inject(t, fault{Operation: "read", Call: 4, After: true})
+	cmd := s.Vault(t.Context(), s.Nodes[0], "read", m+"/creds")
+	cmd.Env = append(cmd.Env, "VAULT_TOKEN="+s.Keys.Root, "VAULT_MAX_RETRIES=")
+	if out, err := cmd.CombinedOutput(); err == nil {
+		t.Errorf("the command succeeded:\n%s", out)
+	}
+	equal(t, "requests", len(p.requests(t, "creds")), 1)
+}
+
 func TestUseLimitedTokenRunsPluginOncePerUse(t *testing.T) {
 	t.Parallel()
 	notOnVault(t)
