@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -67,6 +68,34 @@ path "M/config" {
 	}
 }
 
+func TestParameterRulesSeeEachValueOfAQuery(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	_, m := mountSample(t, s, "secret")
+	c := s.root.withPolicy(t, fmt.Sprintf(`path "%s/info" {
+  capabilities       = ["read"]
+  allowed_parameters = { "policies" = ["dev-*"] }
+}`, m), nil)
+	_, err := c.Logical().ReadWithData(m+"/info", map[string][]string{"policies": {"dev-a"}})
+	must(t, err)
+	_, err = c.Logical().ReadWithData(m+"/info", map[string][]string{"policies": {"dev-a", "admin"}})
+	refused(t, err, 403, "permission denied")
+}
+
+func TestHeadCreatesNoSecret(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	p, m := mountSample(t, s, "secret")
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodHead, s.root.Address()+"/v1/"+m+"/creds", nil)
+	must(t, err)
+	req.Header.Set("X-Vault-Token", s.Keys.Root)
+	resp, err := http.DefaultClient.Do(req)
+	must(t, err)
+	must(t, resp.Body.Close())
+	equal(t, "status", resp.StatusCode, http.StatusMethodNotAllowed)
+	equal(t, "users", p.users(t), "[]")
+}
+
 func TestRequestsAreAudited(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -126,7 +155,10 @@ func TestPluginSeesNoTokenOrVariable(t *testing.T) {
 		c.AddHeader("Authorization", "Bearer "+s.Keys.Root)
 		c.write(t, m+"/data/a", object{"value": "one"})
 		c.read(t, m+"/public")
-		hidden := []string{s.Keys.Root, s.Keys.Shares[0], serverSecret, "other-header"}
+		second := s.root.withToken(s.Keys.Root)
+		second.AddHeader("Authorization", "bearer a-second-token")
+		second.read(t, m+"/data/a")
+		hidden := []string{"a-second-token", s.Keys.Root, s.Keys.Shares[0], serverSecret, "other-header"}
 		if kind == "auth" {
 			token := login(t, c, m, nil).ClientToken
 			s.root.withToken(token).write(t, "auth/token/renew-self", nil)

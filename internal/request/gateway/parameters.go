@@ -35,6 +35,9 @@ func (v *visit) parameters() map[string]policy.Param {
 	}
 	for name, values := range v.query() {
 		value, _ := json.Marshal(strings.Join(values, ",")) // a string always encodes
+		if len(values) > 1 && pluginOf(v) != nil {          // a plugin gets the list
+			value, _ = json.Marshal(values)
+		}
 		add(name, value)
 	}
 	return out

@@ -46,6 +46,9 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 		fail := func(context.Context, *engine.Request) (*engine.Response, error) { return nil, cause }
 		route.Read, route.Write, route.Delete, route.List, route.Patch = fail, fail, fail, fail, fail
 	}
+	if v.req.Head { // a plugin's read may create a secret
+		route.Read = nil
+	}
 	v.route = route
 	return nil
 }
@@ -57,7 +60,8 @@ func describeToPlugin(v *visit, out *engine.Request) {
 	for _, name := range v.Mount.Entry.Config.PassthroughRequestHeaders {
 		name = http.CanonicalHeaderKey(name)
 		values := slices.DeleteFunc(slices.Clone(v.req.Header[name]), func(value string) bool {
-			return name == "X-Vault-Token" || v.req.Token != "" && strings.Contains(value, v.req.Token)
+			isBearer := name == "Authorization" && strings.HasPrefix(strings.ToLower(value), "bearer ")
+			return name == "X-Vault-Token" || isBearer || v.req.Token != "" && strings.Contains(value, v.req.Token)
 		})
 		if len(values) > 0 {
 			out.Header[name] = values

@@ -33,6 +33,7 @@ type Request struct {
 	Peer     []*x509.Certificate // see engine.Request
 	WrapTTL  time.Duration       // has the answer wrapped for as long; 0: not at all
 	Snapshot SnapshotRef
+	Head     bool // the client discards the response
 	Guarded  bool // for Record: the token's rules must allow it
 
 	// Caller is who asks when it is the server itself, in the place of a token. Nothing

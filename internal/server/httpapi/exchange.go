@@ -86,7 +86,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.remote(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot}, nil
+	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.remote(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot, Head: x.r.Method == http.MethodHead}, nil
 }
 
 // reading is what a GET with this query asks for: list=true lists, and scan=true scans.
