@@ -51,6 +51,11 @@ func TestCommandStaysInTheDirectory(t *testing.T) {
 	if _, err := c.Command(Plugin{Command: "inside"}); err == nil {
 		t.Error("a plugin without a checksum would run")
 	}
+	for _, declared := range []bool{false, true} { // a stored entry may come from an edited export
+		if _, err := c.Command(Plugin{Command: "inside", SHA256: make([]byte, 32), Env: []string{"LD_PRELOAD=/a.so"}, Declared: declared}); (err == nil) != declared {
+			t.Errorf("declared=%t: %v", declared, err)
+		}
+	}
 }
 
 func TestEnvFromTheAPI(t *testing.T) {

@@ -83,6 +83,9 @@ func (c *Catalog) Command(p Plugin) (pluginhost.Command, error) {
 	if err == nil && len(p.SHA256) != sha256.Size {
 		err = errors.New("the registration has no SHA-256: register the plugin again")
 	}
+	if err == nil && !p.Declared { // also what an import has stored
+		err = CheckEnv(p.Env)
+	}
 	return pluginhost.Command{Path: path, Args: p.Args, Env: p.Env, SHA256: p.SHA256, TempDir: c.TempDir, File: c.File, Version: p.Version, Isolated: true}, err
 }
 

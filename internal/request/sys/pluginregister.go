@@ -74,7 +74,7 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	default:
 		p.Command, p.Args = words[0], append(p.Args, words[1:]...)
 	}
-	return p, catalog.CheckEnv(p.Env)
+	return p, nil
 }
 
 func requireRoot(c *call.Call) error {
@@ -96,8 +96,6 @@ func (r pluginRoutes) registerTyped(ctx context.Context, c *call.Call, req *engi
 	id := catalog.ID{Type: req.Data.String("type"), Name: req.Data.String("name")}
 	if id.Type == "unknown" {
 		id.Type = ""
-	} else if err := catalog.CheckType(id.Type); err != nil {
-		return nil, err
 	}
 	return r.register(ctx, c, req, id)
 }
@@ -113,6 +111,9 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 		return nil, err
 	}
 	p, err := in.plugin()
+	if err == nil && id.Type != "" {
+		err = catalog.CheckType(id.Type)
+	}
 	if err != nil {
 		return nil, err
 	}
