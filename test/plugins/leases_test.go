@@ -2,6 +2,7 @@ package plugins
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"testing"
 )
@@ -78,7 +79,7 @@ func TestFailedRevocationKeepsLease(t *testing.T) {
 	secret := s.root.read(t, m+"/creds")
 	s.root.write(t, m+"/data/locked", object{"value": "yes"})
 	refused(t, s.root.tryRevoke(secret.LeaseID), 0, "the users are locked")
-	s.root.write(t, "sys/leases/lookup", object{"lease_id": secret.LeaseID})
+	equal(t, "leases after a failed revocation", leases(t, s.root, m), []string{filepath.Base(secret.LeaseID)})
 
 	must(t, s.root.Sys().RevokeForce(m))
 	equal(t, "leases after a forced revocation", leases(t, s.root, m), "[]")

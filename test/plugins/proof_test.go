@@ -159,7 +159,7 @@ func TestProofKubernetes(t *testing.T) {
 	}
 	s.root.write(t, "kubernetes/creds/generated-role", object{"kubernetes_namespace": "test"})
 	s.vault(t, "", "secrets", "disable", "kubernetes")
-	equal(t, "objects after disabling the mount", objects(), before)
+	eventually(t, "the disabled mount's objects are deleted", func() bool { return objects() == before }) // in the background
 }
 
 func TestProofImportFromVault(t *testing.T) {
