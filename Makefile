@@ -8,9 +8,9 @@ ARCH    ?= amd64,arm64
 SYSTEMS ?= linux
 LDFLAGS  = $(shell build/ldflags $(VERSION))
 
-# The same for all that is compiled, as for releases: so programs, tests and linters share it.
+# Binaries, tests and linters share compiled packages. test/gobuild explains the flags.
 export CGO_ENABLED ?= 0
-export GOFLAGS     ?= -trimpath
+export GOFLAGS     ?= -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
 
 # No test may dial a cloud's metadata address. test/nometadata has the same values.
 export AWS_EC2_METADATA_DISABLED := true
@@ -66,7 +66,7 @@ licences:
 # It builds the rest itself, and says how far it is. Not by go run, which would leave it behind when it is told to end.
 demo: ## the walkthrough on three servers and a Kubernetes; KUBECONFIG=FILE uses yours, DEMO_EXIT=1 ends after it
 	@[ -e bin/demo ] || echo "compiling the demo itself: half a minute when nothing is cached"
-	@GOGC=400 go build -ldflags '-s -w' -o bin/demo ./test/demo && exec bin/demo
+	@go build -ldflags '-s -w' -o bin/demo ./test/demo && exec bin/demo
 
 check: ## while you work: the linters and tests of the packages that you changed, and of their importers; BASE=COMMIT compares with that
 	@./.ci/test -check -base "$${BASE:-}"
@@ -84,7 +84,7 @@ lint: lint-go lint-ui ## gofmt, go vet and staticcheck; types, Biome and unit te
 lint-go:
 	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
 	go vet -tags $(TAGS) $(PACKAGES)
-	go run $(STATICCHECK) -tags $(TAGS) $(PACKAGES)
+	GOGC=400 go run $(STATICCHECK) -tags $(TAGS) $(PACKAGES)
 ifneq ($(filter ./... $(PKCS11),$(PACKAGES)),)
 	CGO_ENABLED=1 go vet $(PKCS11)
 	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(PKCS11)

@@ -149,7 +149,7 @@ caddy.example.com {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(released(t, "github.com/caddyserver/caddy/v2/cmd/caddy@v2.11.9"), "run", "--config", file)
+	cmd := exec.Command(prebuilt(t, "caddy=2.11", "github.com/caddyserver/caddy/v2/cmd/caddy@v2.11.9"), "run", "--config", file)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
 	run(t, cmd)
 	roots := x509.NewCertPool()

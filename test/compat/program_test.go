@@ -1,13 +1,17 @@
 package compat
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/conda"
+	"github.com/strongroom/strongroom/test/gobuild"
 )
 
 // cached is the folder called name in the user's cache. Where there is none yet, fill makes what belongs there in a folder beside it, which
@@ -43,6 +47,20 @@ func released(t *testing.T, pkg string) string {
 	return only(t, dir)
 }
 
+// prebuilt returns conda-forge's binary of a package such as "caddy=2.11". Without micromamba, it builds the Go package source.
+func prebuilt(t *testing.T, condaPackage, source string) string {
+	t.Helper()
+	binDir, err := conda.Install(t.Context(), t.Output(), condaPackage)
+	if errors.Is(err, conda.ErrNoMicromamba) {
+		return released(t, source)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	name, _, _ := strings.Cut(condaPackage, "=")
+	return filepath.Join(binDir, name)
+}
+
 // skipIfRegistryRefuses skips the test if the module registry responds to a module's download with 403.
 // Any other error is left for the build to report.
 func skipIfRegistryRefuses(t *testing.T, module string) {
@@ -54,11 +72,11 @@ func skipIfRegistryRefuses(t *testing.T, module string) {
 	}
 }
 
-// compile has the Go command make a program that does not belong to us.
+// compile builds a third-party binary.
 func compile(t *testing.T, in, env string, args ...string) error {
 	cmd := exec.CommandContext(t.Context(), "nice", append([]string{"go"}, args...)...) // other tests run meanwhile, and some watch the clock
 	cmd.Dir = in
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-trimpath", env)
+	cmd.Env = slices.Concat(os.Environ(), gobuild.Env(gobuild.NoInlining(gobuild.ThirdParty()...)...), []string{env})
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Logf("go %s; this needs a proxy of Go modules once\n%s", strings.Join(args, " "), out)

@@ -71,7 +71,7 @@ func TestOAuth2Proxy(t *testing.T) {
 		fmt.Fprintf(w, "%s is %s", r.URL.Path, r.Header.Get("X-Forwarded-Email"))
 	}))
 	defer behind.Close()
-	run(t, exec.Command(released(t, "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6"), "--provider=oidc", "--oidc-issuer-url="+app.issuer,
+	run(t, exec.Command(prebuilt(t, "oauth2-proxy=7.15", "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6"), "--provider=oidc", "--oidc-issuer-url="+app.issuer,
 		"--client-id="+app.id, "--client-secret="+app.secret, "--redirect-url=http://"+addr+"/oauth2/callback", "--http-address="+addr, "--upstream="+behind.URL,
 		"--scope=openid email", "--code-challenge-method=S256", "--email-domain=example.com", "--cookie-secret=0123456789abcdef", "--cookie-secure=false", "--skip-provider-button"))
 	eventually(t, 20*time.Second, func() error {

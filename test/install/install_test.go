@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/gobuild"
 )
 
 // module is the path that go install is given.
@@ -38,7 +39,7 @@ func newUser(t *testing.T, root string) user {
 		"GIT_CONFIG_COUNT=2", "GIT_CONFIG_KEY_0=url.file://"+repository+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module,
 		"GIT_CONFIG_KEY_1=safe.directory", "GIT_CONFIG_VALUE_1=*",
 		"GONOPROXY="+module, "GONOSUMDB=*", "GONOSUMCHECK=1", "GOPROXY=file://"+downloaded+"/cache/download,"+proxy,
-		"GOMODCACHE="+filepath.Join(home, "modules"), "GOBIN="+filepath.Join(home, "bin"), "GOFLAGS=-trimpath -modcacherw", "GOWORK=off",
+		"GOMODCACHE="+filepath.Join(home, "modules"), "GOBIN="+filepath.Join(home, "bin"), "GOFLAGS=-modcacherw "+gobuild.Flags, "GOWORK=off",
 	)
 	return u
 }
@@ -126,7 +127,7 @@ func TestFormerPath(t *testing.T) {
 		"go.mod":  "module example.com/user\n\ngo 1.26.0\n\nrequire strongroom v0.0.0\n\nreplace strongroom => " + root + "\n",
 		"main.go": program("strongroom"),
 	})
-	env := append(os.Environ(), "GOFLAGS=-trimpath -mod=mod", "GOWORK=off")
+	env := append(os.Environ(), gobuild.Env("-mod=mod")...)
 	if out := run(t, dir, env, "go", "run", "."); out != "works" {
 		t.Errorf("the program says %q", out)
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/filelock"
+	"github.com/strongroom/strongroom/test/gobuild"
 )
 
 // CPU time and packages of a build when nothing is cached, for the progress that it reports. The first pair is an estimate.
@@ -116,6 +117,8 @@ type source struct {
 	version string // of Kubernetes, as 1.37.2
 	helm    string // version of helm, as v3.21.4
 	hash    []byte // of all that decides what is built
+
+	unshared []string // prefixes of packages that the product does not import
 }
 
 func (s source) key() string { return s.version + "-" + hex.EncodeToString(s.hash[:6]) }
@@ -141,7 +144,7 @@ func findSource(files ...string) (source, error) {
 		}
 		root = filepath.Dir(root)
 	}
-	s := source{dir: filepath.Join(root, "test", "kube")}
+	s := source{dir: filepath.Join(root, "test", "kube"), unshared: []string{"k8s.io/kubernetes", "k8s.io/kubectl", "sigs.k8s.io/kustomize", "helm.sh"}}
 	hash := sha256.New()
 	fmt.Fprintln(hash, runtime.GOOS, runtime.GOARCH)
 	for _, name := range append([]string{"go.mod", "go.sum"}, files...) {
@@ -229,16 +232,15 @@ func announce(progress io.Writer, what string, cpu time.Duration, packages int) 
 
 // goBuild builds packages of the module, or that it requires, at the path out: a folder if it ends with a slash.
 func (s source) goBuild(ctx context.Context, progress io.Writer, what, ldflags, out string, packages ...string) error {
-	args := []string{"build", "-v", "-trimpath", "-ldflags", ldflags, "-o", out}
-	return runGo(ctx, progress, what, s.dir, append(args, packages...)...)
+	args := []string{"build", "-v", "-buildvcs=false", "-ldflags", ldflags, "-o", out}
+	return s.runGo(ctx, progress, what, append(args, packages...)...)
 }
 
-// runGo runs a go command in dir, and reports its progress.
-func runGo(ctx context.Context, progress io.Writer, what, dir string, args ...string) error {
+// runGo runs a go command in the module, and reports its progress.
+func (s source) runGo(ctx context.Context, progress io.Writer, what string, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = dir
-	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a tenth less time, and up to 700 MB for a compiler
-	cmd.Env = append(cmd.Env, "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false")
+	cmd.Dir = s.dir
+	cmd.Env = append(os.Environ(), gobuild.Env(gobuild.NoInlining(s.unshared...)...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = 5 * time.Second
 	stderr, err := cmd.StderrPipe()
@@ -250,7 +252,7 @@ func runGo(ctx context.Context, progress io.Writer, what, dir string, args ...st
 	}
 	problems := reportBuild(stderr, progress, what)
 	if err := cmd.Wait(); err != nil {
-		return errors.Join(context.Cause(ctx), fmt.Errorf("go %s in %s: %w\n%s", args[0], dir, err, problems))
+		return errors.Join(context.Cause(ctx), fmt.Errorf("go %s in %s: %w\n%s", args[0], s.dir, err, problems))
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/strongroom/strongroom/test/gobuild"
 )
 
 // storeDriverModule is the Secrets Store CSI driver.
@@ -30,7 +32,7 @@ func BuildStoreDriver(ctx context.Context, progress io.Writer) (dir string, err 
 
 func (s source) compileStoreDriver(ctx context.Context, progress io.Writer, out string) error {
 	what := announce(progress, "building the Secrets Store CSI driver from source", coldStoreCPU, coldStorePackages)
-	s.dir = s.storeDriverDir()
+	s.dir, s.unshared = s.storeDriverDir(), gobuild.ThirdParty()
 	return s.goBuild(ctx, progress, what, "-s -w", out+"/", storeDriverModule+"/cmd/secrets-store-csi-driver")
 }
 

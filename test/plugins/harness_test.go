@@ -22,6 +22,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/cluster"
 	"github.com/strongroom/strongroom/test/filelock"
+	"github.com/strongroom/strongroom/test/gobuild"
 )
 
 // serverSecret is in the environment of every server. No plugin may see it.
@@ -207,7 +208,7 @@ func cacheDir(t *testing.T, name string) string {
 func goCommand(t *testing.T, dir string, env []string, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", args...)
-	cmd.Dir, cmd.Env = dir, slices.Concat(os.Environ(), env, []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath"})
+	cmd.Dir, cmd.Env = dir, slices.Concat(os.Environ(), env, gobuild.Env())
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
