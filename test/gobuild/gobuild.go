@@ -5,7 +5,7 @@ import "strings"
 
 // Flags is GOFLAGS for all builds, so that they share Go's cache. The Makefile and .ci/test have the same value.
 // Our binaries are linked without debug information. Omitting it in the compiler, and collecting its garbage
-// less often, saves a third of the CPU time.
+// less often, saves a tenth of the CPU time for small packages, and a third for large ones.
 const Flags = "-trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'"
 
 // Env returns the variables for a go command, with additional flags.

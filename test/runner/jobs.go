@@ -121,6 +121,8 @@ func (j job) commandLine(binaries string) (args, env []string) {
 		env = []string{"CGO_ENABLED=1", "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=50"}
 		// The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
 		args = append(args, "-race", "-gcflags=golang.org/x/crypto/blowfish=-race=false")
+		// Kubernetes' clients are much of what is compiled again for the detector. Without inlining, that takes a quarter less time.
+		args = append(args, "-gcflags=k8s.io/...=-l -dwarf=false")
 		for name := range strings.FieldsSeq("bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem") {
 			args = append(args, "-gcflags=crypto/internal/fips140/"+name+"=-race=false")
 		}
