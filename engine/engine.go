@@ -186,6 +186,7 @@ type Raw struct {
 	ContentType string
 	Header      http.Header // besides Content-Type; names in their canonical form
 	Body        []byte
+	Err         error // set if Body reports an error. The audit log records it, and the response is not wrapped
 }
 
 // Lease is the life of a returned secret. Without Revoke it only informs

@@ -184,7 +184,11 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 	defer cancel()
 	srv, _, err := b.server(ctx, c)
 	if err == nil {
-		_, err = engine.Once(req, "renew", func() (bool, error) {
+		once := engine.Once[bool]
+		if c.External != nil {
+			once = engine.Act[bool]
+		}
+		_, err = once(req, "renew", func() (bool, error) {
 			return true, srv.Run(ctx, statements, dbms.Values{Name: l.Name, Expiration: time.Now().Add(lease.TTL + grace)})
 		})
 	}

@@ -224,7 +224,8 @@ func (s *running) reloaded(changed bool, err error) {
 	}
 }
 
-// How long the end of a server may take at most, all together less than the 25 seconds that the chart leaves after preStop.
+// The timeouts of a shutdown. Together they fit into the 25 seconds that the chart leaves after preStop.
+// A hung plugin adds 10 seconds, which still fits unless leaveLimit is needed too.
 const (
 	drainLimit    = 5 * time.Second  // for requests that are under way
 	farewellLimit = 3 * time.Second  // for the API server to take the last labels

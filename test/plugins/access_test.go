@@ -108,6 +108,7 @@ func TestRequestsAreAudited(t *testing.T) {
 	s.root.write(t, m+"/data/a", object{"value": value})
 	secret := s.root.read(t, m+"/creds")
 	refused(t, s.root.withToken("").tryRead(m+"/creds"), 403, "")
+	refused(t, s.root.tryRead(m+"/respond/coded"), 409, "")
 
 	log, err := os.ReadFile(file)
 	must(t, err)
@@ -131,6 +132,8 @@ request read creds false
 response read creds false
 request read creds true
 response read creds true
+request read respond/coded false
+response read respond/coded true
 `)
 	for _, text := range []string{value, secret.Data["username"].(string)} {
 		hash, err := s.root.Sys().AuditHash("file", text)

@@ -130,3 +130,14 @@ func TestPluginExitsWithSealAndServer(t *testing.T) {
 	must(t, s.root.Sys().Revoke(secret.LeaseID))
 	equal(t, "users", p.users(t), "[]")
 }
+
+func TestDatabaseRenewalIsNotRepeatedAfterFailover(t *testing.T) {
+	t.Parallel()
+	notOnVault(t)
+	s := newServer(t, serverOptions{nodes: 2})
+	d := newSampleDB(t, s, nil)
+	id, _ := d.issue(t)
+	renew := func() error { return d.root.tryWrite("sys/leases/renew", object{"lease_id": id}) }
+	refused(t, d.whileWaiting(t, "Renew after", renew, func() { must(t, d.root.Sys().StepDown()) }), 502, "")
+	equal(t, "renewals", d.count(t, "Renew"), 1)
+}

@@ -190,7 +190,7 @@ func TestSecretOfRevokedTokenIsRevoked(t *testing.T) {
 	c := s.root.withPolicy(t, fmt.Sprintf(`path "%s/creds" { capabilities = ["read"] }`, m), nil)
 	finish := p.hold(t, fault{Operation: "read", Call: 4, After: true}, func() error { return c.tryRead(m + "/creds") })
 	must(t, s.root.Auth().Token().RevokeTree(c.Token()))
-	refused(t, finish(), 0, "")
+	refused(t, finish(), 403, "revoked or expired")
 	p.awaitNoUsers(t)
 	equal(t, "requests", len(p.requests(t, "creds")), 1)
 }

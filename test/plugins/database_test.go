@@ -108,10 +108,11 @@ func (d sampleDB) checkNoPassword(t *testing.T, err error) {
 // whileWaiting starts a request, runs during while the plugin waits at a point such as "NewUser after", and returns the request's error.
 func (d sampleDB) whileWaiting(t *testing.T, point string, request func() error, during func()) error {
 	t.Helper()
+	before := d.count(t, "fault")
 	d.put(t, "fault", point+" wait")
 	result := make(chan error, 1)
 	go func() { result <- request() }()
-	eventually(t, "the plugin waits", func() bool { return d.count(t, "fault") > 0 })
+	eventually(t, "the plugin waits", func() bool { return d.count(t, "fault") > before })
 	during()
 	d.put(t, "release", "")
 	return <-result

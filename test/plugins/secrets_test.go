@@ -116,6 +116,7 @@ func TestClientWrapsResponse(t *testing.T) {
 	p, m := mountSample(t, s, "secret")
 	wrapping := s.root.withToken(s.Keys.Root)
 	wrapping.SetWrappingLookupFunc(func(string, string) string { return "1m" })
+	refused(t, wrapping.tryRead(m+"/respond/coded"), 409, "sample conflict")
 	wrapped := wrapping.read(t, m+"/creds")
 	equal(t, "data beside the wrapping token", len(wrapped.Data), 0)
 	secret, err := s.root.Logical().Unwrap(wrapped.WrapInfo.Token)

@@ -106,7 +106,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	maps.Copy(types, c.Types)
 	deps.Mounts = mount.NewManager(types, c.Limits, c.Logger)
 	deps.Plugins = newPluginHost(c, deps.Mounts, root)
-	leases := gateway.NewLeaseRevoker(c.Store, deps.Mounts, root.Tokens, deps.Quotas, c.Logger)
+	leases := gateway.NewLeaseRevoker(c.Store, deps.Mounts, deps.Plugins, root.Tokens, deps.Quotas, c.Logger)
 	deps.Leases = leases
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
-	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
+	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Gate: &s.plugins.Gate, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
 		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Standby: c.Standby})
 	if c.Standby {
 		return s, nil
@@ -154,7 +154,7 @@ func completeMounts(ctx context.Context, c Config, mounts *mount.Manager) error 
 // are being served end by themselves: their commits fail.
 func (s *Session) Close() {
 	s.stop()
-	s.plugins.Close() // first, because background work may be waiting for a plugin
+	s.plugins.Close(storage.ErrNotLeader) // first, because background work may be waiting for a plugin
 	s.done.Wait()
 	s.mounts.Close()
 	s.loaded.Close()

@@ -45,19 +45,36 @@ func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
 	if err != nil {
 		return err
 	}
-	for _, id := range good {
+	if len(good) == 0 {
+		return ErrNobodyElse
+	}
+	resume := func() {}
+	if m.drain != nil {
+		resume = m.drain(ctx)
+	}
+	if err := transfer(ctx, m, good); err != nil {
+		resume()
+		return err
+	}
+	time.AfterFunc(transferLimit, resume) // by then, the node has noticed that it is no longer active
+	return nil
+}
+
+// transfer gives leadership to the first of these nodes that takes it.
+func transfer(ctx context.Context, m *Member, ids []string) error {
+	for _, id := range ids {
+		if ctx.Err() != nil { // the drain may be incomplete
+			break
+		}
 		attempt, cancel := context.WithTimeout(ctx, transferLimit)
-		err = m.reads.Transfer(attempt, id)
+		err := m.reads.Transfer(attempt, id)
 		cancel()
 		if err == nil || m.Term() == 0 {
 			return nil
 		}
 		m.logger.Warn("a node did not take leadership over; trying the next", "node_id", id, "error", err)
 	}
-	if err != nil {
-		return engine.Errorf(engine.Unavailable, "no other node took leadership over: this one keeps it")
-	}
-	return ErrNobodyElse
+	return engine.Errorf(engine.Unavailable, "no other node took leadership over: this one keeps it")
 }
 
 // HandOverSealed gives leadership to an unsealed node, if there is one: a sealed

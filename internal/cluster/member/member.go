@@ -32,6 +32,8 @@ type Config struct {
 	Handler  http.Handler     // serves the other nodes
 	Raft     raftstore.Config // timeouts only; the rest is filled in
 	Logger   hclog.Logger
+	// Drain finishes the work that a transfer of leadership would lose, and holds new work until resume. It may be nil.
+	Drain func(context.Context) (resume func())
 }
 
 // Member is a node in its cluster. Safe for concurrent use. A nil Member is that of a
@@ -45,6 +47,7 @@ type Member struct {
 	address string // in the Raft configuration
 	logger  hclog.Logger
 	reads   *reads.Guard
+	drain   func(context.Context) (resume func())
 	opened  atomic.Bool // Store can be asked
 	since   time.Time   // when it was opened
 
@@ -58,7 +61,7 @@ type Member struct {
 // Open starts the cluster port, Raft and a sealed barrier over it. ctx ends with the
 // node.
 func Open(ctx context.Context, c Config) (*Member, error) {
-	m := &Member{known: newKnown(), id: c.Files.NodeID, address: c.Address, logger: c.Logger, since: time.Now()}
+	m := &Member{known: newKnown(), id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
 	cfg := c.Raft
 	cfg.NodeID, cfg.Logger = m.id, c.Logger.Named("raft")
 	if c.Files.Dir != "" {

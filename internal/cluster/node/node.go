@@ -127,7 +127,7 @@ func New(config Config) *Node {
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(files.Path()) }
-	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, n.Unsealer}, n.logger
+	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}}, n.logger
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { gauges(n.ctx, emit, n.State(), n.Unsealer.Report(), n.Member(), n.Session()) })
 	return n
 }
@@ -189,20 +189,6 @@ func (n *Node) Close() error {
 	}
 	m.Barrier.Seal()
 	return m.Close()
-}
-
-// HandOver gives leadership to another node before this one ends, if there is one to take it, so that nobody waits for an election. This one goes
-// on as a standby. It takes three seconds at most, and nothing if this node does not lead.
-func (n *Node) HandOver() {
-	m := n.member.Load()
-	if m == nil || m.Port == nil || n.session.Load() == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-	defer cancel()
-	if err := m.HandOver(ctx, member.CanServe); err != nil {
-		n.logger.Info("stopping without handing leadership over", "reason", err)
-	}
 }
 
 // Member is the node's part in its cluster; nil if it belongs to none.
@@ -271,7 +257,7 @@ func (n *Node) adopt(m *member.Member) {
 // open starts the cluster port, Raft and a sealed barrier over it.
 func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 	n.InPlace.releasePort()
-	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Logger: n.logger}
+	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Drain: drainer{n}.drain, Logger: n.logger}
 	if c.Bind != "" { // the port serves the other nodes: what they forward, and what they ask
 		mux := http.NewServeMux()
 		n.Membership.Serve(mux)

@@ -83,7 +83,7 @@ func (b *backend) Route(ctx context.Context, op engine.Operation, path string) (
 		admitted = accessTo(a, path)
 		return nil
 	}); err != nil {
-		return nil, err
+		return nil, b.host.Gate.overrideIfClosed(err)
 	}
 	serve := func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		return b.serve(ctx, req, admitted)
@@ -133,6 +133,10 @@ func (b *backend) serve(ctx context.Context, req *engine.Request, admitted acces
 			return engine.Errorf(engine.Unavailable, "the %s was reloaded, and did not get the request: try again", b.id)
 		}
 		reply, err = handle(ctx, a, in)
+		if failed, ok := errors.AsType[*pluginhost.CallError](err); ok && !failed.NotSent {
+			a.Command.Log.Error("a request was interrupted, and the plugin may have created a secret that has no lease: check its source",
+				"path", req.Mount.Path+in.Path, "namespace_id", b.ns, "request_id", in.ID, "error", err)
+		}
 		return err
 	})
 	if err != nil {
@@ -157,7 +161,7 @@ func (b *backend) exists(ctx context.Context, req *engine.Request) (bool, error)
 	if err == nil && reply.Err != nil && reply.Err.Type != pluginwire.ErrorUnsupportedPath { // the request itself reports a wrong path
 		err = replyError(&pluginwire.RequestReply{Err: reply.Err})
 	}
-	return reply.Exists || !reply.Checked, err
+	return reply.Exists || !reply.Checked, b.host.Gate.overrideIfClosed(err)
 }
 
 // Help implements engine.Plugin.

@@ -33,6 +33,7 @@ type Config struct {
 // Host runs the plugins of one Session. Safe for concurrent use.
 type Host struct {
 	Config
+	Gate Gate
 	pool *pluginhost.Pool
 
 	mu        sync.Mutex
@@ -47,8 +48,11 @@ func New(c Config) *Host {
 	return h
 }
 
-// Close stops all plugins. Calls in progress fail.
-func (h *Host) Close() { h.pool.Close() }
+// Close stops all plugins. Calls in flight fail, and new requests get err.
+func (h *Host) Close(err error) {
+	h.Gate.close(err)
+	h.pool.Close()
+}
 
 // Engine implements mount.Plugins.
 func (h *Host) Engine(ns string, e mount.Entry) engine.Engine {

@@ -63,19 +63,49 @@ func (r *running) periodic() {
 		return
 	}
 	defer r.working.Store(false)
+	r.rollback("{}", "the plugin's periodic work failed; retrying in a minute")
+}
+
+// Retire reports whether the plugin of a disabled mount can be stopped: its requests have finished, and a last
+// rollback has run. It starts that rollback, and does not wait for it.
+func (h *Host) Retire(ns string, e mount.Entry) bool {
+	if !h.Gate.idle(e.UUID) {
+		return false
+	}
+	r := h.instance(place{ns, e.UUID}, pluginID(e))
+	if !r.rolledBack.Load() && r.working.CompareAndSwap(false, true) {
+		go func() {
+			defer r.working.Store(false)
+			// With "immediate", the SDK includes recent log entries. No request can complete them any more.
+			r.rolledBack.Store(r.rollback(`{"immediate":true}`, "the last rollback of a disabled mount failed: check its source for unfinished secrets"))
+		}()
+	}
+	return r.rolledBack.Load()
+}
+
+// rollback sends the rollback operation, and logs warning if it fails. It returns false if the Gate did not admit the call.
+func (r *running) rollback(data, warning string) (attempted bool) {
 	ctx := context.Background()
+	leave, err := r.host.Gate.Enter(ctx, r.uuid)
+	if err != nil {
+		return false
+	}
+	defer leave()
 	_ = r.use(ctx, func(a *pluginhost.Attachment) error { // use logs a failed start
 		m, err := r.host.current(ctx, r.place)
 		if err != nil {
 			return err
 		}
-		reply, err := handle(ctx, a, newRequest(m.Mount, "rollback", ""))
+		req := newRequest(m.Mount, "rollback", "")
+		req.Data = data
+		reply, err := handle(ctx, a, req)
 		if err == nil {
 			err = replyError(reply)
 		}
 		if err != nil && engine.KindOf(err) != engine.Unsupported {
-			a.Command.Log.Warn("the plugin's periodic work failed; retrying in a minute", "mount", m.Entry.Path, "error", err)
+			a.Command.Log.Warn(warning, "mount", m.Entry.Path, "error", err)
 		}
 		return nil
 	})
+	return true
 }

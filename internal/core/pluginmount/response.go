@@ -85,7 +85,7 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 		}
 		// Such as Kerberos's 401 with WWW-Authenticate.
 		body, err := json.Marshal(map[string][]string{"errors": {message}})
-		return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body}}, err
+		return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body, Err: replyError(reply)}}, err
 	}
 	data := members(resp)
 	if isMissing(req.Operation, resp, data) {

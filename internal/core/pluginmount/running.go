@@ -33,6 +33,8 @@ type running struct {
 
 	working atomic.Bool            // its periodic work is in progress
 	failure atomic.Pointer[string] // the last failed start that was logged
+
+	rolledBack atomic.Bool // its mount is disabled, and the last rollback has run
 }
 
 // instance returns the instance of a mount, without starting it.

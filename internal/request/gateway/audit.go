@@ -144,7 +144,7 @@ func (r *recording) response(ctx context.Context, resp *Response, failure error)
 				return nil, err
 			}
 		}
-		switch err := r.meter.logs(true, func() error { return devices.Response(ctx, r.x, answer, fault(failure)) }); {
+		switch err := r.meter.logs(true, func() error { return devices.Response(ctx, r.x, answer, responseError(resp, failure)) }); {
 		case err == nil || r.notAnswered(failure):
 			return resp, failure
 		case audit.Closed(err) && !fresh:

@@ -146,3 +146,11 @@ func fault(err error) string {
 	}
 	return "internal error"
 }
+
+// responseError returns the error of a response entry. A raw response can report one too.
+func responseError(resp *Response, failure error) string {
+	if failure == nil && resp != nil && resp.Raw != nil {
+		failure = resp.Raw.Err
+	}
+	return fault(failure)
+}

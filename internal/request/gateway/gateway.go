@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -30,6 +31,7 @@ type Config struct {
 	Mounts *mount.Manager
 	Root   call.Realm // of the root namespace
 	Leases *LeaseRevoker
+	Gate   *pluginmount.Gate
 	Logger hclog.Logger
 
 	Audit           Recorder          // nil: nothing is recorded
@@ -70,7 +72,7 @@ func New(c Config) *Gateway {
 	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), standby: c.Standby}
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}
-	g.lender = &lender{revoker: c.Leases, logger: c.Logger}
+	g.lender = &lender{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
 	g.admission = &admission{places: g.places, listings: storage.NewListings(listingsKept), snapshot: c.Snapshot}
 	if c.Quotas != nil {
 		counter := &leaseCounter{store: c.Store, quotas: c.Quotas, meter: g.meter}
@@ -159,8 +161,8 @@ func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Resp
 	if err := rec.flush(ctx, v.Tx); err != nil {
 		return nil, err
 	}
-	if resp.act != nil {
-		resp.acted = g.lender.revoker.begin(resp.LeaseID)
+	if err := g.lender.beginAct(ctx, v, resp); err != nil {
+		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
 		if resp.acted != nil {

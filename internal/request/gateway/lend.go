@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
@@ -17,6 +18,7 @@ import (
 type lender struct {
 	counter *leaseCounter // nil: leases are not counted
 	revoker *LeaseRevoker
+	gate    *pluginmount.Gate
 	logger  hclog.Logger
 }
 
@@ -31,6 +33,9 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 		return engine.Errorf(engine.Internal, "the engine at %s lends what it could not take back; nothing was lent", v.Mount.Entry.Path)
 	}
 	owner, err := v.Home.Tokens.Lend(ctx, v.Tx, v.Token, v.Namespace)
+	if err == token.ErrInvalid && v.Token.Uses != 1 {
+		return engine.Errorf(engine.Denied, "permission denied: the token was revoked or expired during the request, so no secret was issued")
+	}
 	if err == token.ErrInvalid {
 		return engine.Invalidf("no secret was issued: this request is the token's last use, and a lease is revoked with its token. Give the token one more use (num_uses)")
 	}
@@ -88,6 +93,26 @@ func seconds(d time.Duration) int64 {
 		n++
 	}
 	return n
+}
+
+// beginAct keeps the lease of resp from being revoked until resp.acted is called. If the act's result is needed to
+// revoke the secret, as with a database plugin, the node also waits for it before it stops being active.
+func (l *lender) beginAct(ctx context.Context, v *visit, resp *Response) (err error) {
+	if resp.act == nil {
+		return nil
+	}
+	leave := func() {}
+	if c := resp.completion; c != nil && c.asked.Undo != nil {
+		if leave, err = l.gate.Enter(ctx, v.Mount.Entry.UUID); err != nil {
+			return err
+		}
+	}
+	done := l.revoker.begin(resp.LeaseID)
+	resp.acted = func() {
+		done()
+		leave()
+	}
+	return nil
 }
 
 // act carries out the effect of a lease that is durable now. After a failure half of

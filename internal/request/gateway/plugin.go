@@ -80,6 +80,15 @@ func mayCheckExistence(v *visit) bool {
 // callPlugin sends a request to a plugin, at most once (ADR 38). One commit counts the use of the token before,
 // and another one stores the lease, token or wrapped response afterwards.
 func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
+	leave, err := g.lender.gate.Enter(ctx, v.Mount.Entry.UUID)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	// A mount that was disabled since admission may already have been found idle, and lose its data.
+	if _, err := (committer{g, v.Namespace, v.Mount.Entry.UUID}).mount(ctx, storage.Begin(g.store)); err != nil {
+		return nil, err
+	}
 	if err := v.spend(v.Tx, v.Token); err != nil {
 		return nil, err
 	}

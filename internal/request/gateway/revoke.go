@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -26,12 +27,13 @@ const (
 // of its own, so that a system that does not answer delays no other mount. It keeps in
 // memory only which mounts it is working on. Safe for concurrent use.
 type LeaseRevoker struct {
-	store  storage.Store
-	mounts *mount.Manager
-	tokens *token.Store
-	logger hclog.Logger
-	quotas *quota.Store // nil: none
-	woken  chan struct{}
+	store   storage.Store
+	mounts  *mount.Manager
+	plugins *pluginmount.Host
+	tokens  *token.Store
+	logger  hclog.Logger
+	quotas  *quota.Store // nil: none
+	woken   chan struct{}
 
 	mu      sync.Mutex
 	busy    map[string]bool          // mounts, by UUID, whose leases are being ended
@@ -42,8 +44,8 @@ type LeaseRevoker struct {
 
 // NewLeaseRevoker makes a LeaseRevoker over an open barrier. tokens are those of the root
 // namespace; without quotas, that is nil.
-func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, tokens *token.Store, quotas *quota.Store, logger hclog.Logger) *LeaseRevoker {
-	return &LeaseRevoker{store: store, mounts: mounts, tokens: tokens, quotas: quotas, logger: logger,
+func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store, quotas *quota.Store, logger hclog.Logger) *LeaseRevoker {
+	return &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
 		woken: make(chan struct{}, 1), busy: map[string]bool{}, settled: map[string]bool{}, acting: map[string]chan struct{}{}}
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Settle implements mount.Settle: it ends the tokens and leases of a disabled mount,
-// and says whether none is left.
+// Settle implements mount.Settle: it revokes the tokens and leases of a disabled mount.
+// It reports whether none is left, and the mount's plugin has finished its work.
 func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bool, error) {
 	r.mu.Lock()
 	told := r.settled[e.UUID]
@@ -26,7 +26,7 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 			return false, err
 		}
 	}
-	left := false
+	left := e.Plugin != nil && !r.plugins.Retire(ns, e)
 	for _, err := range lease.Open(ns).Queue(ctx, r.store, e.UUID) {
 		if err != nil {
 			return false, err

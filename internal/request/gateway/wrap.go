@@ -115,6 +115,8 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 	switch {
 	case v.Wrap.TTL == 0, out.Missing, out.Empty && out.Auth == nil, out.MFA != nil: // the token that comes in the end can be wrapped
 		return out, nil
+	case out.Raw != nil && out.Raw.Err != nil:
+		return out, nil
 	case out.Raw != nil && v.Wrap.Unwrapped == nil:
 		return nil, engine.Errorf(engine.Invalid, "the answer of this path cannot be wrapped: ask without X-Vault-Wrap-TTL (-wrap-ttl)")
 	}

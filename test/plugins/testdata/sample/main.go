@@ -26,6 +26,7 @@ var (
 	isAuth  = flag.Bool("auth", false, "be an auth method, not a secrets engine")
 	single  = flag.Bool("single", false, "serve one mount, without multiplexing")
 	version = flag.String("version", "", "version to report")
+	walAge  = flag.Duration("rollback-age", time.Nanosecond, "age at which unfinished work is rolled back")
 )
 
 func main() {
@@ -60,7 +61,7 @@ func newBackend(ctx context.Context, conf *logical.BackendConfig) (logical.Backe
 		Paths:             b.paths(),
 		Secrets:           []*framework.Secret{{Type: "user", Renew: b.renewUser, Revoke: b.revokeUser}},
 		WALRollback:       b.rollBackUser,
-		WALRollbackMinAge: time.Nanosecond,
+		WALRollbackMinAge: *walAge,
 		PeriodicFunc:      b.periodic,
 		InitializeFunc: func(context.Context, *logical.InitializationRequest) error {
 			record(event{Kind: "initialize"})

@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+)
+
+var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and the plugin did not get the request: try again")
+
+// HandOver prepares an active node to stop. It drains the calls to plugins, and then spends at most three seconds on
+// transferring leadership, so that nobody waits for an election. After a transfer, the node is a standby.
+func (n *Node) HandOver() {
+	m, s := n.member.Load(), n.session.Load()
+	if m == nil || s == nil {
+		return
+	}
+	s.Plugins().Gate.Drain(context.Background())
+	if m.Port != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+		defer cancel()
+		err := m.HandOver(ctx, member.CanServe)
+		if err == nil {
+			return
+		}
+		n.logger.Info("stopping without handing leadership over", "reason", err)
+	}
+	s.Plugins().Close(errStopping)
+}
+
+// drainer lets calls to plugins finish before a node stops being active.
+type drainer struct{ node *Node }
+
+func (d drainer) drain(ctx context.Context) (resume func()) {
+	if s := d.node.Session(); s != nil {
+		return s.Plugins().Gate.Drain(ctx)
+	}
+	return func() {}
+}
+
+// Seal implements sys.Node. It goes on if the client disconnects.
+func (d drainer) Seal(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	defer d.drain(ctx)()
+	return d.node.Unsealer.Seal(ctx)
+}

@@ -1,0 +1,112 @@
+package pluginmount
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// drainTimeout bounds how long a plugin can delay a step-down, a seal or a shutdown.
+const drainTimeout = 10 * time.Second
+
+// Gate counts the calls in flight, each until its result is stored. A node drains them before it stops being
+// active, because a secret would otherwise be left without a lease. The zero Gate is open. Safe for concurrent use.
+type Gate struct {
+	mu       sync.Mutex
+	calls    map[string]int // by the UUID of their mount
+	drains   int
+	deadline time.Time     // of the current drains
+	err      error         // set by close
+	changed  chan struct{} // closed at the next change; nil if nobody waits
+}
+
+// Enter counts a call until leave is called. During a drain, it waits for the drain's end and returns
+// storage.ErrNotLeader, so that the request starts again on the node that is active by then.
+func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	draining := g.drains > 0
+	if err := g.await(ctx, func() bool { return g.drains == 0 || g.err != nil }); err != nil {
+		return nil, err
+	}
+	switch {
+	case g.err != nil:
+		return nil, g.err
+	case draining:
+		return nil, storage.ErrNotLeader
+	case g.calls == nil:
+		g.calls = map[string]int{}
+	}
+	g.calls[mountUUID]++
+	return func() {
+		g.update(func() {
+			if g.calls[mountUUID]--; g.calls[mountUUID] == 0 {
+				delete(g.calls, mountUUID)
+			}
+		})
+	}, nil
+}
+
+// Drain holds new calls until resume is called, and waits for those in flight. Overlapping drains share one timeout.
+func (g *Gate) Drain(ctx context.Context) (resume func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.drains++; g.drains == 1 {
+		g.deadline = time.Now().Add(drainTimeout)
+	}
+	ctx, cancel := context.WithDeadline(ctx, g.deadline)
+	defer cancel()
+	_ = g.await(ctx, func() bool { return len(g.calls) == 0 }) // a call that is then interrupted logs that itself
+	return func() { g.update(func() { g.drains-- }) }
+}
+
+// close makes Enter fail with err.
+func (g *Gate) close(err error) { g.update(func() { g.err = err }) }
+
+// overrideIfClosed replaces a failure with the error of close. It is for calls that only read, and may be repeated.
+func (g *Gate) overrideIfClosed(err error) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if err != nil && g.err != nil {
+		return g.err
+	}
+	return err
+}
+
+func (g *Gate) idle(mountUUID string) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.calls[mountUUID] == 0
+}
+
+func (g *Gate) update(change func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	change()
+	if g.changed != nil {
+		close(g.changed)
+		g.changed = nil
+	}
+}
+
+// await waits until done returns true. The caller holds g.mu, which await releases while it waits.
+func (g *Gate) await(ctx context.Context, done func() bool) error {
+	for !done() {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if g.changed == nil {
+			g.changed = make(chan struct{})
+		}
+		changed := g.changed
+		g.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		g.mu.Lock()
+	}
+	return nil
+}
