@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"fmt"
@@ -180,18 +181,27 @@ func readConnection(ctx context.Context, req *engine.Request) (*engine.Response,
 	return &engine.Response{Data: Connection{shown, details}}, nil
 }
 
+// connectionToWrite returns the stored connection that req names, or a new one with the defaults.
+func connectionToWrite(ctx context.Context, req *engine.Request) (*connection, error) {
+	name := req.Data.String("name")
+	c, err := loadConnection(ctx, req.Storage, name)
+	return cmp.Or(c, &connection{name: name, poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}), err
+}
+
 func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
-	c, err := loadConnection(ctx, req.Storage, d.String("name"))
+	// Not in the request's transaction, which would conflict with a rotation that the plugin's write waits for.
+	c, err := currentConnection(ctx, req.Committer, d.String("name"))
 	if err != nil {
 		return nil, err
 	}
-	if c == nil {
-		c = &connection{name: d.String("name"), poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}
+	if p := (pluginConnections{b}); p.serves(cmp.Or(c, &connection{}), d) {
+		return p.write(ctx, req)
 	}
-	if p := (pluginConnections{b}); p.serves(c, d) {
-		return p.write(ctx, req, c)
+	if c, err = connectionToWrite(ctx, req); err != nil {
+		return nil, err
 	}
+	rotating := c.cancelRotation(req)
 	k, err := c.takeKind(b.kinds, d)
 	if err != nil {
 		return nil, err
@@ -200,7 +210,7 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
-	c.cancelRotation(req)
+	warnings = append(warnings, rotating...)
 	if _, err := parseTemplate(c.Template); err != nil {
 		return nil, engine.Invalidf("username_template: %v", err)
 	}
@@ -220,12 +230,20 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	return warn(warnings), c.save(req.Storage)
 }
 
-// cancelRotation drops a pending password if the request gives one, which takes precedence.
-func (c *connection) cancelRotation(req *engine.Request) {
-	if req.Data.Has("password") && c.Root.Pending != "" {
-		req.Work.Remove(c.Root.Next, rootWork+c.name)
-		c.Root = root{}
+// cancelRotation drops a pending password if the request gives new credentials. It must run before they are stored in c.
+// Repeating the stored ones, as a setup script does, cancels nothing: the pending password may be the only valid one.
+func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
+	d := req.Data
+	if !d.Has("password") || c.Root.Pending == "" {
+		return nil
 	}
+	sameUser := !d.Has("username") || d.String("username") == c.Username
+	if sameUser && subtle.ConstantTimeCompare([]byte(d.String("password")), []byte(c.Password)) == 1 {
+		return []string{"an unfinished rotate-root will replace this password; to cancel it, set a different password in the database, and write that one"}
+	}
+	req.Work.Remove(c.Root.Next, rootWork+c.name)
+	c.Root = root{}
+	return nil
 }
 
 // warn returns a response that has only the warnings, or nil if there are none.

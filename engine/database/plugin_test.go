@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
@@ -21,11 +23,14 @@ import (
 type fakePlugin struct {
 	created func() // runs before NewUser returns
 	calls   []string
+
+	opened, updates atomic.Int32 // every update fails
 }
 
 func (p *fakePlugin) Find(context.Context, string, string) (string, error) { return "", nil }
 
 func (p *fakePlugin) Open(string, string, func(context.Context, engine.PluginConn) error, string) engine.PluginInstance {
+	p.opened.Add(1)
 	return p
 }
 
@@ -37,23 +42,53 @@ func (p *fakePlugin) Call(_ context.Context, _ string, in, out any) error {
 		out.(*pluginwire.Text).Value = "alice"
 		p.calls = append(p.calls, "create alice")
 		p.created()
+	case *pluginwire.UpdateUser:
+		p.updates.Add(1)
+		return &engine.PluginError{Text: "no such user", Responded: true}
 	case *pluginwire.DeleteUser:
 		p.calls = append(p.calls, "delete "+in.Username)
 	}
 	return nil
 }
 
+// mount starts a server whose connection db/config/c uses p.
+func (p *fakePlugin) mount(t *testing.T) *activetest.Server {
+	s := activetest.StartWith(t, map[string]mount.Type{"database": {Factory: func(env engine.Env) (engine.Engine, error) {
+		env.Databases = p
+		return Factory(env)
+	}}})
+	t.Cleanup(func() { s.Session.Close() })
+	s.Prepare()
+	s.Must(s.Root, engine.Update, "sys/mounts/db", `{"type":"database"}`)
+	s.Must(s.Root, engine.Update, "db/config/c", `{"plugin_name":"fake","allowed_roles":"*"}`)
+	return s
+}
+
+func TestFailingFirstRotationOfPlugin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &fakePlugin{}
+		s := p.mount(t)
+		for range 2 { // Vault's client retries
+			s.Fails(engine.Upstream, "no such user", s.Root, engine.Update, "db/static-roles/s", `{"db_name":"c","username":"typo","rotation_period":"1h"}`)
+		}
+		for p.updates.Load() < 16 {
+			time.Sleep(time.Second)
+		}
+		activetest.Settle()
+		before := p.opened.Load()
+		for p.updates.Load() < 24 {
+			time.Sleep(time.Second)
+		}
+		if logins := p.opened.Load() - before; logins > 8 { // each retry may reopen the idle pool
+			t.Errorf("8 retries opened %d instances", logins)
+		}
+	})
+}
+
 func TestPluginUserIsDeletedIfItsNameCannotBeStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &fakePlugin{}
-		s := activetest.StartWith(t, map[string]mount.Type{"database": {Factory: func(env engine.Env) (engine.Engine, error) {
-			env.Databases = p
-			return Factory(env)
-		}}})
-		defer func() { s.Session.Close() }()
-		s.Prepare()
-		s.Must(s.Root, engine.Update, "sys/mounts/db", `{"type":"database"}`)
-		s.Must(s.Root, engine.Update, "db/config/c", `{"plugin_name":"fake","allowed_roles":"*"}`)
+		s := p.mount(t)
 		s.Must(s.Root, engine.Update, "db/roles/r", `{"db_name":"c"}`)
 		s.Session.Close()
 		faults := storagetest.NewFaults(s.Store, nil)

@@ -7,17 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"net/url"
-	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
-
-// secretName matches the names of a plugin's parameters whose values are removed from its errors.
-var secretName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|pem|json`)
 
 // externalConfig is the stored form of what only a connection with a plugin has.
 type externalConfig struct {
@@ -85,60 +79,6 @@ func (c *connection) pluginDetails() map[string]any {
 	return details
 }
 
-// maskAny hides the password in a connection_url of unknown syntax: a URL, key=value pairs, or user:password@host.
-func maskAny(url string) string {
-	masked := mask(url)
-	if m := inlinePassword.FindStringSubmatchIndex(masked); m != nil && !strings.Contains(masked, "://") && masked[m[2]:m[3]] != "{{password}}" {
-		return masked[:m[2]] + "*****" + masked[m[3]:]
-	}
-	return masked
-}
-
-// inlinePassword finds the password in user:password@host, and in Oracle's user/password@host.
-var inlinePassword = regexp.MustCompile(`^[^:/@=\s]+[:/](.+)@`)
-
-// redact removes the secrets of s, and the others, from a plugin's message.
-func redact(text string, s dbms.Settings, others ...string) string {
-	secrets := slices.Concat(others, secretsIn(pluginConfigOf(s), false))
-	if masked := maskAny(s.URL); masked != s.URL {
-		before, after := masked[:strings.Index(masked, "*****")], masked[strings.LastIndex(masked, "*****")+len("*****"):]
-		inline := strings.TrimSuffix(strings.TrimPrefix(s.URL, before), after)
-		decoded, _ := url.PathUnescape(inline)
-		secrets = append(secrets, inline, decoded)
-	}
-	var forms []string
-	for _, secret := range secrets {
-		if quoted, _ := json.Marshal(secret); secret != "" {
-			forms = append(forms, secret, url.QueryEscape(secret), url.PathEscape(secret), string(quoted[1:len(quoted)-1]))
-		}
-	}
-	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) }) // one secret may start with another
-	var pairs []string
-	for _, form := range forms {
-		pairs = append(pairs, form, "[redacted]")
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
-}
-
-// secretsIn returns the strings in a JSON value that are below a secretName.
-func secretsIn(value any, secret bool) (found []string) {
-	switch value := value.(type) {
-	case string:
-		if secret {
-			return []string{value}
-		}
-	case []any:
-		for _, item := range value {
-			found = append(found, secretsIn(item, secret)...)
-		}
-	case map[string]any:
-		for name, member := range value {
-			found = append(found, secretsIn(member, secret || secretName.MatchString(name))...)
-		}
-	}
-	return found
-}
-
 // serves reports whether c needs a plugin after a write of d.
 func (b pluginConnections) serves(c *connection, d engine.Data) bool {
 	name := c.Plugin
@@ -150,13 +90,18 @@ func (b pluginConnections) serves(c *connection, d engine.Data) bool {
 }
 
 // write has the plugin check the parameters, and stores the configuration that it returns.
-func (b pluginConnections) write(ctx context.Context, req *engine.Request, c *connection) (*engine.Response, error) {
+func (b pluginConnections) write(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	// A rotation in flight could not store its password after this write: see sameLogin.
-	release, err := b.locks.Take(ctx, rootWork+c.name)
+	release, err := b.locks.Take(ctx, rootWork+req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
 	defer release()
+	c, err := connectionToWrite(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	warnings := c.cancelRotation(req)
 	req.Data.FreeForm = true
 	if err := c.takePlugin(ctx, b.plugins, req.Data); err != nil {
 		return nil, err
@@ -164,7 +109,6 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, c *co
 	if err := c.takePluginConfig(req); err != nil {
 		return nil, err
 	}
-	c.cancelRotation(req)
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	config, err := initialize(ctx, b.plugins, c, c.Password)
@@ -183,7 +127,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, c *co
 		c.setPluginConfig(config)
 	}
 	b.servers.close(c.name)
-	return nil, c.save(req.Storage)
+	return warn(warnings), c.save(req.Storage)
 }
 
 // initialize returns the configuration that a new instance of the plugin of c wants stored.

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"math/bits"
 	"strings"
 	"time"
 
@@ -57,7 +58,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	if err != nil || !due {
 		return err
 	}
-	if err := b.rotate(ctx, committer, name); err != nil {
+	if err := b.rotate(ctx, committer, name, true); err != nil {
 		b.logger.Warn("a password could not be changed, and it will be tried again", "role", name, "error", err)
 	}
 	return nil
@@ -101,9 +102,8 @@ func (s *static) intend(ctx context.Context, req *engine.Request) error {
 	return s.save(req, time.Now().Unix())
 }
 
-// rotate sets the password that the static role called name intends, and stores what
-// came of it. Its lock is held. Setting the same one twice is once.
-func (b *backend) rotate(ctx context.Context, committer engine.Committer, name string) error {
+// rotate sets the pending password of a static role, and stores the result. It is idempotent. The caller holds the role's lock.
+func (b *backend) rotate(ctx context.Context, committer engine.Committer, name string, background bool) error {
 	var s *static
 	var c *connection
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
@@ -128,7 +128,9 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
 	}
 	mayBeRefusal := connected && err != nil && (!doubtful(err) || c.External != nil)
-	if mayBeRefusal && s.Doubt > 1 && kindOf(b, c).works(acting, srv, c, s.Username, s.Pending) {
+	// Failed logins can lock the application out, and every error of a plugin is in doubt. So retries check ever less often.
+	checkLogin := s.Doubt > 1 && (!background || c.External == nil || bits.OnesCount(uint(s.Doubt)) == 1)
+	if mayBeRefusal && checkLogin && kindOf(b, c).works(acting, srv, c, s.Username, s.Pending) {
 		err = nil // an earlier attempt has set it, and the database does not take the same one twice
 	}
 	if err != nil {
@@ -232,7 +234,7 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		return s.start(ctx, req)
 	})
 	if err == nil {
-		err = b.rotate(ctx, req.Committer, name)
+		err = b.rotate(ctx, req.Committer, name, false)
 	}
 	if err != nil {
 		return nil, err

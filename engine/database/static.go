@@ -119,7 +119,7 @@ func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, er
 	return &engine.Response{Data: StaticCredentials{Credentials{s.Username, s.Password}, ttl, s.times()}}, nil
 }
 
-// writeStatic stores the settings; a new static role's password is set at once.
+// writeStatic stores the settings, and sets the role's first password. It fails until that is set, also when a client retries.
 func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
 	release, err := b.locks.Take(ctx, staticWork+d.String("name"))
@@ -127,20 +127,21 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		return nil, err
 	}
 	defer release()
-	made := false
+	first := false
 	var c *connection
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, d.String("name"))
 		if err != nil {
 			return err
 		}
-		if made = s == nil; made {
+		first = s == nil || s.Password == "" && s.Pending != ""
+		if s == nil {
 			s = &static{name: d.String("name")}
 		}
 		if err := s.take(ctx, req, d); err != nil {
 			return err
 		}
-		if made {
+		if first {
 			if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
 				return err
 			}
@@ -152,10 +153,10 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		s.Planned = s.Schedule.next(s.since())
 		return s.save(req, s.Planned)
 	})
-	if err != nil || !made {
+	if err != nil || !first {
 		return nil, err
 	}
-	if err := b.rotate(ctx, req.Committer, d.String("name")); err != nil {
+	if err := b.rotate(ctx, req.Committer, d.String("name"), false); err != nil {
 		return nil, abandon(ctx, b.logger, req.Committer, d.String("name"), err)
 	}
 	return b.warnOfDurability(ctx, c), nil

@@ -314,3 +314,14 @@ func TestSilentDirectory(t *testing.T) {
 		t.Errorf("the roles are %s", got)
 	}
 }
+
+func TestRetriedCreationFailsUntilPasswordIsSet(t *testing.T) {
+	f := newFixture(t)
+	f.proxy.onChange(loseRequest)
+	for range 2 {
+		f.fails("static-role/ada", daily("ada"), engine.Upstream, "not known")
+	}
+	f.proxy.restore()
+	f.write("static-role/ada", daily("ada"))
+	f.valid("ada", f.role("ada").Entry)
+}

@@ -168,12 +168,15 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 		return nil, err
 	}
 	defer release()
-	exists := false
+	var existing *role
 	err = editRole(ctx, req.Committer, d.String("name"), func(req *engine.Request, r *role) error {
-		exists = true
+		existing = r
 		return r.update(req, d)
 	})
-	if err != nil || exists {
+	if err == nil && existing != nil && existing.Password == "" && !existing.Skipped { // a client retries a failed creation
+		return nil, b.rotate(ctx, req.Committer, existing, byRequest)
+	}
+	if err != nil || existing != nil {
 		return nil, err
 	}
 	r, err := newRole(d)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 // dbFault is a database whose plugin is to exit, or return an error, in one call.
@@ -127,12 +126,29 @@ func TestDatabaseWriteDuringRootRotation(t *testing.T) {
 	t.Parallel()
 	notOnVault(t)
 	d := newSampleDB(t, sharedServer(t), nil)
-	written := make(chan error, 1)
-	must(t, d.whileWaiting(t, "UpdateUser before", func() error { return d.root.tryWrite(d.path+"/rotate-root/db", nil) }, func() {
-		go func() { written <- d.root.tryWrite(d.path+"/config/db", d.connection(object{"size": 3})) }()
-		time.Sleep(300 * time.Millisecond) // enough for a write that does not wait for the rotation
-	}))
-	refused(t, <-written, 400, "cannot log in")
+	write := func(config object) error {
+		var written <-chan error
+		must(t, d.whileWaiting(t, "UpdateUser before", func() error { return d.root.tryWrite(d.path+"/rotate-root/db", nil) }, func() {
+			written = startBlocked(t, func() error { return d.root.tryWrite(d.path+"/config/db", config) })
+		}))
+		return <-written
+	}
+	refused(t, write(d.connection(object{"size": 3})), 400, "cannot log in")
+	must(t, write(object{"allowed_roles": "role"}))
+	equal(t, "allowed roles", d.root.read(t, d.path+"/config/db").Data["allowed_roles"], "[role]")
+	d.issue(t)
+}
+
+func TestRepeatedSetupKeepsPendingRootPassword(t *testing.T) {
+	t.Parallel()
+	notOnVault(t)
+	unverified := object{"verify_connection": false}
+	d := newSampleDB(t, sharedServer(t), unverified)
+	d.put(t, "users/admin", "locked") // no retry can finish the rotation
+	refused(t, d.root.tryWrite(d.path+"/rotate-root/db", nil), 502, "is not known")
+	d.root.write(t, d.path+"/config/db", d.connection(unverified))
+	d.put(t, "users/admin", d.events(t, "UpdateUser")[0].Config["new_password"]) // the database applies it late
+	d.root.write(t, d.path+"/rotate-root/db", nil)
 	d.issue(t)
 }
 

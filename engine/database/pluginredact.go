@@ -1,0 +1,106 @@
+package database
+
+import (
+	"encoding/json"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+var (
+	// secretName matches the names of a plugin's parameters whose values are removed from its errors.
+	secretName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|pem|json`)
+
+	urlScheme   = regexp.MustCompile(`^(?:jdbc:)?[\w+.-]+://`)
+	urlPassword = regexp.MustCompile(`^[^/]*//[^:/?]*:([^/?]+)@`)
+	// dsnPassword matches user:password@host, and Oracle's user/password@host.
+	dsnPassword = regexp.MustCompile(`^[^:/=\s]+[:/]("?\{\{password\}\}"?|.+)@`)
+	// The separator before a key decides where its value ends.
+	queryPassword     = passwordPair(`[?&]`, `[^&]*`)
+	semicolonPassword = passwordPair(`(?:^|;)\s*`, `[^;]*`)
+	spacePassword     = passwordPair(`(?:^|[\s(,])`, `\{\{password\}\}(?:;|$)|\S*`)
+)
+
+// passwordPair matches a key such as "pwd" after separator. Its group is the quoted or plain value.
+func passwordPair(separator, plainValue string) *regexp.Regexp {
+	const quoted = `(?:'(?:[^'\\]|\\.)*')+|(?:"[^"]*")+|\{(?:[^{}]|\}\})*\}`
+	return regexp.MustCompile(`(?i)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*((?:` + quoted + `)?(?:` + plainValue + `))`)
+}
+
+// findPasswords returns the start and end of each password in a connection_url of unknown syntax, sorted by start.
+// They overlap if the syntax is ambiguous.
+func findPasswords(url string) (spans [][]int) {
+	patterns := []*regexp.Regexp{dsnPassword, queryPassword, spacePassword}
+	if urlScheme.MatchString(url) {
+		patterns[0] = urlPassword
+	}
+	if strings.Contains(url, ";") {
+		patterns = append(patterns, semicolonPassword)
+	}
+	for _, pattern := range patterns {
+		for _, m := range pattern.FindAllStringSubmatchIndex(url, -1) {
+			if strings.Trim(url[m[2]:m[3]], `'"; `) != "{{password}}" {
+				spans = append(spans, m[2:])
+			}
+		}
+	}
+	slices.SortFunc(spans, slices.Compare)
+	return spans
+}
+
+// maskAny hides the passwords in a connection_url of unknown syntax.
+func maskAny(url string) string {
+	var masked strings.Builder
+	end := 0
+	for _, span := range findPasswords(url) {
+		if span[0] > end {
+			masked.WriteString(url[end:span[0]] + "*****")
+		}
+		end = max(end, span[1])
+	}
+	return masked.String() + url[end:]
+}
+
+// redact removes the secrets of s, and the others, from a plugin's message.
+func redact(text string, s dbms.Settings, others ...string) string {
+	secrets := slices.Concat(others, secretsIn(pluginConfigOf(s), false))
+	for _, span := range findPasswords(s.URL) {
+		inline := s.URL[span[0]:span[1]]
+		decoded, _ := url.PathUnescape(inline)
+		secrets = append(secrets, inline, decoded, strings.Trim(inline, `'"{}`))
+	}
+	var forms []string
+	for _, secret := range secrets {
+		if quoted, _ := json.Marshal(secret); secret != "" {
+			forms = append(forms, secret, url.QueryEscape(secret), url.PathEscape(secret), string(quoted[1:len(quoted)-1]))
+		}
+	}
+	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) }) // one secret may start with another
+	var pairs []string
+	for _, form := range forms {
+		pairs = append(pairs, form, "[redacted]")
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// secretsIn returns the strings in a JSON value that are below a secretName.
+func secretsIn(value any, secret bool) (found []string) {
+	switch value := value.(type) {
+	case string:
+		if secret {
+			return []string{value}
+		}
+	case []any:
+		for _, item := range value {
+			found = append(found, secretsIn(item, secret)...)
+		}
+	case map[string]any:
+		for name, member := range value {
+			found = append(found, secretsIn(member, secret || secretName.MatchString(name))...)
+		}
+	}
+	return found
+}

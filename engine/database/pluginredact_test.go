@@ -1,0 +1,45 @@
+package database
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+func TestPluginURLIsMasked(t *testing.T) {
+	for url, want := range map[string]string{ // "": unchanged
+		"admin/SECRET@tcps://h:1522/s":                              "admin/*****@tcps://h:1522/s",
+		"ada@example.com:SECRET@account/db":                         "ada@example.com:*****@account/db",
+		"u:a@b://c@tcp(h)/":                                         "u:*****@tcp(h)/",
+		"server=h;uid=a;pwd=SECRET":                                 "server=h;uid=a;pwd=*****",
+		"server=h;Password=a b&c;database=x":                        "server=h;Password=*****;database=x",
+		"server=h;pwd={a;b}}c};database=x":                          "server=h;pwd=*****;database=x",
+		`server=h;pwd="SECRET";database=x`:                          "server=h;pwd=*****;database=x",
+		`host=h password='a\' b' user=u`:                            "host=h password=***** user=u",
+		"host=h password=a;b&c user=u":                              "host=h password=***** user=u",
+		"mongodb://u:SECRET@h/?tlsCertificateKeyFilePassword=b&x=1": "mongodb://u:*****@h/?tlsCertificateKeyFilePassword=*****&x=1",
+		"mongodb://h:27017/?x=a@b":                                  "",
+		"mongodb://{{username}}:{{password}}@h":                     "",
+		"server=h;password={{password}};database=x":                 "",
+		"server=h; password={{password}};database=x":                "",
+		"{{username}}/{{password}}@h/s?x=a@b":                       "",
+	} {
+		if got := maskAny(url); got != cmp.Or(want, url) {
+			t.Errorf("%s is shown as %s", url, got)
+		}
+		if got := redact("SECRET is wrong", dbms.Settings{URL: url}); strings.Contains(url, "SECRET") && got != "[redacted] is wrong" {
+			t.Errorf("%s: the error is %q", url, got)
+		}
+	}
+}
+
+func FuzzMaskAny(f *testing.F) {
+	f.Add("u/p@h;pwd={a};password='b' pwd=")
+	f.Fuzz(func(t *testing.T, url string) {
+		if masked := maskAny(url); masked != url && !strings.Contains(masked, "*****") {
+			t.Errorf("%q is shown as %q", url, masked)
+		}
+	})
+}
