@@ -195,8 +195,8 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
-	if p := (pluginConnections{b}); p.serves(cmp.Or(c, &connection{}), d) {
-		return p.write(ctx, req)
+	if p, c := (pluginConnections{b}), cmp.Or(c, &connection{}); p.serves(c, d) {
+		return p.write(ctx, req, isStoredPassword(c, d))
 	}
 	if c, err = connectionToWrite(ctx, req); err != nil {
 		return nil, err
@@ -238,12 +238,17 @@ func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 		return nil
 	}
 	sameUser := !d.Has("username") || d.String("username") == c.Username
-	if sameUser && subtle.ConstantTimeCompare([]byte(d.String("password")), []byte(c.Password)) == 1 {
+	if sameUser && isStoredPassword(c, d) {
 		return []string{"an unfinished rotate-root will replace this password; to cancel it, set a different password in the database, and write that one"}
 	}
 	req.Work.Remove(c.Root.Next, rootWork+c.name)
 	c.Root = root{}
 	return nil
+}
+
+// isStoredPassword reports whether d repeats the stored password.
+func isStoredPassword(c *connection, d engine.Data) bool {
+	return d.Has("password") && subtle.ConstantTimeCompare([]byte(d.String("password")), []byte(c.Password)) == 1
 }
 
 // warn returns a response that has only the warnings, or nil if there are none.

@@ -90,7 +90,8 @@ func (b pluginConnections) serves(c *connection, d engine.Data) bool {
 }
 
 // write has the plugin check the parameters, and stores the configuration that it returns.
-func (b pluginConnections) write(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+// repeatsPassword says whether the request's password was the stored one when it arrived.
+func (b pluginConnections) write(ctx context.Context, req *engine.Request, repeatsPassword bool) (*engine.Response, error) {
 	// A rotation in flight could not store its password after this write: see sameLogin.
 	release, err := b.locks.Take(ctx, rootWork+req.Data.String("name"))
 	if err != nil {
@@ -100,6 +101,9 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request) (*eng
 	c, err := connectionToWrite(ctx, req)
 	if err != nil {
 		return nil, err
+	}
+	if repeatsPassword && !isStoredPassword(c, req.Data) {
+		return nil, engine.Invalidf("the connection's password has just been changed, so nothing was written: repeat the request without password")
 	}
 	warnings := c.cancelRotation(req)
 	req.Data.FreeForm = true

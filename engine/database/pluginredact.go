@@ -14,20 +14,21 @@ var (
 	// secretName matches the names of a plugin's parameters whose values are removed from its errors.
 	secretName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|pem|json`)
 
-	urlScheme   = regexp.MustCompile(`^(?:jdbc:)?[\w+.-]+://`)
-	urlPassword = regexp.MustCompile(`^[^/]*//[^:/?]*:([^/?]+)@`)
+	urlScheme = regexp.MustCompile(`^\s*(?:jdbc:)?[\w+.-]+://`)
+	// The second form has an unescaped "/" or "?", and does not start like a port.
+	urlPassword = regexp.MustCompile(`^[^/]*//[^:/?]*:([^/?]+|\d*[^\d/?,;][^@]*)@`)
 	// dsnPassword matches user:password@host, and Oracle's user/password@host.
-	dsnPassword = regexp.MustCompile(`^[^:/=\s]+[:/]("?\{\{password\}\}"?|.+)@`)
+	dsnPassword = regexp.MustCompile(`^\s*[^:/=\s]*[:/]("?\{\{password\}\}"?|.+)@`)
 	// The separator before a key decides where its value ends.
 	queryPassword     = passwordPair(`[?&]`, `[^&]*`)
 	semicolonPassword = passwordPair(`(?:^|;)\s*`, `[^;]*`)
-	spacePassword     = passwordPair(`(?:^|[\s(,])`, `\{\{password\}\}(?:;|$)|\S*`)
+	spacePassword     = passwordPair(`(?:^|[^\w.?&;-])`, `\S*`)
 )
 
 // passwordPair matches a key such as "pwd" after separator. Its group is the quoted or plain value.
 func passwordPair(separator, plainValue string) *regexp.Regexp {
 	const quoted = `(?:'(?:[^'\\]|\\.)*')+|(?:"[^"]*")+|\{(?:[^{}]|\}\})*\}`
-	return regexp.MustCompile(`(?i)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*((?:` + quoted + `)?(?:` + plainValue + `))`)
+	return regexp.MustCompile(`(?i)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*(['"]?\{\{password\}\}|(?:` + quoted + `)?(?:` + plainValue + `))`)
 }
 
 // findPasswords returns the start and end of each password in a connection_url of unknown syntax, sorted by start.
@@ -42,7 +43,7 @@ func findPasswords(url string) (spans [][]int) {
 	}
 	for _, pattern := range patterns {
 		for _, m := range pattern.FindAllStringSubmatchIndex(url, -1) {
-			if strings.Trim(url[m[2]:m[3]], `'"; `) != "{{password}}" {
+			if strings.Trim(url[m[2]:m[3]], `'"`) != "{{password}}" {
 				spans = append(spans, m[2:])
 			}
 		}
@@ -71,6 +72,9 @@ func redact(text string, s dbms.Settings, others ...string) string {
 		inline := s.URL[span[0]:span[1]]
 		decoded, _ := url.PathUnescape(inline)
 		secrets = append(secrets, inline, decoded, strings.Trim(inline, `'"{}`))
+		if end := strings.IndexAny(inline, ";,)"); end > 0 { // the span may include the next parameters
+			secrets = append(secrets, inline[:end])
+		}
 	}
 	var forms []string
 	for _, secret := range secrets {

@@ -273,9 +273,11 @@ func (p *pairs) Set(text string) error {
 	return nil
 }
 
-// mayRetry is the client's retry policy, except for the two statuses after which a request may have taken effect.
+// mayRetry is the client's retry policy, except for the server's own 500 and 502: that request may have taken effect.
+// The same statuses from a proxy usually mean that the server is restarting.
 func mayRetry(ctx context.Context, resp *http.Response, err error) (bool, error) {
-	if resp != nil && (resp.StatusCode == http.StatusInternalServerError || resp.StatusCode == http.StatusBadGateway) {
+	fromServer := resp != nil && strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json")
+	if fromServer && (resp.StatusCode == http.StatusInternalServerError || resp.StatusCode == http.StatusBadGateway) {
 		return false, nil
 	}
 	return api.DefaultRetryPolicy(ctx, resp, err)

@@ -54,10 +54,10 @@ func TestDatabaseFaultInInitialize(t *testing.T) {
 func TestDatabaseFaultInNewUser(t *testing.T) {
 	atEveryFault(t, "NewUser", nil, func(t *testing.T, f dbFault) {
 		const warning = "may have created a database user that has no lease"
-		before := strings.Count(f.serverLog(t), warning) // no other test causes it
+		before := strings.Count(f.server.log(t), warning) // no other test causes it
 		refused(t, f.during(t, func() error { return f.root.tryRead(f.path + "/creds/role") }), 502, "may have one without a lease")
 		equal(t, "leases", f.leases(t), "[]")
-		eventually(t, "the log reports the user", func() bool { return strings.Count(f.serverLog(t), warning) > before })
+		eventually(t, "the log reports the user", func() bool { return strings.Count(f.server.log(t), warning) > before })
 	})
 }
 
@@ -133,7 +133,7 @@ func TestDatabaseWriteDuringRootRotation(t *testing.T) {
 		}))
 		return <-written
 	}
-	refused(t, write(d.connection(object{"size": 3})), 400, "cannot log in")
+	refused(t, write(d.connection(object{"verify_connection": false})), 400, "has just been changed")
 	must(t, write(object{"allowed_roles": "role"}))
 	equal(t, "allowed roles", d.root.read(t, d.path+"/config/db").Data["allowed_roles"], "[role]")
 	d.issue(t)

@@ -84,17 +84,10 @@ func (d sampleDB) checkStatic(t *testing.T) {
 	equal(t, "static password", d.root.read(t, d.path+"/static-creds/app").Data["password"], d.password(t, "app"))
 }
 
-func (d sampleDB) serverLog(t *testing.T) string {
-	t.Helper()
-	text, err := os.ReadFile(d.server.Nodes[0].Log())
-	must(t, err)
-	return string(text)
-}
-
 // checkNoPassword checks that neither err nor the server's log has a password that the plugin has seen.
 func (d sampleDB) checkNoPassword(t *testing.T, err error) {
 	t.Helper()
-	text, passwords := fmt.Sprint(err)+d.serverLog(t), []string{rootPassword}
+	text, passwords := fmt.Sprint(err)+d.server.log(t), []string{rootPassword}
 	for _, e := range append(d.events(t, "NewUser"), d.events(t, "UpdateUser")...) {
 		passwords = append(passwords, e.Config["new_password"])
 	}

@@ -3,6 +3,7 @@ package plugins
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -83,9 +84,7 @@ func TestHungRequestDoesNotPreventShutdown(t *testing.T) {
 	must(t, <-stopped)
 	refused(t, finish(), 502, "may have taken effect")
 	equal(t, "requests", len(p.requests(t, "creds")), 1)
-	log, err := os.ReadFile(s.Nodes[0].Log())
-	must(t, err)
-	equal(t, "warnings in the log", strings.Count(string(log), "may have created a secret that has no lease"), 1)
+	equal(t, "warnings in the log", strings.Count(s.log(t), "may have created a secret that has no lease"), 1)
 }
 
 func TestDisabledMountWaitsForRequest(t *testing.T) {
@@ -136,4 +135,39 @@ func TestNamespaceIsDeletedWithoutThePluginsFile(t *testing.T) {
 	eventually(t, "the namespace is gone", func() bool {
 		return !strings.Contains(s.root.list(t, "sys/namespaces"), team.Namespace()+"/")
 	})
+	equal(t, "the log reports the missing rollback", strings.Contains(s.log(t), p.name+": the last rollback"), true)
+}
+
+func TestStandbyOutwaitsDrain(t *testing.T) {
+	t.Parallel()
+	notOnVault(t)
+	s := newServer(t, serverOptions{nodes: 3})
+	p, m := mountSample(t, s, "secret")
+	leader, err := s.Leader(t.Context())
+	must(t, err)
+	standby := s.rootOn(t, s.Nodes[(slices.Index(s.Nodes, leader)+1)%3])
+	finish := p.hold(t, afterLastWrite, func() error { return standby.tryRead(m + "/creds") })
+	standby.write(t, "sys/storage/raft/remove-peer", object{"server_id": leader.Name})
+	refused(t, finish(), 502, "")
+	equal(t, "requests", len(p.requests(t, "creds")), 1)
+}
+
+func TestDeregistrationWaitsForRevocations(t *testing.T) {
+	t.Parallel()
+	notOnVault(t)
+	s := newServer(t, serverOptions{})
+	db := newSampleDB(t, s, nil)
+	db.issue(t)
+	s.root.delete(t, sysPath(db.path))
+	s.root.delete(t, db.catalogPath())
+	equal(t, "users", db.users(t), "[admin app]")
+
+	p, m := mountSample(t, s, "secret")
+	s.root.read(t, m+"/creds")
+	s.root.write(t, m+"/data/locked", object{"value": "yes"})
+	s.root.delete(t, sysPath(m))
+	_, err := s.root.Logical().Delete(p.catalogPath())
+	refused(t, err, 400, "vault lease revoke -force -prefix "+m)
+	must(t, s.root.Sys().RevokeForce(m+"/"))
+	s.root.delete(t, p.catalogPath())
 }

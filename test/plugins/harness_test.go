@@ -155,6 +155,14 @@ func (s *server) rootOn(t *testing.T, n *cluster.Node) client {
 	return client{c}
 }
 
+// log returns the first node's log.
+func (s *server) log(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile(s.Nodes[0].Log())
+	must(t, err)
+	return string(text)
+}
+
 // install puts a binary into the plugin directory of every node, unless it is there.
 func (s *server) install(t *testing.T, b binary) {
 	t.Helper()

@@ -280,18 +280,24 @@ func RemoveAll(ctx context.Context, store storage.Store, ns string) error {
 	return tx.Commit(ctx)
 }
 
-// Doomed says whether disabled mounts of namespace ns still have data.
+// Doomed reports whether disabled mounts of namespace ns still have data.
 func Doomed(ctx context.Context, store storage.Store, ns string) (bool, error) {
+	e, err := FindDisabled(ctx, store, func(in string, _ Entry) bool { return in == ns })
+	return e != nil, err
+}
+
+// FindDisabled returns a matching mount that is disabled and still has its data, or nil.
+func FindDisabled(ctx context.Context, store storage.Store, matches func(ns string, e Entry) bool) (*Entry, error) {
 	for key, err := range store.Keys(ctx, doomedPrefix, "") {
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 		var d doomed
-		if found, err := storage.GetJSON(ctx, store, key, &d); err != nil || found && d.Namespace == ns {
-			return true, err
+		if found, err := storage.GetJSON(ctx, store, key, &d); err != nil || found && matches(d.Namespace, d.Entry) {
+			return &d.Entry, err
 		}
 	}
-	return false, nil
+	return nil, nil
 }
 
 // Erase deletes the data of a mount that is in no table.

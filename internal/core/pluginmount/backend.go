@@ -1,6 +1,7 @@
 package pluginmount
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -83,7 +84,7 @@ func (b *backend) Route(ctx context.Context, op engine.Operation, path string) (
 		admitted = accessTo(a, path)
 		return nil
 	}); err != nil {
-		return nil, b.host.Gate.overrideIfClosed(err)
+		return nil, cmp.Or(b.host.Gate.closedError(), err)
 	}
 	serve := func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		return b.serve(ctx, req, admitted)
@@ -161,7 +162,7 @@ func (b *backend) exists(ctx context.Context, req *engine.Request) (bool, error)
 	if err == nil && reply.Err != nil && reply.Err.Type != pluginwire.ErrorUnsupportedPath { // the request itself reports a wrong path
 		err = replyError(&pluginwire.RequestReply{Err: reply.Err})
 	}
-	return reply.Exists || !reply.Checked, b.host.Gate.overrideIfClosed(err)
+	return reply.Exists || !reply.Checked, cmp.Or(b.host.Gate.closedError(), err)
 }
 
 // Help implements engine.Plugin.

@@ -65,14 +65,11 @@ func (g *Gate) Drain(ctx context.Context) (resume func()) {
 // close makes Enter fail with err.
 func (g *Gate) close(err error) { g.update(func() { g.err = err }) }
 
-// overrideIfClosed replaces a failure with the error of close. It is for calls that only read, and may be repeated.
-func (g *Gate) overrideIfClosed(err error) error {
+// closedError returns the error of close, or nil.
+func (g *Gate) closedError() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if err != nil && g.err != nil {
-		return g.err
-	}
-	return err
+	return g.err
 }
 
 func (g *Gate) idle(mountUUID string) bool {

@@ -63,49 +63,34 @@ func (r *running) periodic() {
 		return
 	}
 	defer r.working.Store(false)
-	r.rollback("{}", "the plugin's periodic work failed; retrying in a minute")
+	if path, err := r.rollback("{}"); path != "" && err != nil { // use has logged a failed start
+		r.host.logger(r.id).Warn("the plugin's periodic work failed; retrying in a minute", "mount", path, "error", err)
+	}
 }
 
-// Retire reports whether the plugin of a disabled mount can be stopped: its requests have finished, and a last
-// rollback has run. It starts that rollback, and does not wait for it.
-func (h *Host) Retire(ns string, e mount.Entry) bool {
-	if !h.Gate.idle(e.UUID) {
-		return false
-	}
-	r := h.instance(place{ns, e.UUID}, pluginID(e))
-	if !r.rolledBack.Load() && r.working.CompareAndSwap(false, true) {
-		go func() {
-			defer r.working.Store(false)
-			// With "immediate", the SDK includes recent log entries. No request can complete them any more.
-			r.rolledBack.Store(r.rollback(`{"immediate":true}`, "the last rollback of a disabled mount failed: check its source for unfinished secrets"))
-		}()
-	}
-	return r.rolledBack.Load()
-}
-
-// rollback sends the rollback operation, and logs warning if it fails. It returns false if the Gate did not admit the call.
-func (r *running) rollback(data, warning string) (attempted bool) {
+// rollback sends the rollback operation with data. mountPath is "" if it was not sent.
+func (r *running) rollback(data string) (mountPath string, err error) {
 	ctx := context.Background()
 	leave, err := r.host.Gate.Enter(ctx, r.uuid)
 	if err != nil {
-		return false
+		return "", err
 	}
 	defer leave()
-	_ = r.use(ctx, func(a *pluginhost.Attachment) error { // use logs a failed start
+	err = r.use(ctx, func(a *pluginhost.Attachment) error {
 		m, err := r.host.current(ctx, r.place)
 		if err != nil {
 			return err
 		}
 		req := newRequest(m.Mount, "rollback", "")
-		req.Data = data
+		mountPath, req.Data = m.Entry.Path, data
 		reply, err := handle(ctx, a, req)
-		if err == nil {
-			err = replyError(reply)
+		if err != nil {
+			return err
 		}
-		if err != nil && engine.KindOf(err) != engine.Unsupported {
-			a.Command.Log.Warn(warning, "mount", m.Entry.Path, "error", err)
-		}
-		return nil
+		return replyError(reply)
 	})
-	return true
+	if engine.KindOf(err) == engine.Unsupported {
+		err = nil
+	}
+	return mountPath, err
 }

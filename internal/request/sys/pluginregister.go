@@ -170,5 +170,8 @@ func (r pluginRoutes) remove(ctx context.Context, c *call.Call, req *engine.Requ
 	if err = cmp.Or(requireRoot(c), err, r.refuseBuiltin(id)); err != nil {
 		return err
 	}
+	if err := r.host.AwaitRetired(ctx, id); err != nil {
+		return err
+	}
 	return r.host.Catalog.Deregister(ctx, c.Tx, id, version)
 }

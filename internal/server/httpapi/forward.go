@@ -57,6 +57,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 				return true
 			}
 			once := f.mayReachPlugin(x) // now, because this node may have no Session during a failover
+			start := time.Now()
 			resp, sent, err := f.send(x, leader)
 			if err == nil && resp.Header.Get(cluster.NotActive) == "" {
 				copyResponse(x.w, resp)
@@ -64,6 +65,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			}
 			if err == nil {
 				resp.Body.Close()
+				deadline = deadline.Add(time.Since(start)) // a leader may hold the request while it drains its plugins
 			} else if sent && (once || !f.repeatable(x)) {
 				f.logger.Warn("the leader was lost while it served a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
 				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it served the request; it may or may not have taken effect: read before you write again")

@@ -1,0 +1,62 @@
+package pluginmount
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// retireTimeout bounds AwaitRetired.
+const retireTimeout = 10 * time.Second
+
+// AwaitRetired waits until no disabled mount needs a plugin to revoke its leases. Every database mount may need
+// every database plugin. The error is Invalid if such a mount remains.
+func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
+	needsPlugin := func(_ string, e mount.Entry) bool {
+		return e.Plugin != nil && pluginID(e) == id || id.Type == catalog.Database && e.Type == "database"
+	}
+	for deadline := time.Now().Add(retireTimeout); ; {
+		e, err := mount.FindDisabled(ctx, h.Store, needsPlugin)
+		if e == nil || err != nil {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return engine.Invalidf("the disabled mount %[1]s may still need the %[2]s to revoke its leases: try again later. "+
+				"If the server's log shows that they cannot be revoked, run \"vault lease revoke -force -prefix %[1]s\" in its namespace", e.Path, id)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// Retire reports whether the plugin of a disabled mount can be stopped: its requests have finished, and a last
+// rollback has run. It starts that rollback, and does not wait for it.
+func (h *Host) Retire(ns string, e mount.Entry) bool {
+	if !h.Gate.idle(e.UUID) {
+		return false
+	}
+	r := h.instance(place{ns, e.UUID}, pluginID(e))
+	if !r.rolledBack.Load() && r.working.CompareAndSwap(false, true) {
+		go func() {
+			defer r.working.Store(false)
+			// With "immediate", the SDK includes recent log entries. No request can complete them any more.
+			_, err := r.rollback(`{"immediate":true}`)
+			if errors.Is(err, storage.ErrNotLeader) || h.Gate.closedError() != nil { // the active node tries again
+				return
+			}
+			if err != nil {
+				h.logger(r.id).Warn("the last rollback of a disabled mount failed: check its source for unfinished secrets", "mount", e.Path, "error", err)
+			}
+			r.rolledBack.Store(true)
+		}()
+	}
+	return r.rolledBack.Load()
+}
