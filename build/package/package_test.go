@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/test/apt"
 	"github.com/strongroom/strongroom/test/released/former"
 )
 
@@ -74,6 +75,11 @@ func testInstallation(t *testing.T, path string) {
 		t.Skip("installing packages needs root")
 	}
 	before := formerPackage(t, strings.TrimPrefix(filepath.Ext(path), "."))
+	frozen, err := apt.Freeze() // the script's overlay would show another test's unfinished installation
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer frozen.Close()
 	out, err := exec.CommandContext(t.Context(), "unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "live.sh", before, path).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)

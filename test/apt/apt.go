@@ -25,8 +25,15 @@ func Install(name, answers string, there func() bool) error {
 		}
 		return fmt.Errorf("a test needs what Debian has in the package %s: install it (apt-get install %s), or its like", name, name)
 	}
-	lock, err := acquire() // before anything is looked at: what is being installed is there only in part
+	lock, err := Freeze() // a package that is being installed is there only in part
 	if err != nil {
+		return err
+	}
+	installed := there()
+	if lock.Close(); installed {
+		return nil
+	}
+	if lock, err = acquire(syscall.LOCK_EX); err != nil {
 		return err
 	}
 	defer lock.Close()
@@ -51,13 +58,16 @@ func busy(out []byte) bool {
 	return bytes.Contains(out, []byte("Could not get lock")) || bytes.Contains(out, []byte("Unable to acquire the dpkg frontend lock")) || bytes.Contains(out, []byte("is locked by another process"))
 }
 
+// Freeze keeps other tests from installing packages until the file is closed.
+func Freeze() (*os.File, error) { return acquire(syscall.LOCK_SH) }
+
 // acquire waits for other tests that use apt. Closing the file releases the lock.
-func acquire() (*os.File, error) {
+func acquire(mode int) (*os.File, error) {
 	lock, err := os.OpenFile(filepath.Join(os.TempDir(), "strongroom-apt.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+	if err := syscall.Flock(int(lock.Fd()), mode); err != nil {
 		lock.Close()
 		return nil, fmt.Errorf("wait for other tests that install packages: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 )
 
 // unpackScript moves the program $1 from the first of the packages $3… that Debian has to the path $2.
@@ -27,7 +28,7 @@ func Unpack(program string, packages ...string) (string, error) {
 	}
 	dir := filepath.Join(cache, "strongroom", "debian")
 	target := filepath.Join(dir, program)
-	lock, err := acquire()
+	lock, err := acquire(syscall.LOCK_EX)
 	if err != nil {
 		return "", err
 	}
