@@ -47,6 +47,11 @@ func plan(all packages, selected, lint []string) []lane {
 				!slices.Contains([]string{"./operator", httpapi, raftstore, gateway}, name)
 		})
 	}
+	// A job with the detector has one thread. Three of them finish together with the others, and leave no core idle.
+	raced := func(keep bool, parents ...string) job {
+		packages := slices.DeleteFunc(units(true), func(name string) bool { return within(name, parents...) != keep })
+		return job{nice: 5, race: true, flags: "-skip ^TestScaleOf", packages: packages}
+	}
 	// Browsers and clusters use CPU time for as long as their test lasts, so they get priority.
 	driving := []job{
 		{flags: "-parallel 4", packages: only("./test/e2e")},
@@ -58,7 +63,7 @@ func plan(all packages, selected, lint []string) []lane {
 	}
 	// Jobs with niceness 19 have no deadlines. The operator's replicas exit if their API server is starved.
 	others := []job{
-		{nice: 5, race: true, flags: "-skip ^TestScaleOf", packages: units(true)},
+		raced(true, "./internal"),
 		{nice: 5, packages: below("./test", "./test/e2e", "./test/ui", "./test/chaos", "./test/compat", kubernetesHelper, "./test/install", "./test/charts")},
 		{nice: 19, flags: "-skip ^TestInstallCharts", packages: only("./build/package")},
 		{nice: 19, packages: below("./build", "./build/package")},
@@ -66,6 +71,8 @@ func plan(all packages, selected, lint []string) []lane {
 		{race: true, flags: "-skip ^TestScaleOf", packages: only("./operator", gateway)},
 		{nice: 5, packages: only(kubernetesHelper, "./test/install")},
 		{nice: 19, lint: lint},
+		raced(false, "./internal", "./operator"),
+		raced(true, "./operator"),
 		{nice: 5, packages: only("./test/charts")},
 		{nice: 5, flags: "-run ^TestInstallCharts", packages: only("./build/package")}, // it starts an API server
 		{nice: 5, flags: "-run ^Test(Exhaustive|ScaleOf)", packages: only(raftstore, "./internal/cluster/active", gateway)},
@@ -119,10 +126,10 @@ func (j job) commandLine(binaries string) (args, env []string) {
 	if j.race {
 		// The detector finds races by the order of events, so one thread is enough, and takes a sixth less CPU time.
 		env = []string{"CGO_ENABLED=1", "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=50"}
+		// Kubernetes' clients compile faster without inlining. The tag selects the zstd of releases, not the C library.
+		args = append(args, "-gcflags=k8s.io/...=-l -dwarf=false", "-tags=pebblegozstd")
 		// The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
 		args = append(args, "-race", "-gcflags=golang.org/x/crypto/blowfish=-race=false")
-		// Kubernetes' clients are much of what is compiled again for the detector. Without inlining, that takes a quarter less time.
-		args = append(args, "-gcflags=k8s.io/...=-l -dwarf=false")
 		for name := range strings.FieldsSeq("bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem") {
 			args = append(args, "-gcflags=crypto/internal/fips140/"+name+"=-race=false")
 		}
