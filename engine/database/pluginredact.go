@@ -16,7 +16,7 @@ var (
 
 	urlScheme = regexp.MustCompile(`^\s*(?:jdbc:)?[\w+.-]+://`)
 	// The second form has an unescaped "/" or "?", and does not start like a port.
-	urlPassword = regexp.MustCompile(`^[^/]*//[^:/?]*:([^/?]+|\d*[^\d/?,;][^@]*)@`)
+	urlPassword = regexp.MustCompile(`^[^/]*//[^:/?\[]*:([^/?]+|(?:\D|\d+[^\d/?,;]).*)@`)
 	// dsnPassword matches user:password@host, and Oracle's user/password@host.
 	dsnPassword = regexp.MustCompile(`^\s*[^:/=\s]*[:/]("?\{\{password\}\}"?|.+)@`)
 	// The separator before a key decides where its value ends.
@@ -28,7 +28,7 @@ var (
 // passwordPair matches a key such as "pwd" after separator. Its group is the quoted or plain value.
 func passwordPair(separator, plainValue string) *regexp.Regexp {
 	const quoted = `(?:'(?:[^'\\]|\\.)*')+|(?:"[^"]*")+|\{(?:[^{}]|\}\})*\}`
-	return regexp.MustCompile(`(?i)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*(['"]?\{\{password\}\}|(?:` + quoted + `)?(?:` + plainValue + `))`)
+	return regexp.MustCompile(`(?i)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*(['"]?\{\{password\}\}[^\s;,&)]*|(?:` + quoted + `)?(?:` + plainValue + `))`)
 }
 
 // findPasswords returns the start and end of each password in a connection_url of unknown syntax, sorted by start.

@@ -276,8 +276,7 @@ func (p *pairs) Set(text string) error {
 // mayRetry is the client's retry policy, except for the server's own 500 and 502: that request may have taken effect.
 // The same statuses from a proxy usually mean that the server is restarting.
 func mayRetry(ctx context.Context, resp *http.Response, err error) (bool, error) {
-	fromServer := resp != nil && strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json")
-	if fromServer && (resp.StatusCode == http.StatusInternalServerError || resp.StatusCode == http.StatusBadGateway) {
+	if resp != nil && resp.Header.Get("X-Strongroom-No-Retry") != "" {
 		return false, nil
 	}
 	return api.DefaultRetryPolicy(ctx, resp, err)

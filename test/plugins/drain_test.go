@@ -132,10 +132,8 @@ func TestNamespaceIsDeletedWithoutThePluginsFile(t *testing.T) {
 	p.inject(t, fault{Operation: "read", Call: 1})
 	refused(t, team.tryRead(m+"/creds"), 502, "exited")
 	s.root.delete(t, "sys/namespaces/"+team.Namespace())
-	eventually(t, "the namespace is gone", func() bool {
-		return !strings.Contains(s.root.list(t, "sys/namespaces"), team.Namespace()+"/")
-	})
-	equal(t, "the log reports the missing rollback", strings.Contains(s.log(t), p.name+": the last rollback"), true)
+	eventually(t, "the name is free", func() bool { return s.root.tryWrite("sys/namespaces/"+team.Namespace(), nil) == nil })
+	eventually(t, "the log reports the missing rollback", func() bool { return strings.Contains(s.log(t), p.name+": the last rollback") })
 }
 
 func TestStandbyOutwaitsDrain(t *testing.T) {
@@ -163,11 +161,12 @@ func TestDeregistrationWaitsForRevocations(t *testing.T) {
 	equal(t, "users", db.users(t), "[admin app]")
 
 	p, m := mountSample(t, s, "secret")
-	s.root.read(t, m+"/creds")
+	id := s.root.read(t, m+"/creds").LeaseID
 	s.root.write(t, m+"/data/locked", object{"value": "yes"})
 	s.root.delete(t, sysPath(m))
 	_, err := s.root.Logical().Delete(p.catalogPath())
-	refused(t, err, 400, "vault lease revoke -force -prefix "+m)
-	must(t, s.root.Sys().RevokeForce(m+"/"))
+	refused(t, err, 400, "the disabled mount "+m)
+	eventually(t, "the log names the lease", func() bool { return strings.Contains(s.log(t), id) })
+	must(t, s.root.Sys().RevokeForce(id))
 	s.root.delete(t, p.catalogPath())
 }

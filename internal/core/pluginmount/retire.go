@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -17,7 +18,9 @@ const retireTimeout = 10 * time.Second
 // AwaitRetired waits until no disabled mount needs a plugin to revoke its leases. Every database mount may need
 // every database plugin. The error is Invalid if such a mount remains.
 func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
-	needsPlugin := func(_ string, e mount.Entry) bool {
+	var ns string
+	needsPlugin := func(in string, e mount.Entry) bool {
+		ns = in
 		return e.Plugin != nil && pluginID(e) == id || id.Type == catalog.Database && e.Type == "database"
 	}
 	for deadline := time.Now().Add(retireTimeout); ; {
@@ -26,8 +29,7 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return engine.Invalidf("the disabled mount %[1]s may still need the %[2]s to revoke its leases: try again later. "+
-				"If the server's log shows that they cannot be revoked, run \"vault lease revoke -force -prefix %[1]s\" in its namespace", e.Path, id)
+			return h.stillNeeded(ctx, id, ns, e.Path)
 		}
 		select {
 		case <-ctx.Done():
@@ -35,6 +37,20 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
+}
+
+// stillNeeded returns the error of AwaitRetired. It does not advise revoking the path, which may have a new mount by now.
+func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) error {
+	tree, err := namespace.Load(ctx, storage.Begin(h.Store))
+	if err != nil {
+		return err
+	}
+	n := tree.ByID(ns)
+	if n == nil || n.Deleting {
+		return engine.Invalidf("a namespace that is being deleted may still need the %s to revoke its leases: try again in a few minutes", id)
+	}
+	return engine.Invalidf("the disabled mount %s may still need the %s to revoke its leases: try again later. "+
+		"The server's log names those that fail. To abandon one, run \"vault lease revoke -force -prefix LEASE_ID\" in its namespace", n.Path+path, id)
 }
 
 // Retire reports whether the plugin of a disabled mount can be stopped: its requests have finished, and a last

@@ -18,7 +18,15 @@ func writeErrors(w http.ResponseWriter, code int, texts ...string) {
 	if len(texts) == 0 || texts[0] == "" {
 		texts = []string{}
 	}
+	markNoRetry(w, code)
 	writeJSON(w, code, map[string]any{"errors": texts})
+}
+
+// markNoRetry marks the statuses after which a request may have taken effect, so that a client can tell them from a proxy's.
+func markNoRetry(w http.ResponseWriter, status int) {
+	if status == http.StatusInternalServerError || status == http.StatusBadGateway {
+		w.Header().Set("X-Strongroom-No-Retry", "1")
+	}
 }
 
 func writeJSON(w http.ResponseWriter, code int, v any) {

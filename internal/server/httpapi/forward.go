@@ -50,6 +50,7 @@ type forwarder struct{ *responder }
 // again: a lease without an answer ends with its time.) It returns false, and has not
 // answered, if this node leads by now.
 func (f *forwarder) forward(x *exchange) (answered bool) {
+	grace := patience // extends the deadline, because a leader may hold the request while it drains its plugins
 	for deadline := f.deadline(); ; {
 		leader, ok := f.node.Member().Leader()
 		if ok && !leader.Self {
@@ -65,7 +66,8 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			}
 			if err == nil {
 				resp.Body.Close()
-				deadline = deadline.Add(time.Since(start)) // a leader may hold the request while it drains its plugins
+				held := min(time.Since(start), grace)
+				deadline, grace = deadline.Add(held), grace-held
 			} else if sent && (once || !f.repeatable(x)) {
 				f.logger.Warn("the leader was lost while it served a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
 				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it served the request; it may or may not have taken effect: read before you write again")

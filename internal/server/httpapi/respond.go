@@ -88,6 +88,7 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 		maps.Copy(w.Header(), resp.Raw.Header)
 		w.Header().Set("Content-Type", resp.Raw.ContentType)
 		w.Header().Set("X-Content-Type-Options", "nosniff") // a browser may be looking: a page of text is no other thing
+		markNoRetry(w, resp.Raw.Status)
 		w.WriteHeader(resp.Raw.Status)
 		w.Write(resp.Raw.Body)
 		return
