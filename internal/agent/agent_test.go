@@ -232,6 +232,7 @@ template {
 	if _, err := os.Stat(w.path("secret-id")); !os.IsNotExist(err) {
 		t.Errorf("the secret id is still there: %v", err)
 	}
+	await(t, w.path("ran"), "ran\n") // otherwise one run of the command may cover both versions
 	w.put(t, "two")
 	await(t, w.path("out/app"), "ada:two")
 	await(t, w.path("out/app.bak"), "ada:one")
