@@ -1,0 +1,37 @@
+package engine
+
+import (
+	"context"
+	"iter"
+)
+
+// SecretLister is implemented by an engine that stores secrets by name.
+type SecretLister interface {
+	// SecretNames yields the names that start with prefix, in order. req has only Storage, Mount and Namespace.
+	SecretNames(ctx context.Context, req *Request, prefix string) iter.Seq2[string, error]
+}
+
+// RoleLister is implemented by an auth method that can report which policies its logins get.
+type RoleLister interface {
+	// VisitRoles calls visit for each role, and stops at the first error. req has only Storage, Mount and Namespace.
+	VisitRoles(ctx context.Context, req *Request, visit func(Role) error) error
+}
+
+// Role is any record of an auth method that assigns policies: a role, a user, a team, or the configuration.
+type Role struct {
+	Path            string // below the mount, such as "role/app"
+	Name            string
+	Policies        []string
+	NoDefaultPolicy bool
+	// Wildcards names the parameters that are set to "*", and so restrict nothing.
+	Wildcards []string
+	// Subjects describes who can log in by this role and get the alias. It returns false if nobody can.
+	// A nil Subjects has no description, and rules out no alias.
+	Subjects func(Alias) ([]string, bool)
+}
+
+// Alias is what is known about an entity alias. An empty name or a missing key is unknown, and matches any value.
+type Alias struct {
+	Name     string
+	Metadata map[string]string
+}
