@@ -36,12 +36,12 @@ type area struct {
 // unranked lists the areas; the first that a package is within counts.
 func unranked() []area {
 	return []area{
-		{"internal/cli", []string{"internal/cli", "internal/reconnect", "internal/agent/child", "internal/agent/trust", "internal/storage/snapshot", "internal/storage/bucket", "internal/storage/offsite", "internal/storage/foreign", "internal/cluster/verify", "engine/takeover", "operator/eventstream", "operator/throttle", "engine/transit/keywrap", "usertext"}}, // it is a client: the API is all it may know, and the forms of a snapshot and of a wrapped key
-		{"internal/agent", []string{"internal/agent", "internal/reconnect", "internal/observe/httplog", "internal/observe/metrics", "operator/eventstream", "operator/throttle", "settings", "usertext"}},                                                                                                                                                                 // a client too
+		{"internal/cli", []string{"internal/cli", "internal/accessreport", "internal/reconnect", "internal/agent/child", "internal/agent/trust", "internal/storage/snapshot", "internal/storage/bucket", "internal/storage/offsite", "internal/storage/foreign", "internal/cluster/verify", "engine/takeover", "operator/eventstream", "operator/throttle", "engine/transit/keywrap", "usertext"}}, // it is a client: the API is all it may know, and the forms of a snapshot and of a wrapped key
+		{"internal/agent", []string{"internal/agent", "internal/reconnect", "internal/observe/httplog", "internal/observe/metrics", "operator/eventstream", "operator/throttle", "settings", "usertext"}},                                                                                                                                                                                          // a client too
 		{"internal/csi", []string{"internal/csi", "internal/agent", "internal/kube", "settings"}}, // and so are the programs for volumes
 		{"internal/injector", []string{"internal/injector", "internal/agent/config", "internal/kube", "internal/observe/httplog", "settings", "usertext"}},
 		{"api", []string{"api"}},
-		{"operator", []string{"operator", "api", "internal/reconnect", "usertext"}},
+		{"operator", []string{"operator", "api", "internal/accessreport", "internal/reconnect", "usertext"}},
 		{"config", []string{"config"}},
 		{"cmd/strongroom-operator", []string{"operator", "api", "config"}},
 		{"ui", []string{"ui"}},

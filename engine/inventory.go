@@ -23,6 +23,8 @@ type Role struct {
 	Name            string
 	Policies        []string
 	NoDefaultPolicy bool
+	// Alias is set if every login gets this entity alias. It is never shown, because an AppRole's is a credential.
+	Alias string
 	// Wildcards names the parameters that are set to "*", and so restrict nothing.
 	Wildcards []string
 	// Subjects describes who can log in by this role and get the alias. It returns false if nobody can.

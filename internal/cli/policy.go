@@ -21,7 +21,8 @@ func policyGroup() *command {
 		name: "policy", synopsis: "Manage ACL policies",
 		help: "Policies say which paths a token may use, and how.",
 		sub: []*command{
-			policyDeleteCommand(), policyFmtCommand(), policyListCommand(), policyReadCommand(), policyWriteCommand(),
+			policyDeleteCommand(), policyExplainCommand(), policyFmtCommand(), policyListCommand(), policyReadCommand(),
+			policyReviewCommand(), policyWhoCommand(), policyWriteCommand(),
 		},
 	}
 }
@@ -31,7 +32,7 @@ func policyName(arg string) string { return strings.TrimSpace(strings.ToLower(ar
 func policyWriteCommand() *command {
 	return &command{
 		name: "write", synopsis: "Create or replace a policy",
-		usage: "[options] NAME PATH", min: 2, max: 2, output: plain,
+		usage: "[options] NAME PATH", min: 2, max: 2, output: formatted,
 		help: `
 Stores a policy under a name, in place of any that was there. PATH is a file, or "-" for stdin:
 
@@ -40,22 +41,32 @@ Stores a policy under a name, in place of any that was there. PATH is a file, or
       capabilities = ["read"]
     }
     EOF`,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			name := policyName(c.args[0])
-			rules, err := c.fileOrStdin(c.args[1])
-			if err != nil {
-				return usagef("Error reading policy: %w", err)
-			}
-			answer, err := client.Logical().WriteWithContext(ctx, "sys/policies/acl/"+name, map[string]any{"policy": rules})
-			if err != nil {
-				return apiError("Error uploading policy", err)
-			}
-			c.printf("Success! Uploaded policy: %s", name)
-			if answer != nil {
-				c.warnings(answer.Warnings)
-			}
-			return nil
-		}),
+		setup: func(f *flag.FlagSet) action {
+			dryRun := f.Bool("dry-run", false, "Write nothing. Show who would gain or lose access to which existing KV secrets.")
+			limit := f.Int("limit", 0, "With -dry-run: the maximum number of holders, and of secrets for each change. The defaults are 1000 and 20.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				name := policyName(c.args[0])
+				rules, err := c.fileOrStdin(c.args[1])
+				if err != nil {
+					return usagef("Error reading policy: %w", err)
+				}
+				if *dryRun {
+					return previewPolicy(ctx, c, client, name, rules, *limit)
+				}
+				if c.given("limit") {
+					return usagef("-limit needs -dry-run. Nothing was written")
+				}
+				answer, err := client.Logical().WriteWithContext(ctx, "sys/policies/acl/"+name, map[string]any{"policy": rules})
+				if err != nil {
+					return apiError("Error uploading policy", err)
+				}
+				c.printf("Success! Uploaded policy: %s", name)
+				if answer != nil {
+					c.warnings(answer.Warnings)
+				}
+				return nil
+			}).action()
+		},
 	}
 }
 

@@ -56,13 +56,30 @@ func (s *Store) Effective(ctx context.Context, tx *storage.Tx, names []string, e
 	if err != nil {
 		return nil, nil, err
 	}
+	a, err := s.compile(ctx, tx, WithIdentity(names, caller), caller)
+	return a, caller, err
+}
+
+// WithIdentity adds the policies of an entity, which may be nil, to those of a token.
+func WithIdentity(names []string, caller *identity.Caller) []string {
 	if caller != nil && len(caller.Policies) > 0 && !slices.Contains(names, "root") {
 		names = slices.Concat(names, caller.Policies)
 		slices.Sort(names)
 		names = slices.Compact(slices.DeleteFunc(names, func(n string) bool { return n == "root" })) // whatever is stored
 	}
-	a, err := s.compile(ctx, tx, names, caller)
-	return a, caller, err
+	return names
+}
+
+// Fill returns the templated rules of ps with the values of an entity, for ACL.With.
+func Fill(ps []*policy.Policy, caller *identity.Caller) []*policy.Policy {
+	var filled []*policy.Policy
+	for _, p := range ps {
+		filled = append(filled, p.Fill(caller.Value))
+		if folded := caller.Folded(); folded != nil {
+			filled = append(filled, p.Fill(folded))
+		}
+	}
+	return filled
 }
 
 func (s *Store) compile(ctx context.Context, tx *storage.Tx, names []string, caller *identity.Caller) (*policy.ACL, error) {
@@ -88,14 +105,7 @@ func (s *Store) compile(ctx context.Context, tx *storage.Tx, names []string, cal
 		return base, nil
 	}
 	return s.filled.Get(key+"\x00\x00"+caller.Entity.ID, slices.Concat(versions, caller.Versions), func() *policy.ACL {
-		var filled []*policy.Policy
-		for _, p := range ps {
-			filled = append(filled, p.Fill(caller.Value))
-			if folded := caller.Folded(); folded != nil {
-				filled = append(filled, p.Fill(folded))
-			}
-		}
-		return base.With(filled...)
+		return base.With(Fill(ps, caller)...)
 	}), nil
 }
 

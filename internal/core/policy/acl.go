@@ -332,6 +332,10 @@ func operationBit(op engine.Operation) Capability {
 // constrains them; nil stands for none. Lists and deletes need not have the
 // required parameters. Without constraints Decide does not allocate.
 func (a *ACL) Decide(op engine.Operation, path string, params func() map[string]Param) Decision {
+	return a.decide(op, path, params, true)
+}
+
+func (a *ACL) decide(op engine.Operation, path string, params func() map[string]Param, checkParams bool) Decision {
 	if a == nil {
 		return Decision{}
 	}
@@ -339,10 +343,10 @@ func (a *ACL) Decide(op engine.Operation, path string, params func() map[string]
 		return Decision{Allowed: true, Sudo: true}
 	}
 	c := a.find(path, op.Lists())
-	if c == nil || c.Capabilities&Deny != 0 || c.Capabilities&operationBit(op) == 0 {
+	if c == nil || !c.Allows(op) {
 		return Decision{}
 	}
-	if c.checks {
+	if c.checks && checkParams {
 		var given map[string]Param
 		if params != nil {
 			given = params()
@@ -356,13 +360,13 @@ func (a *ACL) Decide(op engine.Operation, path string, params func() map[string]
 		d.MinWrappingTTL = time.Second
 	}
 	if a.limit != nil {
-		return d.and(a.limit.Decide(op, path, params))
+		return d.And(a.limit.decide(op, path, params, checkParams))
 	}
 	return d
 }
 
-// and is the stricter of two decisions, of which d allows.
-func (d Decision) and(other Decision) Decision {
+// And returns the stricter of two decisions. d must be one that allows.
+func (d Decision) And(other Decision) Decision {
 	if !other.Allowed {
 		return Decision{}
 	}

@@ -179,11 +179,13 @@ func (r *Rule) set(it item) (err error) {
 		r.MinWrappingTTL, err = duration(it)
 	case "max_wrapping_ttl":
 		r.MaxWrappingTTL, err = duration(it)
+	case listFilterKey:
+		err = r.setListFilter(it.val)
 	case "comment":
 	case "path":
 		err = fmt.Errorf("a path block stands inside another; close the first with \"}\" before it")
 	default:
-		err = fmt.Errorf("unknown key %q; the keys of a path are capabilities, allowed_parameters, denied_parameters, required_parameters, min_wrapping_ttl, max_wrapping_ttl, subscribe_event_types and policy", it.key)
+		err = fmt.Errorf("unknown key %q; the keys of a path are capabilities, allowed_parameters, denied_parameters, required_parameters, min_wrapping_ttl, max_wrapping_ttl, subscribe_event_types, %s and policy", it.key, listFilterKey)
 		if it.val.kind == objectKind {
 			err = fmt.Errorf("%w (a path has one pattern, in quotes, before its block)", err)
 		}

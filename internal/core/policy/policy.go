@@ -38,10 +38,13 @@ type Rule struct {
 	// 0 is no bound. The ACL hands them on; the gateway enforces them.
 	MinWrappingTTL, MaxWrappingTTL time.Duration
 
-	template []piece // of a Path with templates, which grants nothing before Fill
+	template   []piece // of a Path with templates, which grants nothing before Fill
+	filledFrom string  // that Path, after Fill
 	// EventTypes are the types of events, as patterns in which "*" stands for any
 	// text, that Subscribe is for; none: no event.
 	EventTypes []string
+	// ListFilters restrict the keys that a list or scan returns. The gateway applies them.
+	ListFilters []ListFilter
 }
 
 // Capability is a set of capabilities.
@@ -117,6 +120,7 @@ func (r *Rule) merge(o Rule) {
 	r.MinWrappingTTL = lower(r.MinWrappingTTL, o.MinWrappingTTL)
 	r.MaxWrappingTTL = lower(r.MaxWrappingTTL, o.MaxWrappingTTL)
 	r.EventTypes = append(r.EventTypes, o.EventTypes...)
+	r.ListFilters = append(r.ListFilters, o.ListFilters...)
 }
 
 // clone is a copy that may be merged into.
@@ -125,6 +129,7 @@ func (r Rule) clone() Rule {
 	r.Denied = mergeValues(nil, r.Denied)
 	r.Required = slices.Clone(r.Required)
 	r.EventTypes = slices.Clone(r.EventTypes)
+	r.ListFilters = slices.Clone(r.ListFilters)
 	return r
 }
 
@@ -134,6 +139,8 @@ func (r *Rule) tidy() {
 	r.Required = slices.Compact(r.Required)
 	slices.Sort(r.EventTypes)
 	r.EventTypes = slices.Compact(r.EventTypes)
+	slices.SortFunc(r.ListFilters, func(a, b ListFilter) int { return strings.Compare(a.text, b.text) })
+	r.ListFilters = slices.CompactFunc(r.ListFilters, ListFilter.equal)
 }
 
 // lower is the smaller of the two that is set.

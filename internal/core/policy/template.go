@@ -131,7 +131,7 @@ func (p *Policy) Fill(values Values) *Policy {
 			continue
 		}
 		f, found := fill(r.template, values)
-		r.Path, r.template = f.path, nil
+		r.Path, r.filledFrom, r.template = f.path, r.Path, nil
 		switch {
 		case !found:
 		case !f.empty && !f.special:

@@ -3,6 +3,7 @@ package call
 import (
 	"context"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mfa"
@@ -33,6 +34,8 @@ type Places interface {
 	// Below is the namespace of c with that id, or one below it; nil for all
 	// others, which a request can neither see nor name.
 	Below(ctx context.Context, c *Call, id string) (*Place, error)
+	// Target routes a request in a namespace, without serving it.
+	Target(ctx context.Context, in *Place, op engine.Operation, path string) (Target, error)
 }
 
 // Line are the IDs of the request's namespace and of those above it, the root first.

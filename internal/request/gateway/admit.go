@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -68,6 +69,9 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	}
 	if v.handler = v.route.Handler(v.engReq.Operation); v.handler == nil {
 		return v, engine.ErrUnsupported
+	}
+	if err := applyListFilters(v, params); err != nil {
+		return v, err
 	}
 	if req.Snapshot.ID != "" {
 		return v, snapshotVisit{v, a.snapshot}.admit()
@@ -167,7 +171,7 @@ var ErrForbidden error = &engine.Error{Kind: engine.Denied, Text: "1 error occur
 // authorize checks the request against the caller's policies. A route that is open to every token
 // needs no grant, but parameter rules apply to it too.
 func (v *visit) authorize() error {
-	open := v.route != nil && (v.route.Public || v.route.Self)
+	open := call.Target{Route: v.route}.Open()
 	switch snapshot := v.req.Snapshot.ID != ""; {
 	case snapshot && open:
 		return UnsupportedInSnapshot
@@ -191,15 +195,8 @@ func (v *visit) authorize() error {
 
 // checkPolicies returns an error unless the caller's policies grant op on the request's path.
 func (v *visit) checkPolicies(op engine.Operation) error {
-	d := v.ACL.Decide(op, v.Prefix+v.path, v.parameters)
-	if path := v.Prefix + v.canonical(); d.Allowed && path != v.Prefix+v.path {
-		asked := d
-		d = v.ACL.Decide(op, path, v.parameters)
-		d.Sudo = d.Sudo && asked.Sudo
-		d.MinWrappingTTL = max(d.MinWrappingTTL, asked.MinWrappingTTL)
-	}
-	v.decided, v.allowed = true, d.Allowed && (v.route == nil || !v.route.Sudo || d.Sudo)
-	v.sudo = d.Sudo
+	d := targetOf(v, op).Decide(v.ACL, v.Prefix, v.parameters)
+	v.decided, v.allowed, v.sudo = true, d.Allowed, d.Sudo
 	if !v.allowed {
 		return ErrForbidden
 	}

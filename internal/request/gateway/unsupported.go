@@ -39,6 +39,7 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("transit"), []string{"hybrid_key_type_ec", "hybrid_key_type_pqc"}, "", "there are no hybrid keys"},
 		{on("transit"), []string{"mac_length"}, "", "there are no CMAC keys"},
 		{on("system"), []string{"entropy_source"}, "platform", "passwords use the operating system's random generator"},
+		{on("system/policy/{name...}", "system/policies/acl/{name...}"), []string{"dry_run"}, "", "sys/access/dry-run/NAME previews a policy"},
 		{on("system/capabilities-self"), []string{"namespace"}, "root", "send the header X-Vault-Namespace"},
 	}
 }

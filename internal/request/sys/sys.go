@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/internal/request/accessapi"
 	"github.com/strongroom/strongroom/internal/request/browser"
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/loaded"
@@ -89,6 +90,7 @@ func (c *Config) system() []engine.Route {
 		mountRoutes{c.Mounts, c.Plugins}.routes(),
 		namespaceRoutes(),
 		policyRoutes(),
+		accessapi.Routes(unbase64),
 		capabilityRoutes(),
 		uiRoutes(),
 		counterRoutes(),

@@ -1,0 +1,17 @@
+package approle
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+// VisitRoles implements engine.RoleLister.
+func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
+	return m.roles.Visit(ctx, req, func(name string, r *role) error {
+		out := r.Token.Role("role/", name)
+		auth.FixAlias(&out, r.RoleID, "role_name")
+		return visit(out)
+	})
+}

@@ -1,0 +1,39 @@
+package github
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// VisitRoles implements engine.RoleLister. It does not query GitHub, so a user has no teams.
+func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
+	c, err := m.loadConfig(ctx, req)
+	if err != nil {
+		return err
+	}
+	c = cmp.Or(c, &config{})
+	everyone, kinds := c.Token, []mappings{m.teams, m.users}
+	for _, s := range kinds {
+		defaults, err := s.policiesOf(ctx, req)
+		if err != nil {
+			return err
+		}
+		everyone.Policies = slices.Concat(everyone.Policies, defaults)
+	}
+	for _, s := range kinds {
+		err := s.stored.Visit(ctx, req, func(name string, mapped *mapping) error {
+			out := everyone.Role(s.path()+"/", name, mapped.policies()...)
+			if s == m.users && name != defaultKey {
+				out.Alias = name
+			}
+			return visit(out)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return visit(everyone.Role("", "config"))
+}

@@ -1,0 +1,57 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+// VisitRoles implements engine.RoleLister.
+func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
+	return m.roles.Visit(ctx, req, func(name string, r *role) error {
+		out := r.Token.Role("role/", name)
+		auth.Bind(&out, map[string][]string{"bound_service_account_names": r.Names, "bound_service_account_namespaces": r.Namespaces}, true)
+		out.Subjects = r.serviceAccounts
+		return visit(out)
+	})
+}
+
+// maxListedAccounts is how many pairs of namespace and name a role spells out.
+const maxListedAccounts = 1000
+
+// serviceAccounts returns, as NAMESPACE/NAME, the accounts that can log in by r and get the alias.
+func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
+	namespace, name := alias.Metadata["service_account_namespace"], alias.Metadata["service_account_name"]
+	if before, after, ok := strings.Cut(alias.Name, "/"); ok {
+		namespace, name = cmp.Or(namespace, before), cmp.Or(name, after)
+	}
+	namespaces, names := narrow(r.Namespaces, namespace), narrow(r.Names, name)
+	if r.Selector != "" && (namespace == "" || namespaces == nil) {
+		namespaces = append(slices.Clip(namespaces), cmp.Or(namespace, "*")+"[selector "+strings.Join(strings.Fields(r.Selector), " ")+"]")
+	}
+	if len(namespaces)*len(names) > maxListedAccounts {
+		return []string{"{" + strings.Join(namespaces, ",") + "}/{" + strings.Join(names, ",") + "}"}, true
+	}
+	var accounts []string
+	for _, namespace := range namespaces {
+		for _, name := range names {
+			accounts = append(accounts, namespace+"/"+name)
+		}
+	}
+	return accounts, len(accounts) > 0
+}
+
+// narrow returns value if it matches one of patterns, and all patterns if it is unknown.
+func narrow(patterns []string, value string) []string {
+	switch {
+	case value == "":
+		return patterns
+	case matches(patterns, value):
+		return []string{value}
+	}
+	return nil
+}

@@ -1,0 +1,31 @@
+package ldap
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// VisitRoles implements engine.RoleLister. It does not query the directory, so a user has only the groups that are stored here.
+func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
+	c, err := m.loadConfig(ctx, req)
+	if err != nil {
+		return err
+	}
+	c = cmp.Or(c, &config{})
+	if err := visit(c.Token.Role("", "config")); err != nil {
+		return err
+	}
+	err = m.groups.Visit(ctx, req, func(name string, e *entry) error { return visit(c.Token.Role("groups/", name, e.Policies...)) })
+	if err != nil {
+		return err
+	}
+	return m.users.Visit(ctx, req, func(name string, _ *entry) error {
+		e, err := m.entitle(ctx, req, c, name, nil)
+		if err != nil {
+			return err
+		}
+		return visit(c.Token.Role("users/", name, e.policies...))
+	})
+}

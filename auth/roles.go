@@ -1,0 +1,53 @@
+package auth
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// Visit calls visit for each document, and stops at the first error. It bypasses the cache, which logins need.
+func (s *Stored[T]) Visit(ctx context.Context, req *engine.Request, visit func(name string, v *T) error) error {
+	return req.Storage.View(s.folder).Visit(ctx, func(name string, value []byte) error {
+		v, err := s.decode(value)
+		if err != nil {
+			return err
+		}
+		return visit(name, v)
+	})
+}
+
+// Role describes the role at folder+name, whose logins get t's policies and the extra ones.
+func (t *Token) Role(folder, name string, extra ...string) engine.Role {
+	g := t.Grant()
+	return engine.Role{Path: folder + name, Name: name, Policies: append(g.Policies, extra...), NoDefaultPolicy: g.NoDefaultPolicy}
+}
+
+// FixAlias describes a role whose logins all get the same alias, with the role's name under nameKey in its metadata.
+func FixAlias(role *engine.Role, alias, nameKey string) {
+	role.Alias = alias
+	role.Subjects = func(a engine.Alias) ([]string, bool) {
+		name, known := a.Metadata[nameKey]
+		return nil, !known || name == role.Name
+	}
+}
+
+// Bind describes a role by the parameters that restrict its logins. globs says whether "*" is a wildcard in their values.
+func Bind(role *engine.Role, params map[string][]string, globs bool) {
+	var subjects []string
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		if values := strings.Join(params[name], ","); values != "" {
+			subjects = append(subjects, name+"="+values)
+		}
+		if globs && slices.ContainsFunc(params[name], isWildcard) {
+			role.Wildcards = append(role.Wildcards, name)
+		}
+	}
+	role.Subjects = func(engine.Alias) ([]string, bool) { return subjects, true }
+}
+
+// isWildcard reports whether a glob matches every string.
+func isWildcard(pattern string) bool { return pattern != "" && strings.Trim(pattern, "*") == "" }

@@ -1,0 +1,17 @@
+package userpass
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+// VisitRoles implements engine.RoleLister.
+func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
+	return m.users.Visit(ctx, req, func(name string, r *user) error {
+		out := r.Token.Role("users/", name)
+		auth.FixAlias(&out, name, "username")
+		return visit(out)
+	})
+}

@@ -1,0 +1,121 @@
+// Package accessreport owns the responses of sys/access/, which the server, the command line and the operator share.
+package accessreport
+
+// Kinds of holders.
+const (
+	Policy = "policy"
+	Role   = "role"
+	Group  = "group"
+	Entity = "entity"
+	Token  = "token"
+)
+
+// Holder is a policy, or something that has policies.
+type Holder struct {
+	Kind      string   `json:"kind" enum:"policy,role,group,entity,token"`
+	Name      string   `json:"name" help:"For a token, its display name."`
+	Path      string   `json:"path" help:"API path of its record. For a token, the path that issued it."`
+	Namespace string   `json:"namespace,omitempty" help:"Full path of its namespace; absent for the root namespace."`
+	Subjects  []string `json:"subjects,omitempty" help:"Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT."`
+	Via       []string `json:"via,omitempty" help:"For an entity: it must log in by one of these roles."`
+	Entity    string   `json:"entity,omitempty" help:"For a token or a user: the name of its entity."`
+	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens with this name, path, entity and policies."`
+	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of those tokens."`
+}
+
+// Rule is one path block of a policy.
+type Rule struct {
+	Path         string   `json:"path"`
+	Capabilities []string `json:"capabilities"`
+	Policy       string   `json:"policy,omitempty" help:"Absent if the caller may not read the policy."`
+	Line         int      `json:"line,omitempty"`
+}
+
+// Grant is the access of one holder.
+type Grant struct {
+	Holder
+	Rules []Rule `json:"rules" help:"The deciding rule, from each policy that has it."`
+	Conditions
+}
+
+// Conditions limit an access.
+type Conditions struct {
+	If           map[string]string `json:"if,omitempty" help:"Values that the caller's identity must have, for a templated rule."`
+	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter" help:"What else the rule restricts."`
+}
+
+// Request is the request that a report is about.
+type Request struct {
+	Path       string `json:"path" help:"The API path that was checked."`
+	Capability string `json:"capability"`
+}
+
+// Who is the response of sys/access/who.
+type Who struct {
+	Request
+	Open   bool    `json:"open" help:"The path needs no policy."`
+	Grants []Grant `json:"grants"`
+	Total  int     `json:"total" help:"Number of grants, including those beyond the limit."`
+}
+
+// Explanation is the response of sys/access/explain and explain-self.
+type Explanation struct {
+	Request
+	Allowed bool   `json:"allowed"`
+	Summary string `json:"summary"`
+	Rules   []Rule `json:"rules" help:"The deciding rule; empty if none matches."`
+	Conditions
+	Hints      []Hint `json:"hints"`
+	Suggestion string `json:"suggestion,omitempty" help:"A rule that would allow the request, in HCL."`
+}
+
+// Hint is a likely cause of a denial.
+type Hint struct {
+	Code    string `json:"code" enum:"missing_data,extra_data,missing_list,hidden_rule,nearest_rule,create_and_update,missing_policy,unreadable_policy,template,parameters,no_route"`
+	Message string `json:"message"`
+	Rules   []Rule `json:"rules,omitempty"`
+}
+
+// DryRun is the response of sys/access/dry-run.
+type DryRun struct {
+	Policy     string       `json:"policy"`
+	Exists     bool         `json:"exists" help:"The policy would be replaced, not created."`
+	Rules      []RuleChange `json:"rules"`
+	Effects    []Effect     `json:"effects"`
+	Total      int          `json:"total" help:"Number of effects, including those beyond the limit."`
+	Incomplete bool         `json:"incomplete" help:"The server stopped before it had checked every holder."`
+}
+
+// RuleChange is a rule that is added, removed or changed. With equal capabilities, its constraints have changed.
+type RuleChange struct {
+	Path   string   `json:"path"`
+	Before []string `json:"before" help:"Capabilities; empty if the rule is new."`
+	After  []string `json:"after" help:"Capabilities; empty if the rule is removed."`
+}
+
+// Effect is how the access of one holder to existing KV secrets changes.
+type Effect struct {
+	Holder
+	Changes []Change `json:"changes"`
+}
+
+// Change is one action that a holder gains or loses.
+type Change struct {
+	Change  string   `json:"change" enum:"gains,loses,restricted" help:"restricted: still allowed, but only with certain parameters, response wrapping or a list filter."`
+	Action  string   `json:"action" help:"Such as read, write, list or read metadata."`
+	Secrets []string `json:"secrets" help:"The first secrets or folders, as vault kv names them."`
+	Total   int      `json:"total"`
+}
+
+// Review is the response of sys/access/review.
+type Review struct {
+	Findings []Finding      `json:"findings" help:"The most urgent kinds first."`
+	Counts   map[string]int `json:"counts" help:"Number of findings by code, including those beyond the limit."`
+}
+
+// Finding is something that needs attention.
+type Finding struct {
+	Code    string `json:"code" enum:"root_token,wildcard_role,unreadable_policy,missing_policy,unmatched_rule,unused_policy"`
+	Holder  Holder `json:"holder"`
+	Message string `json:"message"`
+}

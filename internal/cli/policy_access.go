@@ -1,0 +1,171 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// exitDenied is the exit code of "policy explain" for a denied request, so that scripts can tell it from an error.
+const exitDenied = 3
+
+// accessQuery has the flags that describe the request that a report is about.
+type accessQuery struct {
+	mount, capability string
+	apiPath           bool
+}
+
+func (q *accessQuery) declare(f *flag.FlagSet) {
+	mountFlag(f, &q.mount)
+	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: read, list, scan, create, update, patch or delete. "+
+		"The default is read, or list for a path that ends in a slash.")
+	f.BoolVar(&q.apiPath, "api", false, "PATH is an API path: do not add data/ or metadata/ for KV version 2.")
+}
+
+// parameters leaves it to the server to find the mount, because the caller may have no access to it.
+func (q *accessQuery) parameters(arg string) map[string]string {
+	params := map[string]string{"path": cleanPath(cleanPath(q.mount) + "/" + cleanPath(arg))}
+	if strings.HasSuffix(arg, "/") {
+		params["path"] += "/"
+	}
+	if q.capability != "" {
+		params["capability"] = q.capability
+	}
+	if q.apiPath {
+		params["path_type"] = "api"
+	} else if q.mount != "" {
+		params["path_type"] = "kv"
+	}
+	return params
+}
+
+func limitFlag(f *flag.FlagSet, help string) *int { return f.Int("limit", 1000, help) }
+
+// printAccessReport requests a report below sys/access/ and prints it. It returns nil if the response is wrapped.
+func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string, text func(T) string) (*T, error) {
+	path, query, body := "sys/access/"+route, map[string][]string{}, map[string]any{}
+	for name, value := range params {
+		query[name], body[name] = []string{value}, value
+	}
+	var secret *api.Secret
+	var err error
+	if method == http.MethodGet {
+		secret, err = client.Logical().ReadWithDataWithContext(ctx, path, query)
+	} else {
+		secret, err = client.Logical().WriteWithContext(ctx, path, body)
+	}
+	switch {
+	case isStatus(err, http.StatusNotFound) || err == nil && secret == nil:
+		return nil, answerf("The server has no %s. Check the namespace. Vault and earlier releases of Strongroom do not have this report", path)
+	case isStatus(err, http.StatusForbidden) && route != "explain-self":
+		capability := map[string]string{http.MethodGet: "read", http.MethodPost: "update"}[method]
+		return nil, apiError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
+	case err != nil:
+		return nil, apiError("Error requesting "+path, err)
+	case secret.WrapInfo != nil:
+		return nil, c.printSecret(secret)
+	}
+	var report T
+	raw, _ := json.Marshal(secret.Data) // it was decoded from JSON
+	if err := json.Unmarshal(raw, &report); err != nil {
+		return nil, answerf("Error decoding the response of %s: %w", path, err)
+	}
+	defer c.warnings(secret.Warnings)
+	return &report, c.print(secret, func() string { return text(report) })
+}
+
+func policyWhoCommand() *command {
+	return &command{
+		name: "who", synopsis: "List who has access to a path",
+		usage: "[options] PATH", min: 1, max: 1, output: formatted,
+		help: `
+Lists the policies, roles, groups, entities and service tokens that have access to a path, each with its rule.
+PATH is a secret as "{program} kv" names it, or an API path.
+
+    $ {cmd} secret/app
+    $ {cmd} -capability=update sys/policies/acl/admin`,
+		setup: func(f *flag.FlagSet) action {
+			var q accessQuery
+			q.declare(f)
+			limit := limitFlag(f, "Maximum number of results.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				params := q.parameters(c.args[0])
+				if c.given("limit") {
+					params["limit"] = strconv.Itoa(*limit)
+				}
+				_, err := printAccessReport(ctx, c, client, http.MethodGet, "who", params, whoText)
+				return err
+			}).action()
+		},
+	}
+}
+
+func policyExplainCommand() *command {
+	return &command{
+		name: "explain", synopsis: "Explain why a request is allowed or denied",
+		usage: "[options] PATH", min: 1, max: 1, output: formatted,
+		help: `
+Shows the rule that decides a request, or the nearest miss, and points out common mistakes. It checks your own token,
+unless you name a role or another token. The exit code is 0 if the request is allowed, and 3 if it is denied.
+
+    $ {cmd} secret/app
+    $ {cmd} -role=my-role -capability=list secret/team`,
+		setup: func(f *flag.FlagSet) action {
+			var q accessQuery
+			q.declare(f)
+			subjects := map[string]*string{
+				"role":     f.String("role", "", "Check this role or user: its `name`, or a path such as auth/kubernetes/role/app."),
+				"accessor": f.String("accessor", "", "Check the token with this `accessor`."),
+				"token":    f.String("token", "", "Check this `token`. Prefer -accessor, which keeps the token out of your shell's history."),
+			}
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				method, route, params := http.MethodGet, "explain-self", q.parameters(c.args[0])
+				for name, value := range subjects {
+					if c.given(name) {
+						method, route, params[name] = http.MethodPost, "explain", *value
+					}
+				}
+				report, err := printAccessReport(ctx, c, client, method, route, params, explanationText)
+				if err == nil && report != nil && !report.Allowed {
+					return silent(exitDenied)
+				}
+				return err
+			}).action()
+		},
+	}
+}
+
+func policyReviewCommand() *command {
+	return &command{
+		name: "review", synopsis: "List policies, roles and tokens that need attention",
+		usage: "[options]", output: formatted,
+		help: `
+Checks one namespace for live root tokens, roles bound to "*", missing policies, rules that match no mount, and
+policies that nothing uses. It changes nothing.`,
+		setup: func(f *flag.FlagSet) action {
+			limit := limitFlag(f, "Maximum number of findings of each kind.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				_, err := printAccessReport(ctx, c, client, http.MethodGet, "review", map[string]string{"limit": strconv.Itoa(*limit)}, reviewText)
+				return err
+			}).action()
+		},
+	}
+}
+
+// previewPolicy has its own route, so that a server without dry runs cannot mistake it for a write.
+func previewPolicy(ctx context.Context, c *call, client *api.Client, name, rules string, limit int) error {
+	if name != cleanPath(name) { // the client would resolve ".." and reach another route
+		return usagef("Invalid policy name %q: remove empty, \".\" and \"..\" segments", name)
+	}
+	params := map[string]string{"policy": rules}
+	if c.given("limit") {
+		params["limit"], params["secrets"] = strconv.Itoa(limit), strconv.Itoa(limit)
+	}
+	_, err := printAccessReport(ctx, c, client, http.MethodPost, "dry-run/"+name, params, dryRunText)
+	return err
+}

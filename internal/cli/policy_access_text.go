@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/strongroom/strongroom/internal/accessreport"
+)
+
+// reportLines builds the text of a report.
+type reportLines []string
+
+// add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
+func (l *reportLines) add(format string, args ...any) {
+	var line strings.Builder
+	for _, r := range fmt.Sprintf(format, args...) {
+		if unicode.IsPrint(r) {
+			line.WriteRune(r)
+		} else {
+			line.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	*l = append(*l, line.String())
+}
+
+func (l reportLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
+
+// addHolder appends a blank line, the holder's name, and who is behind it.
+func (l *reportLines) addHolder(h accessreport.Holder) {
+	title := h.Kind + " " + h.Name
+	switch {
+	case h.Tokens > 1:
+		title += fmt.Sprintf(" (%d tokens, one with accessor %s)", h.Tokens, h.Accessor)
+	case h.Kind == accessreport.Token:
+		title += " (accessor " + h.Accessor + ")"
+	case h.Kind == accessreport.Role:
+		title += " (" + h.Path + ")"
+	}
+	if h.Namespace != "" {
+		title += " in namespace " + h.Namespace
+	}
+	l.add("")
+	l.add("%s", title)
+	l.addField("for", strings.Join(h.Subjects, ", "))
+	l.addField("via", strings.Join(h.Via, ", "))
+	l.addField("entity", h.Entity)
+}
+
+func (l *reportLines) addField(name, value string) {
+	if value != "" {
+		l.add("  %-6s  %s", name, value)
+	}
+}
+
+func (l *reportLines) addRules(rules []accessreport.Rule) {
+	for _, r := range rules {
+		l.addField("rule", r.String())
+	}
+}
+
+func whoText(report accessreport.Who) string {
+	var l reportLines
+	switch {
+	case report.Open:
+		l.add("%s needs no policy. These also have a rule with %s:", report.Path, report.Capability)
+	case report.Total == 0:
+		l.add("Nobody can %s %s.", report.Capability, report.Path)
+	default:
+		l.add("Who can %s %s:", report.Capability, report.Path)
+	}
+	for _, g := range report.Grants {
+		l.addHolder(g.Holder)
+		l.addRules(g.Rules)
+		l.addField("only", strings.Join(g.Phrases(), " and "))
+	}
+	return l.String()
+}
+
+func explanationText(report accessreport.Explanation) string {
+	var l reportLines
+	l.add("%s: %s %s", map[bool]string{true: "Allowed", false: "Denied"}[report.Allowed], report.Capability, report.Path)
+	for _, h := range append([]accessreport.Hint{{Message: report.Summary, Rules: report.Rules}}, report.Hints...) {
+		l.add("")
+		l.add("%s", h.Message)
+		l.addRules(h.Rules)
+	}
+	if report.Suggestion != "" {
+		l = append(l, "", "This rule would allow it:", "", report.Suggestion)
+	}
+	return l.String()
+}
+
+func reviewText(report accessreport.Review) string {
+	if len(report.Findings) == 0 {
+		return "Nothing needs attention."
+	}
+	var l reportLines
+	for _, f := range report.Findings {
+		l.addHolder(f.Holder)
+		l.add("  %s: %s", strings.ReplaceAll(f.Code, "_", " "), f.Message)
+	}
+	return l.String()
+}
+
+func dryRunText(report accessreport.DryRun) string {
+	var l reportLines
+	l.add("Dry run: the policy %s would be %s. Nothing was written.", report.Policy, map[bool]string{true: "replaced", false: "created"}[report.Exists])
+	l.add("")
+	for _, r := range report.Rules {
+		switch before, after := strings.Join(r.Before, ", "), strings.Join(r.After, ", "); {
+		case before == "":
+			l.add("+ %q [%s]", r.Path, after)
+		case after == "":
+			l.add("- %q [%s]", r.Path, before)
+		case before == after:
+			l.add("~ %q [%s], with other constraints", r.Path, after)
+		default:
+			l.add("~ %q [%s] -> [%s]", r.Path, before, after)
+		}
+	}
+	if len(report.Rules) == 0 {
+		l.add("No rule changes.")
+	} else if report.Total == 0 && !report.Incomplete {
+		l = append(l, "", "Nobody gains or loses access to an existing KV secret.")
+	}
+	for _, effect := range report.Effects {
+		l.addHolder(effect.Holder)
+		for _, change := range mergeActions(effect.Changes) {
+			names := change.Secrets
+			if more := change.Total - len(names); more > 0 {
+				names = append(slices.Clip(names), fmt.Sprintf("%d more", more))
+			}
+			l.addField(change.Change, change.Action+": "+strings.Join(names, ", "))
+		}
+	}
+	return l.String()
+}
+
+// mergeActions joins the changes that differ only in their action.
+func mergeActions(changes []accessreport.Change) (merged []accessreport.Change) {
+	for _, c := range changes {
+		i := slices.IndexFunc(merged, func(m accessreport.Change) bool {
+			return m.Change == c.Change && m.Total == c.Total && slices.Equal(m.Secrets, c.Secrets)
+		})
+		if i < 0 {
+			merged = append(merged, c)
+		} else {
+			merged[i].Action += ", " + c.Action
+		}
+	}
+	return merged
+}

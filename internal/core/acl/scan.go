@@ -1,0 +1,24 @@
+package acl
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Policy returns a parsed policy, or nil if there is none. The caller must not change it.
+func (s *Store) Policy(ctx context.Context, tx *storage.Tx, name string) (*policy.Policy, error) {
+	if name == "root" {
+		return &policy.Policy{Name: name}, nil
+	}
+	p, _, err := s.get(ctx, tx, name)
+	return p, err
+}
+
+// Visit calls visit for each stored policy, in the order of names. It bypasses the cache, which requests need.
+func (s *Store) Visit(ctx context.Context, store storage.Store, visit func(policy.Salvaged) error) error {
+	return storage.Begin(store).View(s.prefix).Visit(ctx, func(name string, text []byte) error {
+		return visit(policy.Salvage(name, policy.Current(name, string(text))))
+	})
+}

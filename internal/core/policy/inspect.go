@@ -1,0 +1,99 @@
+package policy
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// Grants is Decide for a request whose parameters meet the rule's constraints.
+func (a *ACL) Grants(op engine.Operation, path string) Decision {
+	return a.decide(op, path, nil, false)
+}
+
+// Deciding returns the merged rule that Decide uses for op on path, or nil. The caller must not change it.
+func (a *ACL) Deciding(op engine.Operation, path string) *Rule {
+	if c := a.find(path, op.Lists()); c != nil {
+		return &c.Rule
+	}
+	return nil
+}
+
+// Constrains reports whether Decide checks the parameters of op on path.
+func (a *ACL) Constrains(op engine.Operation, path string) bool {
+	c := a.find(path, op.Lists())
+	return c != nil && c.checks || a.limit != nil && a.limit.Constrains(op, path)
+}
+
+// Allows reports whether the rule has the capability for op.
+func (r *Rule) Allows(op engine.Operation) bool {
+	return r.Capabilities&Deny == 0 && r.Capabilities&operationBit(op) != 0
+}
+
+// Written returns the rule's path as its policy spells it, also after Fill.
+func (r *Rule) Written() string { return cmp.Or(r.filledFrom, r.Path) }
+
+// Templated reports whether the rule's path depends on the caller's identity.
+func (r *Rule) Templated() bool { return r.template != nil }
+
+// Pattern returns the rule's path with a wildcard for each segment that has a template.
+func (r *Rule) Pattern() string {
+	if r.template == nil {
+		return r.Path
+	}
+	const marker = "\x00"
+	f, _ := fill(r.template, func([]string) (string, bool) { return marker, true })
+	segments := strings.Split(f.path, "/")
+	for i, s := range segments {
+		switch {
+		case !strings.Contains(s, marker):
+		case i == len(segments)-1 && strings.HasSuffix(s, "*"):
+			segments[i] = "*"
+		default:
+			segments[i] = "+"
+		}
+	}
+	return strings.Join(segments, "/")
+}
+
+// Prefix returns a prefix of every path that the rule can affect, whatever the values of its templates.
+func (r *Rule) Prefix() string {
+	prefix := r.Pattern()
+	if i := strings.IndexAny(prefix, "+*"); i >= 0 {
+		prefix = prefix[:i]
+	}
+	return strings.TrimSuffix(prefix, "/") // a list may leave the slash out
+}
+
+// Matches reports whether the rule's Pattern matches a request for op on path.
+func (r *Rule) Matches(op engine.Operation, path string) bool {
+	return strings.HasPrefix(path, r.Prefix()) && Compile(&Policy{Rules: []Rule{{Path: r.Pattern()}}}).Deciding(op, path) != nil
+}
+
+// Reaches reports whether the rule's Pattern matches folder, which ends in a slash, or any path below it.
+func (r *Rule) Reaches(folder string) bool { return compile(Rule{Path: r.Pattern()}).reaches(folder) }
+
+// Equal reports whether two rules have the same path, capabilities and constraints.
+func (r Rule) Equal(other Rule) bool {
+	sameFilters := slices.EqualFunc(r.ListFilters, other.ListFilters, ListFilter.equal)
+	r.Line, r.ListFilters = other.Line, nil
+	other.ListFilters = nil
+	return sameFilters && reflect.DeepEqual(r, other)
+}
+
+// Only returns p with the rules whose Prefix keep accepts, or nil if the result would have no effect.
+func (p *Policy) Only(keep func(prefix string) bool) *Policy {
+	out := &Policy{Name: p.Name, DeniesAll: p.DeniesAll}
+	for _, r := range p.Rules {
+		if keep(r.Prefix()) {
+			out.Rules = append(out.Rules, r)
+		}
+	}
+	if len(out.Rules) == 0 && !p.DeniesAll {
+		return nil
+	}
+	return out
+}

@@ -1,0 +1,24 @@
+package token
+
+import (
+	"context"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// VisitValid calls visit for each valid service token of records, except wrapping tokens. It stops at the first error.
+func VisitValid(ctx context.Context, store storage.Store, records *Records, mounts Mounts, visit func(*Token) error) error {
+	return storage.Begin(store).View(records.recordKey("")).Visit(ctx, func(_ string, value []byte) error {
+		t, err := decode(value)
+		if err != nil || t.Wraps || t.over(time.Now()) {
+			return err
+		}
+		if _, err := records.whole(ctx, storage.Begin(store), t, mounts); err == ErrInvalid {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		return visit(t)
+	})
+}

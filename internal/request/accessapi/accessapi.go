@@ -1,0 +1,84 @@
+// Package accessapi owns sys/access/: who has access to a path, why a request is denied, what a policy change would do,
+// and what needs attention. It has no rules of its own: every verdict comes from call.Target, as the gateway's does (ADR 39).
+package accessapi
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+const (
+	defaultLimit = 1000
+	maxLimit     = 50_000
+	// maxScans is how many reports read all policies and roles at once. The others wait, which bounds memory.
+	maxScans = 2
+)
+
+// Routes returns the routes, relative to sys/. decodePolicy converts the parameter "policy" as a real write does.
+//
+// All but explain-self need sudo, so that an existing rule for sys/* does not start to reveal roles, entities and accessors.
+func Routes(decodePolicy func(string) string) []engine.Route {
+	scans := make(scanSlots, maxScans)
+	limit := engine.Field{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results."}
+	return []engine.Route{
+		{
+			Path: "access/who", Help: "List the policies, roles, groups, entities and tokens that have access to a path.", Sudo: true, AnyNode: true,
+			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.run(who),
+		},
+		{
+			Path: "access/explain-self", Help: "Explain why the calling token is allowed or denied a request.", Self: true, AnyNode: true,
+			Fields: queryFields(), Answers: engine.Answers{engine.Read: accessreport.Explanation{}}, Read: call.Handle(explainSelf),
+		},
+		{
+			Path: "access/explain", Help: "Explain why a token or a role is allowed or denied a request.", Sudo: true,
+			Fields: append(queryFields(),
+				engine.Field{Name: "token", Help: "The token to check."},
+				engine.Field{Name: "accessor", Help: "Accessor of the token to check."},
+				engine.Field{Name: "role", Help: "The role or user to check: its name, or a path such as auth/kubernetes/role/app."}),
+			Answers: engine.Answers{engine.Update: accessreport.Explanation{}}, Write: scans.run(explainOther),
+		},
+		{
+			Path: "access/dry-run/{name...}", Help: "Show who would gain or lose access if a policy were written. Nothing is stored.", Sudo: true,
+			Fields: []engine.Field{
+				{Name: "name", Type: engine.Name, Help: "Name of the policy."},
+				{Name: "policy", Help: "The new rules, in HCL or JSON."},
+				{Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets), Help: "Maximum number of secrets to name for each holder and action."},
+				limit,
+			},
+			Answers: engine.Answers{engine.Update: accessreport.DryRun{}},
+			Write: scans.run(func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+				return dryRun(ctx, c, req, decodePolicy(req.Data.String("policy")))
+			}),
+		},
+		{
+			Path: "access/review", Help: "List policies, roles and tokens that need attention.", Sudo: true, AnyNode: true,
+			Fields: []engine.Field{limit}, Answers: engine.Answers{engine.Read: accessreport.Review{}}, Read: scans.run(review),
+		},
+	}
+}
+
+// scanSlots is a semaphore.
+type scanSlots chan struct{}
+
+func (s scanSlots) run(h call.Handler) engine.Handler {
+	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+		select {
+		case s <- struct{}{}:
+			defer func() { <-s }()
+			return h(ctx, call.Of(req), req)
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func readLimit(req *engine.Request, name string) (int, error) {
+	limit := req.Data.Int(name)
+	if limit < 1 || limit > maxLimit {
+		return 0, engine.Invalidf("%s must be between 1 and %d", name, maxLimit)
+	}
+	return int(limit), nil
+}

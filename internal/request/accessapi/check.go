@@ -1,0 +1,149 @@
+package accessapi
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// checker checks the holders of one namespace against one request.
+type checker struct {
+	*scope
+	target    call.Target
+	prefix    string // from the holders' namespace to that of the request
+	solutions map[*policy.Policy][]policy.Bindings
+}
+
+func newChecker(s *scope, q *query) *checker {
+	return &checker{scope: s, target: q.Target, prefix: q.place.Here.Path[len(s.Here.Path):], solutions: map[*policy.Policy][]policy.Bindings{}}
+}
+
+// path is the request's path as the holders' policies name it.
+func (k *checker) path() string { return k.prefix + k.target.Path }
+
+// matters reports whether a rule with this Prefix can affect the request.
+func (k *checker) matters(prefix string) bool {
+	return strings.HasPrefix(k.path(), prefix) || strings.HasPrefix(k.prefix+k.target.Canonical, prefix)
+}
+
+// grants returns the access of h: one grant, or one for each identity that a templated rule would allow.
+func (k *checker) grants(h *holder) []accessreport.Grant {
+	var conditional []accessreport.Grant
+	for _, names := range h.policySets() {
+		ps := k.policies.pick(names)
+		if len(ps) == 0 {
+			continue
+		}
+		if g, ok := k.grant(compile(ps, h.caller)); ok {
+			if g.Holder, ok = h.describe(); !ok {
+				return nil
+			}
+			return []accessreport.Grant{g}
+		}
+		if h.Kind != accessreport.Entity && h.Kind != accessreport.Token {
+			conditional = k.appendConditional(conditional, h, ps)
+		}
+	}
+	return conditional
+}
+
+func (k *checker) grant(set ruleSet) (g accessreport.Grant, allowed bool) {
+	if !k.target.Grants(set.acl, k.prefix).Allowed {
+		return g, false
+	}
+	g.Rules = []accessreport.Rule{{Path: "*", Capabilities: []string{"root"}, Policy: "root"}}
+	if rule := set.acl.Deciding(k.target.Operation, k.path()); rule != nil {
+		g.Rules = set.sources(rule.Path)
+	}
+	g.Restrictions = restrictions(set.acl, k.prefix, k.target)
+	return g, true
+}
+
+// restrictions names what else acl demands of a request that it grants.
+func restrictions(acl *policy.ACL, prefix string, t call.Target) (names []string) {
+	if acl.Constrains(t.Operation, prefix+t.Path) || t.Canonical != t.Path && acl.Constrains(t.Operation, prefix+t.Canonical) {
+		names = append(names, "parameters")
+	}
+	if t.Grants(acl, prefix).MinWrappingTTL > 0 {
+		names = append(names, "wrapping")
+	}
+	if len(t.ListFilters(acl, prefix)) > 0 {
+		names = append(names, "list_filter")
+	}
+	return names
+}
+
+// appendConditional adds a grant for each set of template values with which ps allow the request.
+func (k *checker) appendConditional(grants []accessreport.Grant, h *holder, ps []*policy.Policy) []accessreport.Grant {
+	for _, p := range ps {
+		for _, bindings := range k.solve(p) {
+			alias, consistent := h.aliasWith(bindings)
+			subjects, possible := h.subjects(alias)
+			if !consistent || !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
+				continue
+			}
+			if g, ok := k.grant(compileAssuming(ps, h, bindings)); ok {
+				g.Holder, g.If = h.Holder, bindings
+				g.Subjects = subjects
+				grants = append(grants, g)
+			}
+		}
+	}
+	return grants
+}
+
+// compileAssuming is compile for an identity that has the bindings, and otherwise the values of h's entity.
+func compileAssuming(ps []*policy.Policy, h *holder, bindings policy.Bindings) ruleSet {
+	set := compile(ps, nil)
+	for _, p := range ps {
+		set.filled = append(set.filled, p.Fill(func(parts []string) (string, bool) {
+			if value, ok := bindings.Value(parts); ok || h.caller == nil {
+				return value, ok
+			}
+			return h.caller.Value(parts)
+		}))
+	}
+	set.acl = set.acl.With(set.filled...)
+	return set
+}
+
+// solve returns the template values with which a rule of p matches the request.
+func (k *checker) solve(p *policy.Policy) []policy.Bindings {
+	all, known := k.solutions[p]
+	if known || !p.Templated() {
+		return all
+	}
+	for _, r := range p.Rules {
+		solutions, complete := r.Solve(k.target.Operation, k.path())
+		if all = append(all, solutions...); !complete {
+			k.warn("The templates of the policy " + p.Name + " match the path in too many ways to list. Existing entities and tokens are all checked.")
+		}
+	}
+	k.solutions[p] = all
+	return all
+}
+
+// sources returns the rules that were merged into the ACL's rule for path, as their policies spell them.
+func (s ruleSet) sources(path string) []accessreport.Rule {
+	out := []accessreport.Rule{}
+	for _, p := range slices.Concat(s.policies, s.filled) {
+		if p == nil {
+			continue
+		}
+		for _, r := range p.Rules {
+			source := describeRule(p.Name, r)
+			if r.Path == path && !r.Templated() && !slices.ContainsFunc(out, func(have accessreport.Rule) bool { return have.Policy == p.Name && have.Path == source.Path }) {
+				out = append(out, source)
+			}
+		}
+	}
+	return out
+}
+
+func describeRule(policyName string, r policy.Rule) accessreport.Rule {
+	return accessreport.Rule{Path: r.Written(), Capabilities: r.Capabilities.Names(), Policy: policyName, Line: r.Line}
+}

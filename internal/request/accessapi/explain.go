@@ -1,0 +1,176 @@
+package accessapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// explainer explains one verdict.
+//
+// Every token can read its merged paths and capabilities at sys/internal/ui/resultant-acl, so an explanation may use set.acl's.
+// Everything else about a policy must come from visible.
+type explainer struct {
+	*checker
+	query   *query
+	holder  *holder
+	set     ruleSet
+	visible ruleSet  // the policies of set that the caller may read
+	missing []string // policies that do not exist, if the caller may know that
+	seesAll bool
+	out     accessreport.Explanation
+}
+
+func explainSelf(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	q, err := parseQuery(ctx, c, req, false)
+	if err != nil {
+		return nil, err
+	}
+	h := &holder{Holder: accessreport.Holder{Kind: accessreport.Token}, policies: c.Token.Policies, caller: c.Identity}
+	return explain(ctx, newScope(c, c.Home), q, h, func(name string) bool {
+		return c.ACL.Follows("sys/policies/acl/"+name) || c.ACL.Follows("sys/policy/"+name)
+	})
+}
+
+func explainOther(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	q, err := parseQuery(ctx, c, req, true)
+	if err != nil {
+		return nil, err
+	}
+	s, h, err := findSubject(ctx, c, req, q)
+	if err != nil {
+		return nil, err
+	}
+	return explain(ctx, s, q, h, func(string) bool { return true })
+}
+
+func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(policy string) bool) (*engine.Response, error) {
+	e := &explainer{query: q, holder: h, out: accessreport.Explanation{Request: q.report, Rules: []accessreport.Rule{}, Hints: []accessreport.Hint{}}}
+	switch {
+	case q.Open() && q.Route.Public:
+		e.out.Allowed, e.out.Summary = true, "This path needs no token."
+	case !s.Here.Holds(q.place.Here):
+		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside it.", s.Here.Path)
+	case h.refusal != nil:
+		e.out.Summary = "Its entity is disabled or deleted, so every request is denied."
+	case q.Open():
+		e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on its policies."
+	default:
+		e.checker = newChecker(s, q)
+		if err := e.load(ctx, mayRead); err != nil {
+			return nil, err
+		}
+		if grants := e.grants(h); len(grants) > 0 {
+			e.explainGrant(grants[0])
+		} else {
+			e.explainDenial()
+		}
+	}
+	return &engine.Response{Data: e.out, Warnings: q.warnings}, nil
+}
+
+// load reads the holder's policies whole, since hints need rules that do not match.
+func (e *explainer) load(ctx context.Context, mayRead func(string) bool) error {
+	names := acl.WithIdentity(e.holder.policies, e.holder.caller)
+	var readable []string
+	for _, name := range names {
+		p, err := e.ACLs.Policy(ctx, e.begin(), name)
+		if err != nil {
+			return err
+		}
+		if e.policies[name] = p; mayRead(name) {
+			if readable = append(readable, name); p == nil {
+				e.missing = append(e.missing, name)
+			}
+		}
+	}
+	e.set, e.visible = compile(e.policies.pick(names), e.holder.caller), compile(e.policies.pick(readable), e.holder.caller)
+	e.seesAll = len(readable) == len(names)
+	return nil
+}
+
+// show returns a merged rule for the response, with its sources if the caller may know them.
+func (e *explainer) show(r *policy.Rule) []accessreport.Rule {
+	if e.seesAll {
+		return e.set.sources(r.Path)
+	}
+	return append([]accessreport.Rule{{Path: r.Path, Capabilities: r.Capabilities.Names()}}, e.visible.sources(r.Path)...)
+}
+
+func (e *explainer) explainGrant(g accessreport.Grant) {
+	op := e.target.Operation
+	e.out.Allowed, e.out.Rules, e.out.Conditions = true, g.Rules, g.Conditions
+	if !e.seesAll { // report only what trying the request would show
+		e.out.Rules = e.show(e.set.acl.Deciding(op, e.path()))
+		passes := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
+		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool { return name != "wrapping" })
+		if !passes {
+			e.out.Restrictions = []string{"parameters"}
+		} else if !op.Reads() {
+			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts its parameters.")
+		}
+	}
+	e.out.Summary = fmt.Sprintf("The rule %q allows %s", e.out.Rules[0].Path, op)
+	if g.Rules[0].Policy == "root" {
+		e.out.Summary = "The root policy allows everything"
+	}
+	conditions := e.out.Conditions.Phrases()
+	if len(conditions) > 0 {
+		e.out.Summary += ", but only " + strings.Join(conditions, " and ")
+	}
+	e.out.Summary += "."
+	if problem := e.query.routeProblem(); problem != "" {
+		e.hint("no_route", nil, "%s", problem)
+	}
+	e.hintAtOtherWrite()
+}
+
+func (e *explainer) explainDenial() {
+	op, path := e.target.Operation, e.path()
+	rule := e.set.acl.Deciding(op, path)
+	if e.suffices(rule) { // then the path's other spelling is denied
+		path = e.prefix + e.target.Canonical
+		rule = e.set.acl.Deciding(op, path)
+	}
+	switch {
+	case rule == nil:
+		e.out.Summary = fmt.Sprintf("No rule matches %s.", path)
+		e.suggest(path)
+	case rule.Capabilities&policy.Deny != 0 || rule.Capabilities == 0:
+		e.out.Summary = fmt.Sprintf("The rule %q denies all access.", rule.Path)
+	case !rule.Allows(op):
+		e.out.Summary = fmt.Sprintf("The rule %q applies, and it lacks %s.", rule.Path, op)
+	case !e.suffices(rule):
+		e.out.Summary = fmt.Sprintf("The rule %q has %s, but this path also needs sudo.", rule.Path, op)
+	default:
+		e.out.Summary = fmt.Sprintf(`The rule %q has %s, but a templated rule overrides it. Its value is empty or contains "/", "*" or "+".`, rule.Path, op)
+	}
+	if rule != nil {
+		e.out.Rules = e.show(rule)
+	}
+	e.addHints(path, rule)
+}
+
+// suffices reports whether a rule, which may be nil, has all capabilities that the request needs.
+func (e *explainer) suffices(r *policy.Rule) bool {
+	return r != nil && r.Allows(e.target.Operation) && (!e.target.NeedsSudo() || r.Capabilities&policy.Sudo != 0)
+}
+
+// suggest writes a rule for exactly path. It needs the mount, without which the API path of a secret is unknown.
+func (e *explainer) suggest(path string) {
+	if e.query.routeProblem() != "" || strings.ContainsAny(path, "*+{}") {
+		return
+	}
+	needed := fmt.Sprintf("%q", e.target.Operation)
+	if e.target.NeedsSudo() {
+		needed += `, "sudo"`
+	}
+	e.out.Suggestion = fmt.Sprintf("path %q {\n  capabilities = [%s]\n}", path, needed)
+}

@@ -1,0 +1,175 @@
+package accessapi
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+const maxHints = 20
+
+// hint adds a hint about a merged rule, which may be nil.
+func (e *explainer) hint(code string, rule *policy.Rule, format string, args ...any) {
+	h := accessreport.Hint{Code: code, Message: fmt.Sprintf(format, args...)}
+	if rule != nil {
+		h.Rules = e.show(rule)
+	}
+	if len(e.out.Hints) < maxHints {
+		e.out.Hints = append(e.out.Hints, h)
+	}
+}
+
+// addHints looks for the usual causes of a denial. deciding is nil if no rule matches path.
+func (e *explainer) addHints(path string, deciding *policy.Rule) {
+	op := e.target.Operation
+	rules, _ := e.set.acl.Rules()
+	if i := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) }); i >= 0 && !e.suffices(deciding) {
+		e.hint("hidden_rule", &rules[i], "The rule %q has %s, but %q is more specific and hides it. Rules for different paths do not add up.", rules[i].Path, op, deciding.Path)
+	}
+	if m := e.query.mount; m != nil && m.Entry.Type == "kv" && (deciding == nil || deciding.Capabilities.String() != "deny") {
+		e.hintAtKV(e.prefix+m.Entry.Path, path)
+	}
+	e.hintAtOtherWrite()
+	if deciding == nil && len(e.out.Hints) == 0 {
+		e.hintAtNearest(rules, path)
+	}
+	e.hintAtPolicies(path)
+	if problem := e.query.routeProblem(); problem != "" && (e.query.mount != nil || e.query.privileged) {
+		e.hint("no_route", nil, "%s", problem)
+	} else if problem != "" {
+		e.hint("no_route", nil, "The token has no access to any mount at this path. Check the path and the namespace.")
+	}
+}
+
+// hintAtKV finds rules that were written for the other version of KV, or for the wrong section.
+func (e *explainer) hintAtKV(mount, path string) {
+	op, rest := e.target.Operation, strings.TrimPrefix(path, mount)
+	misplacedAt := func(other string) *policy.Rule {
+		if r := e.set.acl.Deciding(op, mount+other); e.suffices(r) && !r.Matches(op, path) {
+			return r
+		}
+		return nil
+	}
+	section, name := cutSection(rest)
+	switch {
+	case !isKV2(e.query.mount):
+		if r := misplacedAt(sectionFor(op) + rest); r != nil {
+			e.hint("extra_data", r, "%s is KV version 1, which has no %s in its paths. Remove it from the rule %q.", mount, sectionFor(op), r.Path)
+		}
+	case section == "metadata/" && op.Lists():
+		advice := fmt.Sprintf("KV version 2 lists folders below %smetadata/, so the policy needs %s there.", mount, op)
+		r := misplacedAt(name)
+		if r == nil {
+			r = misplacedAt("data/" + name)
+		}
+		if r != nil {
+			advice += fmt.Sprintf(" It has no effect in the rule %q.", r.Path)
+		}
+		e.hint("missing_list", r, "%s", advice)
+	case section != "":
+		if r := misplacedAt(name); r != nil {
+			e.hint("missing_data", r, "%s is KV version 2, so the rule %q needs %s after the mount.", mount, r.Path, section)
+		}
+	}
+}
+
+// hintAtOtherWrite points out a holder that may either create or update the path, but not both.
+func (e *explainer) hintAtOtherWrite() {
+	if op := e.target.Operation; op != engine.Create && op != engine.Update || e.target.Route == nil {
+		return
+	}
+	switch r := e.set.acl.Deciding(engine.Update, e.path()); {
+	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
+	case e.target.Route.Exists != nil:
+		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. The rule has only one of them.")
+	case r.Allows(engine.Create):
+		e.hint("create_and_update", nil, "Every write to this path needs update, even the first one.")
+	}
+}
+
+// hintAtNearest names the rule that shares the most characters with the start and end of path.
+func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
+	var nearest *policy.Rule
+	first, _, _ := strings.Cut(e.target.Path, "/")
+	best := 2 * (len(e.prefix+first) - 1) // fewer shared characters are chance
+	for i, r := range rules {
+		score := 2 * sharedLength(strings.ToLower(r.Path), strings.ToLower(path))
+		if !e.suffices(&r) {
+			score--
+		}
+		if score > max(best, 4) && r.Capabilities.String() != "deny" {
+			nearest, best = &rules[i], score
+		}
+	}
+	if nearest == nil {
+		return
+	}
+	advice := ""
+	switch written := nearest.Path; {
+	case written == path+"/*" || written == path+"/+":
+		advice = " It matches only what is below the path, not the path itself."
+	case strings.HasPrefix(path, strings.TrimSuffix(written, "/")+"/"):
+		advice = ` It needs "/*" at the end to match what is below it.`
+	case hasLiteralStar(nearest):
+		advice = " " + literalStarAdvice
+	case (&policy.Rule{Path: strings.ToLower(written)}).Matches(e.target.Operation, strings.ToLower(path)):
+		advice = " Paths are case-sensitive."
+	}
+	e.hint("nearest_rule", nearest, "The nearest rule is %q.%s", nearest.Path, advice)
+}
+
+const literalStarAdvice = `A "*" is a wildcard only at the end: use "+" for one segment.`
+
+func hasLiteralStar(r *policy.Rule) bool {
+	return strings.Contains(strings.TrimSuffix(r.Pattern(), "*"), "*")
+}
+
+// sharedLength returns the length of the common prefix and suffix together.
+func sharedLength(a, b string) int {
+	limit, prefix, suffix := min(len(a), len(b)), 0, 0
+	for prefix < limit && a[prefix] == b[prefix] {
+		prefix++
+	}
+	for prefix+suffix < limit && a[len(a)-1-suffix] == b[len(b)-1-suffix] {
+		suffix++
+	}
+	return prefix + suffix
+}
+
+// hintAtPolicies reports what the merged rules do not show, for the policies that the caller may read.
+func (e *explainer) hintAtPolicies(path string) {
+	for _, name := range e.missing {
+		e.hint("missing_policy", nil, "The policy %q is assigned, but it does not exist.", name)
+	}
+	for _, p := range e.visible.policies {
+		if p.DeniesAll {
+			e.out.Suggestion = ""
+			e.hint("unreadable_policy", nil, "The imported policy %q cannot be parsed, so it denies everything. Write it again.", p.Name)
+		}
+		for _, r := range p.Rules {
+			if r.Templated() && e.suffices(&r) && r.Matches(e.target.Operation, path) {
+				e.hintAtTemplate(p, r, path)
+			}
+		}
+	}
+}
+
+func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string) {
+	reason := "the token has no entity"
+	if caller := e.holder.caller; caller != nil {
+		filled, ok := policy.Expand(r.Path, caller.Value)
+		if ok && (&policy.Rule{Path: filled}).Matches(e.target.Operation, path) {
+			return
+		}
+		if reason = `a value is missing or empty, or contains "/", "*" or "+"`; ok {
+			reason = fmt.Sprintf("it expands to %q", filled)
+		}
+	} else if e.holder.Kind == accessreport.Role {
+		reason = "no login by this role gets access through it"
+	}
+	e.hint("template", nil, "The templated rule %q of the policy %q does not apply: %s.", r.Path, p.Name, reason)
+}

@@ -1,0 +1,165 @@
+package accessapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	maxPath      = 4096 // bytes
+	capabilities = "read, list, scan, create, update, patch, delete"
+)
+
+func queryFields() []engine.Field {
+	return []engine.Field{
+		{Name: "path", Required: true, Help: "A secret as vault kv names it, such as secret/app, or an API path."},
+		{Name: "capability", Help: "One of " + capabilities + ". The default is read, or list for a path that ends in a slash."},
+		{Name: "path_type", Help: `How to read a path in KV version 2: "kv" adds data/ or metadata/, and "api" does not. By default they are added if missing.`},
+	}
+}
+
+// query is the request that a report is about.
+type query struct {
+	call.Target
+	place    *call.Place    // the namespace that serves it
+	mount    *mount.Mounted // nil if there is none, or the caller must not learn of it
+	report   accessreport.Request
+	warnings []string
+
+	privileged bool // the caller may learn of every mount
+}
+
+// kvSections are the first segments of API paths in KV version 2 that a secret's name follows.
+func kvSections() []string {
+	return []string{"data/", "metadata/", "subkeys/", "delete/", "undelete/", "destroy/"}
+}
+
+func isKV2(m *mount.Mounted) bool {
+	return m != nil && m.Entry.Type == "kv" && m.Entry.Options["version"] == "2"
+}
+
+// cutSection splits a path on a KV version 2 mount. section is empty if the path has none.
+func cutSection(path string) (section, name string) {
+	for _, s := range kvSections() {
+		if name, ok := strings.CutPrefix(path, s); ok {
+			return s, name
+		}
+	}
+	return "", path
+}
+
+// sectionFor returns the section that vault kv uses for op.
+func sectionFor(op engine.Operation) string {
+	if op.Lists() {
+		return "metadata/"
+	}
+	return "data/"
+}
+
+func readQueryFields(d engine.Data) (op engine.Operation, path string, err error) {
+	path, op = strings.TrimPrefix(d.String("path"), "/"), engine.Read
+	segments := strings.Split(strings.TrimSuffix(path, "/"), "/")
+	if strings.HasSuffix(path, "/") {
+		op = engine.List
+	}
+	switch op = cmp.Or(engine.Operation(d.String("capability")), op); {
+	case len(path) > maxPath || strings.ContainsFunc(path, unicode.IsControl):
+		return "", "", engine.Invalidf("path must have at most %d bytes, and no control characters", maxPath)
+	case slices.ContainsFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." }):
+		return "", "", engine.Invalidf(`path must not have an empty, "." or ".." segment: name a secret, such as secret/app`)
+	case !slices.Contains(strings.Split(capabilities, ", "), string(op)):
+		return "", "", engine.Invalidf("capability must be one of %s", capabilities)
+	case !slices.Contains([]string{"", "kv", "api"}, d.String("path_type")):
+		return "", "", engine.Invalidf(`path_type must be "kv" or "api", or be left out`)
+	case op.Lists():
+		path = strings.TrimSuffix(path, "/") + "/"
+	}
+	return op, path, nil
+}
+
+// parseQuery routes the path in req. Without privileged, the result reveals no secret, and no mount that sys/internal/ui/mounts hides.
+func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileged bool) (*query, error) {
+	op, path, err := readQueryFields(req.Data)
+	if err != nil {
+		return nil, err
+	}
+	n, path := c.Tree.Resolve(strings.Trim(c.Here.Path, "/"), path)
+	place, err := c.Reach(ctx, n.ID)
+	if err != nil || place == nil {
+		return nil, cmp.Or(err, c.Tree.Refusal(n, false))
+	}
+	q, below := &query{place: place, privileged: privileged}, n.Path[len(c.Here.Path):]
+	m, rest, found := place.Routing.Find(path)
+	if found && (privileged || c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path)) {
+		q.mount = m
+	}
+	if pathType := req.Data.String("path_type"); isKV2(q.mount) && pathType != "api" {
+		section, _ := cutSection(rest)
+		isName := section == "" || pathType == "kv"
+		if !isName && privileged {
+			if isName, err = q.isSecretName(ctx, c.Tx, rest); err != nil {
+				return nil, err
+			}
+		}
+		if isName {
+			path = m.Entry.Path + sectionFor(op) + rest
+		}
+	}
+	if q.Target, err = c.Places.Target(ctx, place, op, path); err != nil {
+		return nil, err
+	}
+	if q.mount == nil && !q.Open() {
+		q.Target = call.Target{Operation: op, Path: path, Canonical: path}
+	}
+	if strings.HasSuffix(path, "*") || strings.Contains(path+"/", "/+/") {
+		q.warnings = append(q.warnings, `The path is not a pattern: "*" and "+" were checked as ordinary characters.`)
+	}
+	q.report = accessreport.Request{Path: below + q.Path, Capability: string(q.Operation)}
+	return q, nil
+}
+
+// isSecretName reports whether name, which looks like an API path, is an existing secret or folder. It then adds a warning.
+func (q *query) isSecretName(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
+	lister, ok := q.mount.Engine.(engine.SecretLister)
+	if !ok {
+		return false, nil
+	}
+	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
+		if err != nil || first != name && !strings.HasSuffix(name, "/") {
+			return false, err
+		}
+		q.warnings = append(q.warnings, fmt.Sprintf("%s has a secret or folder named %q, and this report is about it. For the API path, use -api (path_type=api).", q.mount.Entry.Path, name))
+		return true, nil
+	}
+	return false, nil
+}
+
+// routeProblem says why an allowed request would still fail; "" if it reaches a handler.
+func (q *query) routeProblem() string {
+	switch {
+	case q.mount == nil && q.Route == nil:
+		return fmt.Sprintf("Nothing is mounted at %s. Check the path and the namespace.", q.report.Path)
+	case q.Route == nil || q.Route.Handler(q.Operation) == nil:
+		return fmt.Sprintf("The mount does not support %s on %s.", q.Operation, q.report.Path)
+	case isKV2(q.mount):
+		if response, _ := q.Route.Answer(q.Operation); response == (engine.Never{}) {
+			return fmt.Sprintf("%s is KV version 2, so the client must send this request to %[1]s%s.", q.mount.Entry.Path, sectionFor(q.Operation))
+		}
+	}
+	return ""
+}
+
+// engineRequest gives an engine its storage in a transaction that is never committed, so a report conflicts with no write.
+func engineRequest(store storage.Store, in *call.Place, m *mount.Mounted) *engine.Request {
+	return &engine.Request{Namespace: in.Here.ID, Mount: m.Mount, Storage: storage.Begin(store).View(m.Prefix)}
+}

@@ -1,0 +1,229 @@
+package accessapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/core/token"
+)
+
+// visitor is called for each holder. An error stops the scan.
+type visitor func(*holder) error
+
+func (s *scope) newHolder(kind, name, path string, policies []string) *holder {
+	return &holder{Holder: accessreport.Holder{Kind: kind, Name: name, Path: path, Namespace: s.Here.Path}, named: policies, policies: policies}
+}
+
+func (s *scope) policyHolder(name string) *holder {
+	return s.newHolder(accessreport.Policy, name, "sys/policies/acl/"+name, []string{name})
+}
+
+// visitHolders visits the policies of s, and then all roles, groups, entities and tokens.
+func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
+	for _, name := range slices.Sorted(maps.Keys(s.policies)) {
+		if err := visit(s.policyHolder(name)); err != nil {
+			return err
+		}
+	}
+	logins := templatedLogins{}
+	err := s.visitRoles(ctx, func(h *holder) error {
+		if ps := s.policies.pick(h.policies); h.role.Alias == "" && s.dependsOnEntity(ps) { // with a fixed alias, the role already has its entity
+			logins.add(h, ps)
+		}
+		return visit(h)
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.visitGroups(ctx, visit); err != nil {
+		return err
+	}
+	if err := s.visitEntities(ctx, logins, visit); err != nil {
+		return err
+	}
+	return token.VisitValid(ctx, s.store, s.Tokens.Records, s.Issuers, func(t *token.Token) error {
+		h, err := s.tokenHolder(ctx, t)
+		if err != nil {
+			return err
+		}
+		return visit(h)
+	})
+}
+
+func (s *scope) tokenHolder(ctx context.Context, t *token.Token) (*holder, error) {
+	h := s.newHolder(accessreport.Token, t.DisplayName, t.Path, t.Policies)
+	h.token, h.Tokens, h.Accessor = t, 1, t.Accessor
+	return h, s.setEntity(ctx, h, t.EntityID)
+}
+
+func (s *scope) setEntity(ctx context.Context, h *holder, id string) (err error) {
+	h.caller, err = s.Identities.Caller(ctx, s.begin(), id)
+	if errors.Is(err, identity.ErrDisabled) || errors.Is(err, identity.ErrGone) {
+		h.refusal, err = err, nil
+	}
+	if h.caller != nil && h.Kind != accessreport.Entity {
+		h.Entity = h.caller.Entity.Name
+	}
+	return err
+}
+
+func (s *scope) visitRoles(ctx context.Context, visit visitor) (err error) {
+	mounts := s.Routing.All()
+	for _, path := range slices.Sorted(maps.Keys(mounts)) {
+		m := mounts[path]
+		switch lister, ok := m.Engine.(engine.RoleLister); {
+		case ok:
+			err = lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error { return s.visitRole(ctx, m, r, visit) })
+		case m.Entry.Auth() && m.System:
+			err = s.visitTokenRoles(ctx, m, visit)
+		case m.Entry.Auth():
+			s.warn("The roles of " + s.Here.Path + path + " are not included, because a plugin cannot report them. Its service tokens are included.")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, visit visitor) error {
+	h := s.newHolder(accessreport.Role, r.Name, m.Entry.Path+r.Path, token.Policies(r.Policies, r.NoDefaultPolicy))
+	h.role, h.mountAccessor = r, m.Entry.Accessor
+	if r.Alias != "" {
+		e, err := s.Identities.EntityByLogin(ctx, s.begin(), m.Entry.Accessor, r.Alias)
+		if err == nil && e != nil {
+			err = s.setEntity(ctx, h, e.ID)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return visit(h)
+}
+
+func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit visitor) error {
+	names, err := s.Tokens.Roles(ctx, s.begin(), "", 0)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		r, err := s.Tokens.Role(ctx, s.begin(), name)
+		if err == nil && r != nil && r.Decides() { // any other role only passes on its caller's policies
+			err = visit(s.tokenRoleHolder(m, name, r))
+		}
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {
+	h := s.newHolder(accessreport.Role, name, m.Entry.Path+"roles/"+name, r.AllowedPolicies)
+	candidates := append([]string{"default"}, r.AllowedPolicies...)
+	if len(r.AllowedPoliciesGlob) > 0 || !r.Listed() {
+		candidates = slices.AppendSeq(candidates, maps.Keys(s.policies))
+	}
+	// Only a root token can use a role to create another one.
+	h.policies = token.Policies(slices.DeleteFunc(candidates, func(p string) bool { return p == "root" || r.Check([]string{p}) != nil }), true)
+	h.chooses, h.mountAccessor = true, m.Entry.Accessor
+	h.role.Subjects = func(a engine.Alias) ([]string, bool) {
+		return nil, len(r.AllowedEntityAliases) > 0 && (a.Name == "" || r.AllowsAlias(a.Name))
+	}
+	if slices.Contains(r.AllowedPoliciesGlob, "*") || !r.Listed() {
+		h.role.Wildcards = []string{"allowed_policies_glob"}
+	}
+	if slices.Contains(r.AllowedEntityAliases, "*") {
+		h.role.Wildcards = append(h.role.Wildcards, "allowed_entity_aliases")
+	}
+	return h
+}
+
+func (s *scope) visitGroups(ctx context.Context, visit visitor) error {
+	ids, err := s.Identities.GroupIDs(ctx, s.begin())
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		groups, err := s.Identities.GroupsOf(ctx, s.begin(), &identity.Entity{Groups: []string{id}})
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		i := slices.IndexFunc(groups, func(g *identity.Group) bool { return g.ID == id })
+		if i < 0 {
+			continue // deleted meanwhile
+		}
+		h := s.newHolder(accessreport.Group, groups[i].Name, "identity/group/id/"+id, groups[i].Policies)
+		member := &identity.Caller{}
+		for _, g := range groups {
+			member.Policies = append(member.Policies, g.Policies...)
+		}
+		h.policies = acl.WithIdentity(nil, member)
+		if err := visit(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// visitEntities visits each entity with its own policies, and again with those of each templated login.
+func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit visitor) error {
+	ids, err := s.Identities.EntityIDs(ctx, s.begin())
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		e, err := s.Identities.Entity(ctx, s.begin(), id)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		if e == nil {
+			continue // deleted meanwhile
+		}
+		h := s.newHolder(accessreport.Entity, e.Name, "identity/entity/id/"+id, nil)
+		h.named = e.Policies
+		if err := s.setEntity(ctx, h, id); err != nil {
+			return err
+		}
+		for _, each := range append([]*holder{h}, logins.of(h)...) {
+			if err := visit(each); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// templatedLogins has the roles whose access depends on who logs in, by mount accessor and then by their policies.
+type templatedLogins map[string]map[string][]*holder
+
+func (l templatedLogins) add(role *holder, ps []*policy.Policy) {
+	if l[role.mountAccessor] == nil {
+		l[role.mountAccessor] = map[string][]*holder{}
+	}
+	byPolicies, key := l[role.mountAccessor], namesKey(ps)
+	byPolicies[key] = append(byPolicies[key], role)
+}
+
+// of returns a holder for each set of policies that an entity may get by a login.
+func (l templatedLogins) of(entity *holder) (out []*holder) {
+	if entity.caller == nil {
+		return nil
+	}
+	for _, alias := range entity.caller.Entity.Aliases {
+		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
+			roles := l[alias.Accessor][key]
+			out = append(out, &holder{Holder: entity.Holder, caller: entity.caller, policies: roles[0].policies, chooses: roles[0].chooses, logins: roles})
+		}
+	}
+	return out
+}

@@ -1,0 +1,87 @@
+package accessapi
+
+import (
+	"context"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// policySet is parsed policies by name.
+type policySet map[string]*policy.Policy
+
+// pick returns those of the named policies that are in the set.
+func (s policySet) pick(names []string) []*policy.Policy {
+	var ps []*policy.Policy
+	for _, name := range names {
+		if p := s[name]; p != nil {
+			ps = append(ps, p)
+		}
+	}
+	return ps
+}
+
+// ruleSet is an ACL, with the policies that it was compiled from.
+type ruleSet struct {
+	acl              *policy.ACL
+	policies, filled []*policy.Policy
+}
+
+// compile builds the ACL of a token with these policies and this entity, which may be nil.
+func compile(ps []*policy.Policy, caller *identity.Caller) ruleSet {
+	set := ruleSet{acl: policy.Compile(ps...), policies: ps}
+	if caller != nil {
+		set.filled = acl.Fill(ps, caller)
+		set.acl = set.acl.With(set.filled...)
+	}
+	return set
+}
+
+// scope is the policies and holders of one namespace. It reads outside the request's transaction, so a report conflicts with no write.
+type scope struct {
+	*call.Place
+	store    storage.Store
+	policies policySet // only the rules that matter to the report
+	before   policySet // in a dry run: policies without the change
+	warnings []string
+}
+
+func newScope(c *call.Call, place *call.Place) *scope {
+	return &scope{Place: place, store: c.Tx.Store(), policies: policySet{"root": {Name: "root"}}}
+}
+
+func (s *scope) begin() *storage.Tx { return storage.Begin(s.store) }
+
+// loadPolicies reads all policies, and keeps the rules whose Prefix matters.
+func (s *scope) loadPolicies(ctx context.Context, matters func(prefix string) bool) error {
+	return s.ACLs.Visit(ctx, s.store, func(p policy.Salvaged) error {
+		if kept := p.Only(matters); kept != nil {
+			s.policies[p.Name] = kept
+		}
+		return nil
+	})
+}
+
+// dependsOnEntity reports whether one of ps is templated, or was before the change of a dry run.
+func (s *scope) dependsOnEntity(ps []*policy.Policy) bool {
+	return slices.ContainsFunc(ps, func(p *policy.Policy) bool { return p.Templated() || s.before[p.Name].Templated() })
+}
+
+func (s *scope) warn(text string) {
+	if !slices.Contains(s.warnings, text) {
+		s.warnings = append(s.warnings, text)
+	}
+}
+
+// namesKey identifies a list of policies in a map.
+func namesKey(ps []*policy.Policy) string {
+	var key []byte
+	for _, p := range ps {
+		key = append(append(key, p.Name...), 0)
+	}
+	return string(key)
+}

@@ -1,0 +1,106 @@
+package accessapi
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// maxNameBytes bounds the memory for the names of secrets and folders in one dry run. It is enough for about a million.
+const maxNameBytes = 64 << 20
+
+// action is a request that can be made for each secret or folder of a KV mount.
+type action struct {
+	name    string
+	op      engine.Operation
+	section string
+}
+
+func actionsOf(m mounted) []action {
+	if !isKV2(m.Mounted) {
+		return []action{{"read", engine.Read, ""}, {"write", engine.Update, ""}, {"delete", engine.Delete, ""}, {"list", engine.List, ""}, {"scan", engine.Scan, ""}}
+	}
+	return []action{
+		{"read", engine.Read, "data/"}, {"write", engine.Update, "data/"}, {"patch", engine.Patch, "data/"}, {"delete", engine.Delete, "data/"},
+		{"list", engine.List, "metadata/"}, {"scan", engine.Scan, "metadata/"}, {"read subkeys", engine.Read, "subkeys/"},
+		{"read metadata", engine.Read, "metadata/"}, {"write metadata", engine.Update, "metadata/"},
+		{"patch metadata", engine.Patch, "metadata/"}, {"delete metadata", engine.Delete, "metadata/"},
+		{"delete versions", engine.Update, "delete/"}, {"undelete", engine.Update, "undelete/"}, {"destroy", engine.Update, "destroy/"},
+	}
+}
+
+// secretIndex has the sorted names in one KV mount.
+type secretIndex struct {
+	mounted
+	secrets, folders []string
+}
+
+// loadSecrets indexes the KV mounts that overlap the prefixes.
+func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefixSet) ([]secretIndex, error) {
+	var indexes []secretIndex
+	size := 0
+	for _, m := range mounts {
+		if !prefixes.overlaps(m.path) {
+			continue
+		}
+		if m.Mounted == nil {
+			s.warn("Secrets in some child namespaces are not included: they are locked, or your token may not run this report there.")
+			continue
+		}
+		lister, ok := m.Engine.(engine.SecretLister)
+		if !ok {
+			continue
+		}
+		index := secretIndex{mounted: m}
+		for name, err := range lister.SecretNames(ctx, engineRequest(s.store, m.place, m.Mounted), "") {
+			if err != nil {
+				return nil, err
+			}
+			if size += index.add(strings.Clone(name)); size > maxNameBytes {
+				return nil, engine.Invalidf(`the mounts of the changed rules have too many secrets for a dry run: check single paths with "vault policy who"`)
+			}
+		}
+		indexes = append(indexes, index)
+	}
+	return indexes, nil
+}
+
+// add appends a name that sorts after all others, with its new folders. It returns the bytes used.
+func (x *secretIndex) add(name string) int {
+	const header = 16 // of a string
+	size := header + len(name)
+	for end := range len(name) {
+		isFolder := end == 0 || name[end-1] == '/'
+		if isFolder && (len(x.secrets) == 0 || !strings.HasPrefix(x.secrets[len(x.secrets)-1], name[:end])) {
+			x.folders, size = append(x.folders, name[:end]), size+header
+		}
+	}
+	x.secrets = append(x.secrets, name)
+	return size
+}
+
+// targets yields the secrets or folders whose API path for the action starts with one of the prefixes.
+// KV has no route that is open, needs sudo or folds names, so the targets need no routing.
+func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, call.Target] {
+	base, names := x.path+a.section, x.secrets
+	if a.op.Lists() {
+		names = x.folders
+	}
+	return func(yield func(string, call.Target) bool) {
+		for _, prefix := range prefixes {
+			if !overlaps(prefix, base) {
+				continue
+			}
+			start := prefix[min(len(prefix), len(base)):]
+			for i, _ := slices.BinarySearch(names, start); i < len(names) && strings.HasPrefix(names[i], start); i++ {
+				if path := base + names[i]; !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path}) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package accessapi
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/request/tokenapi"
+)
+
+// findSubject returns the token or role that an explanation is for, and its namespace.
+func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *query) (*scope, *holder, error) {
+	given := slices.DeleteFunc([]string{"token", "accessor", "role"}, func(name string) bool { return req.Data.String(name) == "" })
+	if len(given) != 1 {
+		return nil, nil, engine.Invalidf("give exactly one of token, accessor and role; for the calling token, read sys/access/explain-self")
+	}
+	find := tokenapi.MustExist
+	switch given[0] {
+	case "role":
+		s := newScope(c, &c.Place)
+		if err := s.loadPolicies(ctx, newChecker(s, q).matters); err != nil { // a token role's globs choose among them
+			return nil, nil, err
+		}
+		h, err := findRole(ctx, s, strings.Trim(req.Data.String("role"), "/"))
+		return s, h, err
+	case "accessor":
+		find = tokenapi.ByAccessor
+	}
+	home, t, err := find(ctx, c, req)
+	if err != nil {
+		return nil, nil, err
+	}
+	if place, err := inspect(ctx, c, req, home.Here); err != nil || place == nil {
+		return nil, nil, cmp.Or(err, engine.Errorf(engine.Denied, "permission denied: the token belongs to the namespace %s, where you may not run this report", home.Here.Path))
+	}
+	s := newScope(c, home)
+	h, err := s.tokenHolder(ctx, t)
+	return s, h, err
+}
+
+func findRole(ctx context.Context, s *scope, name string) (*holder, error) {
+	var found, exact *holder
+	var paths []string
+	err := s.visitRoles(ctx, func(h *holder) error {
+		if h.Path == name {
+			exact = h
+		} else if strings.EqualFold(h.Name, name) || strings.EqualFold(h.Path, name) {
+			found, paths = h, append(paths, h.Path)
+		}
+		return nil
+	})
+	switch {
+	case err != nil || exact != nil:
+		return exact, err
+	case found == nil:
+		return nil, engine.Invalidf("no role or user %q assigns policies in this namespace: give its name, or a path such as auth/kubernetes/role/app. For a plugin's role, check one of its tokens", name)
+	case len(paths) > 1:
+		return nil, engine.Invalidf("several roles are named %q: give one of %s", name, strings.Join(paths, ", "))
+	}
+	return found, nil
+}

@@ -1,0 +1,101 @@
+package accessapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// whoReport collects the grants of all namespaces.
+type whoReport struct {
+	accessreport.Who
+	limit  int
+	tokens tokenGroups
+}
+
+func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	limit, err := readLimit(req, "limit")
+	if err != nil {
+		return nil, err
+	}
+	q, err := parseQuery(ctx, c, req, true)
+	if err != nil {
+		return nil, err
+	}
+	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.Open(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
+	if problem := q.routeProblem(); problem != "" {
+		q.warnings = append(q.warnings, problem)
+	}
+	for _, n := range c.Tree.Line(q.place.Here) { // a policy applies in its namespace and below
+		place, err := inspect(ctx, c, req, n)
+		if err != nil {
+			return nil, err
+		}
+		if place == nil {
+			q.warnings = append(q.warnings, fmt.Sprintf("Access from the namespace %s is not included, because your token may not run this report there.", cmp.Or(n.Path, "root")))
+			continue
+		}
+		k := newChecker(newScope(c, place), q)
+		if err := report.collect(ctx, k); err != nil {
+			return nil, err
+		}
+		q.warnings = append(q.warnings, k.warnings...)
+	}
+	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
+}
+
+func (r *whoReport) collect(ctx context.Context, k *checker) error {
+	if err := k.loadPolicies(ctx, k.matters); err != nil {
+		return err
+	}
+	listed := "" // the last holder with access, so that an entity's logins do not repeat its own access
+	return k.visitHolders(ctx, func(h *holder) error {
+		if h.logins != nil && h.Path == listed {
+			return nil
+		}
+		for _, g := range k.grants(h) {
+			if h.logins == nil {
+				listed = h.Path
+			}
+			if row, seen := r.tokens.rowOf(h, r.Total); !seen {
+				if r.Total++; r.Total <= r.limit {
+					r.Grants = append(r.Grants, g)
+				}
+			} else if row < r.limit {
+				r.Grants[row].Tokens++
+			}
+		}
+		return nil
+	})
+}
+
+// inspect returns the namespace n if the caller may send req there too; otherwise nil.
+func inspect(ctx context.Context, c *call.Call, req *engine.Request, n *namespace.Namespace) (*call.Place, error) {
+	if n == c.Here {
+		return &c.Place, nil
+	}
+	atHome := *c
+	atHome.Place, atHome.Namespace = *c.Home, c.Home.Here.ID
+	place, err := atHome.Reach(ctx, n.ID)
+	if err != nil || place == nil {
+		return nil, err
+	}
+	target, err := c.Places.Target(ctx, place, req.Operation, c.Mount.Entry.Path+req.Path)
+	prefix := n.Path[len(c.Home.Here.Path):]
+	if err != nil || !target.Grants(c.ACL, prefix).Allowed || restrictions(c.ACL, prefix, target) != nil {
+		return nil, err
+	}
+	return place, nil
+}
+
+func appendTruncated(warnings []string, shown, total int) []string {
+	if shown == total {
+		return warnings
+	}
+	return append(warnings, fmt.Sprintf("Only %d of %d results are shown. Raise the limit to see more.", shown, total))
+}

@@ -1,0 +1,61 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+// Target is a routed request, as far as policies see it. The gateway and the access reports both decide through it.
+type Target struct {
+	Operation engine.Operation
+	Path      string        // in the request's namespace
+	Canonical string        // Path as the handler understands it; policies must allow both
+	Route     *engine.Route // nil if nothing serves the path
+}
+
+// Open reports whether the request needs no grant.
+func (t Target) Open() bool { return t.Route != nil && (t.Route.Public || t.Route.Self) }
+
+// NeedsSudo reports whether the request also needs the capability sudo.
+func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
+
+// Decide checks the request against acl. prefix is the path from the namespace of acl to that of the request.
+func (t Target) Decide(acl *policy.ACL, prefix string, params func() map[string]policy.Param) policy.Decision {
+	return t.decide(func(path string) policy.Decision { return acl.Decide(t.Operation, prefix+path, params) })
+}
+
+// Grants is Decide for a request whose parameters meet the constraints of acl.
+func (t Target) Grants(acl *policy.ACL, prefix string) policy.Decision {
+	return t.decide(func(path string) policy.Decision { return acl.Grants(t.Operation, prefix+path) })
+}
+
+// AllowsPlain reports whether acl allows the request without parameters and without response wrapping.
+func (t Target) AllowsPlain(acl *policy.ACL, prefix string) bool {
+	d := t.Decide(acl, prefix, nil)
+	return d.Allowed && d.MinWrappingTTL == 0
+}
+
+// ListFilters returns the filters of acl that each listed key must pass.
+func (t Target) ListFilters(acl *policy.ACL, prefix string) []policy.ListFilter {
+	if !t.Operation.Lists() {
+		return nil
+	}
+	filters := acl.ListFilters(prefix + t.Path)
+	if t.Canonical != t.Path {
+		filters = slices.Concat(filters, acl.ListFilters(prefix+t.Canonical))
+	}
+	return filters
+}
+
+func (t Target) decide(check func(path string) policy.Decision) policy.Decision {
+	d := check(t.Path)
+	if d.Allowed && t.Canonical != t.Path {
+		d = d.And(check(t.Canonical))
+	}
+	if t.NeedsSudo() && !d.Sudo {
+		return policy.Decision{}
+	}
+	return d
+}

@@ -1,0 +1,135 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+var errUnfilterable = engine.Invalidf("the policy has list_scan_response_keys_filter_path for this path, but the response is not a plain list of keys: " +
+	"give the path a rule without the filter")
+
+// listFilter removes the keys that the caller cannot use from the response to a list or scan.
+type listFilter struct {
+	visit   *visit
+	filters []policy.ListFilter
+	list    engine.Handler
+	limit   int // of visible keys; 0: all
+}
+
+// applyListFilters wraps the handler of an admitted request, if the caller's policies filter it. params are those of the path.
+func applyListFilters(v *visit, params map[string]string) error {
+	if !v.req.Operation.Lists() {
+		return nil
+	}
+	filters := targetOf(v, v.req.Operation).ListFilters(v.ACL, v.Prefix)
+	if len(filters) == 0 {
+		return nil
+	}
+	f := &listFilter{visit: v, filters: filters, list: v.handler}
+	v.handler = f.serve
+	return f.takeLimit(params)
+}
+
+// takeLimit moves the parameter limit from the handler to the filter. Otherwise a page of hidden keys
+// would look like the end of the list, and a search with after and limit would reveal their names.
+func (f *listFilter) takeLimit(params map[string]string) error {
+	v := f.visit
+	paging, _, err := engine.Decode([]engine.Field{{Name: "limit", Type: engine.Int}}, v.req.Body, v.query(), nil)
+	if err != nil || !paging.Has("limit") {
+		return err
+	}
+	f.limit = int(paging.Int("limit"))
+	query := maps.Clone(v.query())
+	delete(query, "limit")
+	var body map[string]json.RawMessage
+	if json.Unmarshal(v.req.Body, &body) == nil {
+		delete(body, "limit")
+		v.engReq.Body, _ = json.Marshal(body) // it was decoded from JSON
+	}
+	if origin, ok := v.engReq.Server.(engine.Origin); ok {
+		origin.Query = query
+		v.engReq.Server = origin
+	}
+	v.engReq.Data, _, err = engine.Decode(v.route.Fields, v.engReq.Body, query, params)
+	return err
+}
+
+func (f *listFilter) serve(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	resp, err := f.list(ctx, req)
+	if err != nil || resp == nil || resp.Data == nil && (resp.Raw == nil || resp.Raw.Err != nil) {
+		return resp, err
+	}
+	var fields map[string]json.RawMessage
+	var listed engine.Named[json.RawMessage]
+	raw, err := json.Marshal(resp.Data)
+	if err != nil || resp.Raw != nil || json.Unmarshal(raw, &fields) != nil || json.Unmarshal(raw, &listed) != nil {
+		return nil, errUnfilterable
+	}
+	visible, err := f.filter(ctx, listed)
+	if err != nil {
+		return nil, err
+	}
+	data := map[string]any{}
+	for name, value := range fields {
+		switch {
+		case name == "key_info":
+			data[name] = visible.Info
+		case string(value) == string(fields["keys"]): // sys/policies/acl repeats the keys as "policies"
+			data[name] = visible.Keys
+		default:
+			return nil, errUnfilterable
+		}
+	}
+	if len(visible.Keys) == 0 { // the same response as for an empty folder
+		return nil, engine.ErrNotFound
+	}
+	resp.Data = data
+	return resp, nil
+}
+
+func (f *listFilter) filter(ctx context.Context, listed engine.Named[json.RawMessage]) (engine.Named[json.RawMessage], error) {
+	out := engine.Named[json.RawMessage]{Info: map[string]json.RawMessage{}}
+	for _, key := range listed.Keys {
+		visible, err := f.visible(ctx, key)
+		if err != nil {
+			return out, err
+		}
+		if !visible {
+			continue
+		}
+		if info, ok := listed.Info[key]; ok {
+			out.Info[key] = info
+		}
+		if out.Keys = append(out.Keys, key); len(out.Keys) == f.limit {
+			break
+		}
+	}
+	return out, nil
+}
+
+// visible reports whether the caller may read key, or list it if it is a folder.
+func (f *listFilter) visible(ctx context.Context, key string) (bool, error) {
+	v, op := f.visit, engine.Read
+	if err := ctx.Err(); err != nil {
+		return false, err
+	}
+	if strings.HasSuffix(key, "/") {
+		op = engine.List
+	}
+	for _, filter := range f.filters {
+		path, err := filter.Path(strings.TrimSuffix(v.path, "/")+"/", key)
+		if err != nil { // an error for one key would reveal that it exists
+			return false, nil
+		}
+		target, err := v.Places.Target(ctx, &v.Place, op, path)
+		if err != nil || !target.AllowsPlain(v.ACL, v.Prefix) {
+			return false, err
+		}
+	}
+	return true, nil
+}

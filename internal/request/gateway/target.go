@@ -1,0 +1,30 @@
+package gateway
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// targetOf returns what policies see of v, if its operation is op.
+func targetOf(v *visit, op engine.Operation) call.Target {
+	return call.Target{Operation: op, Path: v.path, Canonical: v.canonical(), Route: v.route}
+}
+
+// Target implements call.Places. It routes with the same steps as admit.
+func (*places) Target(ctx context.Context, in *call.Place, op engine.Operation, path string) (call.Target, error) {
+	v := &visit{Call: call.Call{Place: *in}, req: &Request{Operation: op}, path: path}
+	if op == engine.Create {
+		v.req.Operation = engine.Update
+	}
+	rest, _ := match(v)
+	if err := routeToPlugin(ctx, v, rest); err != nil {
+		return call.Target{}, err
+	}
+	if op == engine.Create && v.route != nil && v.route.Exists == nil { // every write to such a route is an update
+		op = engine.Update
+	}
+	v.engReq = &engine.Request{Operation: op, Path: rest}
+	return targetOf(v, op), nil
+}
