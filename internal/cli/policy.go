@@ -56,6 +56,7 @@ Stores a policy under a name, in place of any that was there. PATH is a file, or
 				if c.given("limit") {
 					return usagef("-limit needs -dry-run. Nothing was written")
 				}
+				c.options.format = "table" // a real write prints its warnings whatever VAULT_FORMAT says
 				answer, err := client.Logical().WriteWithContext(ctx, "sys/policies/acl/"+name, map[string]any{"policy": rules})
 				if err != nil {
 					return apiError("Error uploading policy", err)

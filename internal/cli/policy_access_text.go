@@ -30,7 +30,10 @@ func (l reportLines) String() string { return strings.TrimSpace(strings.Join(l, 
 
 // addHolder appends a blank line, the holder's name, and who is behind it.
 func (l *reportLines) addHolder(h accessreport.Holder) {
-	title := h.Kind + " " + h.Name
+	title := h.Kind
+	if h.Kind != accessreport.Token || h.Name != "token" { // the display name of a token that was given none
+		title += " " + h.Name
+	}
 	switch {
 	case h.Tokens > 1:
 		title += fmt.Sprintf(" (%d tokens, one with accessor %s)", h.Tokens, h.Accessor)

@@ -10,6 +10,7 @@
 //	go run ./test/bench -json      the same as JSON
 //	go run ./test/bench -leases N  start and memory, empty and with N leases and N/10 secrets
 //	go run ./test/bench -certificates N  OCSP and lists, with N certificates and N/10 revocations
+//	go run ./test/bench -access N  the latency of access reports, with N policies and N roles
 //	go run ./test/bench -churn N   memory and disk after N tokens were made and revoked, three times
 //
 // It needs Linux, and asserts nothing about time.
@@ -44,6 +45,7 @@ type options struct {
 	only   string // part of a workload's name; "": all
 	leases int    // for the figures at scale; 0: none
 	churn  int    // tokens made and revoked, for what that leaves; 0: none
+	access int    // policies, and roles, for the access reports; 0: none
 	growth int    // secrets of the larger of two servers to compare; 0: none
 	folder int    // secrets in the folder that is listed
 	conns  int    // for costs, growth and writes; 0: the most of connections
@@ -63,6 +65,7 @@ func main() {
 	flag.DurationVar(&o.length, "length", 2*time.Second, "how long each figure is measured")
 	flag.IntVar(&o.leases, "leases", 0, "measure start and memory with so many leases, and a tenth as many secrets, instead of requests (1000000 take some minutes)")
 	flag.IntVar(&o.churn, "churn", 0, "measure memory and disk after so many tokens were made and revoked, instead of requests (100000 take a minute)")
+	flag.IntVar(&o.access, "access", 0, "measure only the access reports, with this many policies and as many roles")
 	flag.BoolVar(&o.costs, "costs", false, "measure only the CPU time of common requests, without and with audit (three minutes)")
 	flag.IntVar(&o.growth, "growth", 0, "measure what requests cost with so many secrets and leases, beside a tenth as much (1000000 take some minutes)")
 	flag.BoolVar(&o.idle, "idle", false, "measure the CPU time of servers that nobody asks anything, instead of requests (three minutes)")
@@ -126,6 +129,8 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		err = b.scale(ctx, &rep)
 	case o.certificates > 0:
 		rep.Revoked, err = b.measureRevoked(ctx)
+	case o.access > 0:
+		rep.Access, err = b.measureAccess(ctx)
 	case o.churn > 0:
 		rep.Churn, err = b.measureChurn(ctx)
 	case o.growth > 0:

@@ -36,6 +36,8 @@ type report struct {
 
 	Revoked *revoked `json:"revoked,omitempty"`
 	Backups *backups `json:"backups,omitempty"`
+
+	Access []accessTiming `json:"access,omitempty"`
 }
 
 // raftRow sets the server's KV writes beside what Raft, its log and the state can do at most.
@@ -53,6 +55,9 @@ func (r report) markdown(w io.Writer) {
 	switch {
 	case len(r.Scale) > 0:
 		r.scale(w)
+		return
+	case len(r.Access) > 0:
+		r.access(w)
 		return
 	case r.Revoked != nil:
 		r.revoked(w)

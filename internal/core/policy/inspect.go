@@ -25,7 +25,8 @@ func (a *ACL) Deciding(op engine.Operation, path string) *Rule {
 // Constrains reports whether Decide checks the parameters of op on path.
 func (a *ACL) Constrains(op engine.Operation, path string) bool {
 	c := a.find(path, op.Lists())
-	return c != nil && c.checks || a.limit != nil && a.limit.Constrains(op, path)
+	// Lists and deletes need not have the required parameters.
+	return c != nil && (len(c.Allowed)+len(c.Denied) > 0 || c.checks && !op.Lists() && op != engine.Delete) || a.limit != nil && a.limit.Constrains(op, path)
 }
 
 // Allows reports whether the rule has the capability for op.

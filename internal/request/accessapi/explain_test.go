@@ -1,0 +1,76 @@
+package accessapi_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+func TestExplainSpotsMistakes(t *testing.T) {
+	s := start(t)
+	for _, c := range []struct{ rules, capability, path, want string }{
+		{rule("secret/app", "read"), "read", "secret/app", `secret/ is KV version 2, so the rule "secret/app" needs data/ after the mount.`},
+		{rule("old/data/*", "read"), "read", "old/app", `old/ is KV version 1, which has no data/ in its paths. Remove it from the rule "old/data/*".`},
+		{rule("secret/data/*", "read list"), "list", "secret/app",
+			`KV version 2 lists folders below secret/metadata/, so the policy needs list there. It has no effect in the rule "secret/data/*".`},
+		{rule("secret/*", "read") + rule("secret/data/a*", "update"), "read", "secret/app",
+			`The rule "secret/*" has read, but "secret/data/a*" is more specific and hides it. Rules for different paths do not add up.`},
+		{rule("old/app/*", "read"), "read", "old/app", `The nearest rule is "old/app/*". It matches only what is below the path, not the path itself.`},
+		{rule("old/app", "read"), "read", "old/app/db", `The nearest rule is "old/app". It needs "/*" at the end to match what is below it.`},
+		{rule("old/*/db", "read"), "read", "old/app/db", `The nearest rule is "old/*/db". A "*" is a wildcard only at the end: use "+" for one segment.`},
+		{rule("old/App", "read"), "read", "old/app", `The nearest rule is "old/App". Paths are case-sensitive.`},
+		{rule("old/app", "update"), "create", "old/app", "The first write to this path needs create, and later writes need update. The rule has only one of them."},
+		{rule("sys/policy/*", "create"), "create", "sys/policy/a", "Every write to this path needs update, even the first one."},
+		{rule("sys/audit", "read"), "read", "sys/audit", `The rule "sys/audit" has read, but this path also needs sudo.`},
+		{rule("old/*", "read") + rule("old/app", "deny"), "read", "old/app", `The rule "old/app" denies all access.`},
+		{rule("old/{{identity.entity.name}}", "read") + rule("sys/policies/acl/p", "read"), "read", "old/app",
+			`The templated rule "old/{{identity.entity.name}}" of the policy "p" does not apply: the token has no entity.`},
+	} {
+		query := fields{"path": c.path, "capability": c.capability}
+		token := s.Grant("p", c.rules)
+		got := s.explainSelf(token, query)
+		if got.Allowed || !strings.Contains(encode(got), encode(c.want)) {
+			t.Errorf("%s: got %s\nwant %s", c.rules, encode(got), c.want)
+		}
+		if s.policy("p", c.rules+got.Suggestion); got.Suggestion != "" && !s.explainSelf(token, query).Allowed {
+			t.Errorf("the suggestion does not allow %s: %s", c.path, got.Suggestion)
+		}
+	}
+}
+
+// The server changes only in ways that the token cannot observe, so its explanations must stay the same.
+func TestExplainSelfRevealsNothingNew(t *testing.T) {
+	s := start(t)
+	s.policy("a", rule("secret/data/app", "read update")+rule("hidden/data/*", "deny"))
+	token := s.write("auth/token/create", fields{"policies": "a,b"}).Auth.ClientToken
+	observe := func() (lines []string) {
+		for _, path := range []string{"secret/app", "secret/other", "secret/data/x", "hidden/x", "hidden/data/x", "auth/ldap/groups/X"} {
+			for _, capability := range []string{"read", "list", "create", "update"} {
+				resp := s.Must(token, engine.Read, "sys/access/explain-self", encode(fields{"path": path, "capability": capability}))
+				lines = append(lines, encode(resp.Data)+encode(resp.Warnings))
+			}
+		}
+		return lines
+	}
+	before := observe()
+	s.write("sys/mounts/hidden", fields{"type": "kv-v2"})
+	s.write("sys/auth/ldap", fields{"type": "ldap"})
+	s.put("hidden/data/x", "secret/data/other", "secret/data/data/x")
+	s.policy("a", rule("hidden/data/*", "deny read")+rule("secret/data/app", "read")+rule("secret/data/{{identity.entity.name}}", "read"))
+	s.policy("b", rule("secret/data/app", "update", `denied_parameters = {"x" = []}`))
+	s.policy("c", rule("secret/data/other", "read"))
+	wantLines(t, observe(), before...)
+}
+
+func TestExplainFindsRoles(t *testing.T) {
+	s := start(t, "kubernetes", "approle")
+	s.kubernetesRole("app", "a", "b", "gone")
+	if got := encode(s.explain(fields{"role": "App", "path": "old/a"})); !strings.Contains(got, `"missing_policy"`) {
+		t.Errorf("the missing policy is not named: %s", got)
+	}
+	s.write("auth/approle/role/app", nil)
+	for role, want := range map[string]string{"app": "auth/approle/role/app, auth/kubernetes/role/app", "nobody": "no role or user", "": "exactly one"} {
+		s.Fails(engine.Invalid, want, s.Root, engine.Update, "sys/access/explain", encode(fields{"role": role, "path": "old/a"}))
+	}
+}
