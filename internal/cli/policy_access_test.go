@@ -6,7 +6,7 @@ func TestAccessReports(t *testing.T) {
 	runGolden(t, []goldenCase{
 		{
 			name: "names are escaped", args: []string{"policy", "who", "-mount=secret", "team/"},
-			answers: map[string]answer{"GET /v1/sys/access/who": ok(`{"data":{"path":"secret/metadata/team/","capability":"list","total":1,"grants":[
+			answers: map[string]answer{"GET sys/access/who": ok(`{"data":{"path":"secret/metadata/team/","capability":"list","total":1,"grants":[
 				{"kind":"token","name":"a\u001b[2J\nb","tokens":2,"accessor":"x","restrictions":["wrapping"],"rules":[{"path":"secret/*","capabilities":["list"],"policy":"p","line":3}]}]}}`)},
 			stdout: `Who can list secret/metadata/team/:
 
@@ -17,14 +17,14 @@ token a\x1b[2J\nb (2 tokens, one with accessor x)
 		},
 		{
 			name: "a denial has its own exit code", args: []string{"policy", "explain", "a"}, code: exitDenied,
-			answers: map[string]answer{"GET /v1/sys/access/explain-self": ok(`{"data":{"path":"a","capability":"read","summary":"No rule matches a."}}`)},
+			answers: map[string]answer{"GET sys/access/explain-self": ok(`{"data":{"path":"a","capability":"read","summary":"No rule matches a."}}`)},
 			stdout:  "Denied: read a\n\nNo rule matches a.\n",
 		},
 		{
 			name: "a dry run writes nothing to an older server", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules", code: exitAPI,
-			answers: map[string]answer{"PUT /v1/sys/access/dry-run/p": {404, `{"errors":["unsupported path"]}`}},
+			answers: map[string]answer{"PUT sys/access/dry-run/p": {404, `{"errors":["unsupported path"]}`}},
 			stderr:  "The server has no sys/access/dry-run/p. Check the namespace. Vault and earlier releases of Strongroom do not have this report\n",
-			sent:    []string{`PUT /v1/sys/access/dry-run/p {"policy":"rules"}`},
+			sent:    []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
 		},
 		{
 			name: "a dry run stays on its route", args: []string{"policy", "write", "-dry-run", "../../policy/p", "-"}, stdin: "rules", code: exitUsage,

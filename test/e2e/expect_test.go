@@ -79,6 +79,10 @@ func expectations() []expectation {
 		{section: "Using the web UI", first: "kubectl port-forward -n vault svc/vault 8200:8200", meanwhile: browse, prints: []string{`^Forwarding from 127\.0\.0\.1:8200 -> 8200$`}},
 
 		{section: "Rotate what is stored", first: shell, after: mend, prints: []string{loggedIn, `^secret/data/longhorn-r2$`, `^version +2$`}},
+		{section: "Rotate what is stored", first: "vault kv metadata patch -rotate-after=90d secret/longhorn-r2", prints: []string{`^Success! Data written to: secret/metadata/longhorn-r2$`, `^STALE`}},
+		{section: "Keep policies narrow", first: "vault policy who secret/longhorn-r2", after: lacksArgoCD, prints: []string{`^role longhorn-role .*\n +for +longhorn-system/default$`}},
+		{section: "Keep policies narrow", first: "vault policy write -dry-run argocd-secrets-reader - <<EOF", prints: []string{`Nothing was written\.$`}},
+		{section: "Keep policies narrow", first: "vault policy review", after: lacksArgoCD, prints: []string{`^  root token: `}},
 
 		{section: "A server is sealed", first: shell, before: sealFirst, prints: []string{
 			`(?s)\A.*Unseal Progress +1/3$.*Unseal Progress +2/3$.*^Sealed +false$`,
@@ -98,6 +102,7 @@ func expectations() []expectation {
 		{section: "A login is refused", first: "kubectl exec -it -n vault vault-0 -- vault policy read <policy-name>", prints: []string{
 			`^path "secret/data/longhorn-r2" \{\n  capabilities = \["read"\]\n\}$`,
 		}},
+		{section: "Permission is denied", first: "kubectl exec -it -n vault vault-0 -- vault policy explain -role=<role-name> secret/longhorn-r2", prints: []string{` in longhorn-r2-policy, line 1$`}},
 		{section: "A secret is not found", first: "kubectl exec -it -n vault vault-0 -- vault kv get secret/longhorn-r2", prints: []string{
 			`^AWS_ACCESS_KEY_ID +NEW_KEY$`, `^AWS_ENDPOINTS +https://mended\.example$`, `^AWS_SECRET_ACCESS_KEY +NEW_SECRET$`,
 		}},
@@ -168,5 +173,11 @@ func (g *guide) holds(t *testing.T, want map[string]string) {
 	t.Helper()
 	if got := g.pods.secret(t, secretSpace, "r2-longhorn-secret"); !maps.Equal(got, want) {
 		t.Errorf("the Secret holds %v, want %v", got, want)
+	}
+}
+
+func lacksArgoCD(t *testing.T, _ *guide, output string) {
+	if strings.Contains(output, "argocd") {
+		t.Errorf("the report names argocd:\n%s", output)
 	}
 }
