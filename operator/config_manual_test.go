@@ -53,6 +53,7 @@ func (w configWorld) testManual(t *testing.T) {
 		w.apply(t, resource("VaultAuthRole", tenant, c[0], "{vaultAuthRef: manual, serviceAccounts: [worker], "+c[1]+"}"))
 		w.status(t, &v1beta1.VaultAuthRole{}, tenant, c[0], c[2])
 	}
+	w.status(t, &v1beta1.VaultAuthRole{}, tenant, "shop-greedy", "PermissionDenied", "The server explains: ", "parameters")
 }
 
 // Text in a rule stays text, and its parameter rules are enforced.

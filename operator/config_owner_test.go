@@ -86,7 +86,7 @@ func (w configWorld) testBlockedDeletion(t *testing.T) {
 		w.status(t, &v1beta1.VaultPolicy{}, platform, name, "Valid")
 	}
 	w.leave(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained")
-	w.status(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", "PermissionDenied", "waits until sys/policies/acl/blocked-retained is deleted", `"delete"`)
+	w.status(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", "PermissionDenied", "waits until sys/policies/acl/blocked-retained is deleted", `"delete"`, "it lacks delete.")
 	w.patch(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", map[string]any{"deletionPolicy": "Retain"})
 	eventually(t, limit, func() string { return w.left(&v1beta1.VaultPolicy{}, platform, "blocked-retained") })
 	w.wantField(t, "sys/policies/acl/blocked-retained", "policy", rule("a"))
@@ -143,7 +143,7 @@ func (w configWorld) testTenantClaims(t *testing.T) {
 	w.apply(t, resource("VaultPolicy", tenant, "guarded", "{vaultAuthRef: auth, adopt: true, hcl: '"+rule("*")+"'}"))
 	w.apply(t, resource("VaultPolicy", tenant, "borrowed", "{vaultAuthRef: platform/auth, hcl: '"+rule("*")+"'}"))
 	w.status(t, &v1beta1.VaultAuthRole{}, tenant, "shop-web", "Valid")
-	w.status(t, &v1beta1.VaultPolicy{}, tenant, "guarded", "PermissionDenied", path)
+	w.status(t, &v1beta1.VaultPolicy{}, tenant, "guarded", "PermissionDenied", path, "The server explains: ")
 	w.status(t, &v1beta1.VaultPolicy{}, tenant, "borrowed", "NamespaceNotAllowed")
 
 	status, err := w.server.root.Sys().SealStatusWithContext(t.Context())

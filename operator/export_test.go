@@ -201,7 +201,10 @@ func (l *exportLab) testServerNamespace(t *testing.T) {
 	for _, server := range []*realServer{l.full, l.empty} {
 		server.write(t, "sys/namespaces/team", nil)
 	}
-	l.full.write(t, "team/sys/policies/acl/no", map[string]any{"policy": "# the team's"})
+	l.full.write(t, "team/sys/policies/acl/no", map[string]any{"policy": `path "a/*" {
+  capabilities = ["list"]
+  list_scan_response_keys_filter_path = "{{ .path }}{{ .key }}"
+}`})
 	l.full.write(t, "team/auth/token/roles/plain", map[string]any{"allowed_policies": "no"})
 	if out := exportOf(t, l.full, l.full.root.Token(), 0); !strings.Contains(out.stderr.String(), `Namespace "team" needs its own export`) {
 		t.Errorf("the namespace is not named: %s", &out.stderr)

@@ -281,8 +281,16 @@ func (l *generateLab) testAnyOrder(t *testing.T) {
 	allow(mayGenerate + `path "late/data/app" { capabilities = ["read"] }`)
 	expect("NotFound", `no password policy "late"`)
 	l.wantPlugin(t, 1, `STOP policy to generate key password, role late needs a policy with path "late/data/app" { capabilities = ["create"] }`, "explain", "late", "--login")
+	const lacksCreate = `The rule "late/data/app" applies, and it lacks create.`
+	explains := l.server.Cluster != nil // a real Vault does not
+	if explains {
+		l.wantPlugin(t, 1, "why "+lacksCreate, "explain", "late", "--login")
+	}
 	l.server.write(t, "sys/policies/password/late", map[string]any{"policy": passwordPolicy})
 	expect("PermissionDenied", `"create" on late/data/app`)
+	if explains {
+		expect("PermissionDenied", lacksCreate)
+	}
 	allow(mayGenerate + `path "late/data/app" { capabilities = ["create", "read"] }`)
 	expect("Valid", "version 1 of late/app")
 }

@@ -123,6 +123,7 @@ func testRealServer(t *testing.T, p *plane) {
 		{"plugin", func(t *testing.T) { testPlugin(t, w, r.writer(t)) }},
 		{"push", func(t *testing.T) { testPush(t, w, root) }},
 		{"consumers", func(t *testing.T) { testConsumers(t, w, root, count) }},
+		{"denials", func(t *testing.T) { testDenials(t, w, r) }},
 		{"sealed", func(t *testing.T) { testSealed(t, w, r.Cluster, root, count) }},
 		{"uninstalled", func(t *testing.T) { testUninstall(t, w, root) }},
 	} {

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/operator/denial"
 )
 
 // maxMessage bounds a message, in bytes; an event's note may have 1024.
@@ -31,7 +32,7 @@ const maxMessage = 1000
 type Problem struct {
 	Reason  string // one of v1beta1's reasons
 	Message string
-	Cause   error // what errors.As finds; not shown; may be nil
+	Cause   error // what errors.As finds; only its explanation of a denial is shown; may be nil
 }
 
 // Error gives reason and message.
@@ -39,6 +40,15 @@ func (p *Problem) Error() string { return p.Reason + ": " + p.Message }
 
 // Unwrap gives the cause.
 func (p *Problem) Unwrap() error { return p.Cause }
+
+// statusMessage appends the server's explanation of a denial. It comes last, so that it never displaces a part of Message.
+func (p *Problem) statusMessage() string {
+	var denied interface{ Explanation() denial.Explanation }
+	if p.Reason != v1beta1.ReasonPermissionDenied || !errors.As(p.Cause, &denied) {
+		return p.Message
+	}
+	return denied.Explanation().AppendTo(p.Message, maxMessage)
+}
 
 // Problemf makes a Problem.
 func Problemf(reason, format string, args ...any) *Problem {
@@ -72,7 +82,7 @@ func Set(obj Object, problem *Problem, valid string) bool {
 		Reason: v1beta1.ReasonValid, Message: valid, ObservedGeneration: obj.GetGeneration(),
 	}
 	if problem != nil {
-		ready.Status, ready.Reason, ready.Message = metav1.ConditionFalse, problem.Reason, problem.Message
+		ready.Status, ready.Reason, ready.Message = metav1.ConditionFalse, problem.Reason, problem.statusMessage()
 	}
 	if len(ready.Message) > maxMessage {
 		ready.Message = strings.ToValidUTF8(ready.Message[:maxMessage], "") + "…"

@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/strongroom/strongroom/operator/denial"
 )
 
 // step is a part of the way from the server into a Secret.
@@ -124,7 +126,7 @@ func (w *walk) print() {
 	for at := atSpec; at < allWell; at++ {
 		switch {
 		case at == w.stop:
-			fmt.Fprintf(w.Stdout, "  STOP  %-11s %s\n", at, w.message)
+			w.printStop()
 		case at > w.stop && w.says[at] != "":
 			fmt.Fprintf(w.Stdout, "  -     %-11s %s\n", at, w.says[at])
 		case w.says[at] != "":
@@ -133,6 +135,21 @@ func (w *walk) print() {
 	}
 	if w.stop == allWell {
 		fmt.Fprintf(w.Stdout, "  %s\n", w.message)
+	}
+}
+
+// printStop prints the step that failed, with the server's explanation of a denial on separate lines.
+func (w *walk) printStop() {
+	message, explanation := w.message, denial.Explanation{}
+	if w.stop == atPolicy {
+		message, explanation = denial.Split(message)
+	}
+	fmt.Fprintf(w.Stdout, "  STOP  %-11s %s\n", w.stop, message)
+	if explanation.Text != "" {
+		fmt.Fprintf(w.Stdout, "        %-11s %s\n", "why", explanation.Text)
+	}
+	if explanation.Command != "" {
+		fmt.Fprintf(w.Stdout, "        %-11s %s\n", "details", explanation.Command)
 	}
 }
 

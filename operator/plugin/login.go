@@ -159,7 +159,8 @@ func (w *walk) try(ctx context.Context, at *account) {
 		case err != nil:
 			w.note(fmt.Sprintf("what the login may do with %s is not known: %s", path, says(err)))
 		case !slices.Contains(able, need) && !slices.Contains(able, "root"):
-			w.halt(atPolicy, fmt.Sprintf("role %s has [%s] on %s: attach a policy with path %q { capabilities = [%q] }", at.role, strings.Join(able, ", "), path, path, need))
+			w.haltDenied(ctx, client, at, path, need,
+				fmt.Sprintf("role %s has [%s] on %s: attach a policy with path %q { capabilities = [%q] }", at.role, strings.Join(able, ", "), path, path, need))
 		default:
 			w.says[atPolicy] = fmt.Sprintf("%s on %s: asked just now", strings.Join(able, ", "), path)
 		}

@@ -152,6 +152,9 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 		if latest.Number > 0 {
 			return Refusal(login, "update", latest.Path, err)
 		}
+		if refused != nil {
+			refused.Request.Capability = "create"
+		}
 		return Refusal(login, "create", latest.Path, err)
 	})
 	problem, _ := condition.As(err)

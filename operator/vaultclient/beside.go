@@ -13,13 +13,16 @@ const besideEvery = time.Minute
 // revoked. It returns denial where nothing is tried.
 func (p *Pool) beside(ctx context.Context, old *session, work func(context.Context, *Client) error, denial error) error {
 	if !p.sessions.mayTryBeside(old) {
+		p.explainer.explain(ctx, p.client(old), denial, false) // prefer the last explanation: old may have outdated policies
 		return denial
 	}
 	fresh, err := p.sessions.open(ctx, old.login)
 	if err != nil {
+		p.explainer.explain(ctx, p.client(old), denial, false)
 		return denial
 	}
 	if err := work(ctx, p.client(fresh)); err != nil {
+		p.explainer.explain(ctx, p.client(fresh), err, true)
 		revoke(fresh)
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/denial"
 )
 
 // maxText bounds what is quoted of a server's error, in bytes.
@@ -25,7 +26,13 @@ const maxText = 300
 type Refused struct {
 	Status int    // of HTTP: 400 to 499
 	Text   string // the server's errors, in one line
+
+	Request     denial.Request // what Pool.Do asks the server to explain after a 403; zero: nothing
+	explanation denial.Explanation
 }
+
+// Explanation says why the server denied the request. It is set when Pool.Do returns.
+func (r *Refused) Explanation() denial.Explanation { return r.explanation }
 
 // Error gives status and text.
 func (r *Refused) Error() string {

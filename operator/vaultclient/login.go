@@ -5,8 +5,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -119,25 +121,50 @@ func (a authenticator) try(ctx context.Context, login Login) (*session, error) {
 		body["role_id"] = login.Role
 	}
 	mount := strings.Trim(login.Mount, "/")
-	secret, err := client.Logical().WriteWithContext(ctx, "auth/"+mount+"/login", body)
+	auth, err := sendLogin(ctx, client, mount, body)
 	if err = classify(login.Address, err); err != nil {
 		return nil, loginProblem(login, mount, err)
 	}
-	if secret == nil || secret.Auth == nil || secret.Auth.ClientToken == "" {
+	if auth.ClientToken == "" {
 		return nil, unreachable(login.Address, "its answer to the login holds no token")
 	}
-	client.SetToken(secret.Auth.ClientToken)
-	ttl := throttle.Seconds(secret.Auth.LeaseDuration)
+	client.SetToken(auth.ClientToken)
+	ttl := throttle.Seconds(auth.LeaseDuration)
 	if ttl <= 0 {
 		ttl = unknownTTL
 	}
 	now := time.Now()
 	made := &session{
-		login: login, id: identify(secret.Auth), accessor: secret.Auth.Accessor, born: now, renewed: now, used: now,
-		ttl: ttl, full: ttl, renewable: secret.Auth.Renewable,
+		login: login, id: identify(&auth.SecretAuth), accessor: auth.Accessor, born: now, renewed: now, used: now,
+		ttl: ttl, full: ttl, renewable: auth.Renewable, limitedUses: auth.NumUses > 0,
 	}
 	made.client = client.WithRequestCallbacks(made.state.ask)
 	return made, nil
+}
+
+// loginAuth is the auth block of a login's response. vault.SecretAuth lacks num_uses.
+type loginAuth struct {
+	vault.SecretAuth
+	NumUses int64 `json:"num_uses"`
+}
+
+func sendLogin(ctx context.Context, client *vault.Client, mount string, body map[string]any) (loginAuth, error) {
+	encoded, err := json.Marshal(body)
+	if err != nil {
+		return loginAuth{}, err
+	}
+	response, err := client.Logical().WriteRawWithContext(ctx, "auth/"+mount+"/login", encoded)
+	if response != nil {
+		defer func() { _ = response.Body.Close() }()
+	}
+	if err != nil && (response == nil || response.StatusCode != http.StatusNotFound) { // a 404's body shows whether this is a Vault server
+		return loginAuth{}, err
+	}
+	var decoded struct{ Auth loginAuth }
+	if err := response.DecodeJSON(&decoded); err != nil && !errors.Is(err, io.EOF) {
+		return loginAuth{}, err
+	}
+	return decoded.Auth, err
 }
 
 func loginProblem(login Login, mount string, err error) error {
@@ -173,8 +200,9 @@ type Client struct {
 	id    string
 	reads *sharedReads
 
-	accessor string
-	full     time.Duration // that a new login lives
+	accessor    string
+	full        time.Duration // that a new login lives
+	limitedUses bool
 }
 
 // LoginID tells one login from the next. It is not secret, and never empty. What was leased under another one has ended

@@ -82,6 +82,7 @@ type Pool struct {
 	breakers    *breakers
 	sessions    *sessions
 	reads       *sharedReads
+	explainer   *explainer
 }
 
 // NewPool returns an empty pool that connects with dial.
@@ -90,13 +91,15 @@ func NewPool(tokens TokenSource, dial DialFunc) *Pool {
 	connections := newConnections(dial, counters.request)
 	return &Pool{
 		counters: counters, connections: connections, breakers: newBreakers(connections.probe),
-		sessions: newSessions(authenticator{connections: connections, tokens: tokens, count: counters.login}),
-		reads:    &sharedReads{all: make(map[readKey]*sharedRead)},
+		sessions:  newSessions(authenticator{connections: connections, tokens: tokens, count: counters.login}),
+		reads:     &sharedReads{all: make(map[readKey]*sharedRead)},
+		explainer: newExplainer(),
 	}
 }
 
 // Do runs work with a client that is logged in. If the server denies what work asks and the login is not fresh, it
 // logs in anew and runs work once more; work reports the denial with a *Refused in its error's chain.
+// If the denial is final, Do adds the server's explanation to that *Refused.
 func (p *Pool) Do(ctx context.Context, login Login, work func(context.Context, *Client) error) error {
 	if err := p.breakers.guard(ctx, login.Server); err != nil {
 		return err
@@ -116,6 +119,9 @@ func (p *Pool) Do(ctx context.Context, login Login, work func(context.Context, *
 			p.sessions.release(s, false)
 			return p.breakers.suspect(ctx, login.Server, p.beside(ctx, s, work, err))
 		}
+		if !again {
+			p.explainer.explain(ctx, p.client(s), err, true)
+		}
 		p.sessions.release(s, again)
 		if !again {
 			return p.breakers.suspect(ctx, login.Server, err)
@@ -124,7 +130,7 @@ func (p *Pool) Do(ctx context.Context, login Login, work func(context.Context, *
 }
 
 func (p *Pool) client(s *session) *Client {
-	return &Client{vault: s.client, login: s.login, id: s.id, reads: p.reads, accessor: s.accessor, full: s.full}
+	return &Client{vault: s.client, login: s.login, id: s.id, reads: p.reads, accessor: s.accessor, full: s.full, limitedUses: s.limitedUses}
 }
 
 // Check makes sure that the login works.
@@ -223,4 +229,5 @@ func (p *Pool) sweep(all bool) {
 	}
 	_ = logouts.Wait()
 	p.connections.closeIdle(all)
+	p.explainer.removeExpired()
 }

@@ -19,7 +19,7 @@ const (
 	logoutTimeout = 5 * time.Second
 )
 
-// session is one login. The mutex of sessions guards all but client, login, id, accessor, state and born.
+// session is one login. The mutex of sessions guards all but client, login, id, accessor, state, born and limitedUses.
 type session struct {
 	client    *vault.Client
 	login     Login
@@ -36,6 +36,8 @@ type session struct {
 	tried     time.Time // when another login was last tried beside it
 	worked    bool      // a request with its token has succeeded
 	retired   bool      // no longer held: logged out when its last user leaves
+
+	limitedUses bool // the token has num_uses
 }
 
 // sessions are the logins that are held, at most one for each LoginKey.

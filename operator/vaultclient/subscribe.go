@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/operator/denial"
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
@@ -101,6 +102,10 @@ func (c *Client) Readable(ctx context.Context, paths []string) (map[string]bool,
 
 func (c *Client) capable(ctx context.Context, what string, paths []string) (map[string]bool, error) {
 	secret, err := c.Write(ctx, "sys/capabilities-self", map[string]any{"paths": paths})
+	var refused *Refused
+	if errors.As(err, &refused) {
+		refused.Request = denial.Request{} // no status shows this denial, so it needs no explanation
+	}
 	if err != nil || secret == nil {
 		return nil, err
 	}

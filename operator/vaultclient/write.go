@@ -45,7 +45,7 @@ func (c *Client) raw(ctx context.Context, path string, query url.Values) ([]byte
 	if response != nil && response.Body != nil {
 		defer func() { _ = response.Body.Close() }()
 	}
-	problem := classify(c.login.Address, err)
+	problem := c.requestError("read", path, err)
 	if problem != nil && (response == nil || response.StatusCode != http.StatusNotFound) {
 		return nil, problem
 	}
@@ -75,7 +75,7 @@ func (c *Client) Write(ctx context.Context, path string, body map[string]any) (*
 	defer cancel()
 	secret, err := c.vault.Logical().WriteWithContext(ctx, path, body)
 	if err != nil {
-		return nil, classify(c.login.Address, err)
+		return nil, c.requestError("update", path, err)
 	}
 	return secret, nil
 }
@@ -86,7 +86,7 @@ func (c *Client) Merge(ctx context.Context, path string, body map[string]any) er
 	ctx, cancel := context.WithTimeout(ctx, c.login.timeout())
 	defer cancel()
 	_, err := c.vault.Logical().JSONMergePatch(ctx, path, body)
-	return classify(c.login.Address, err)
+	return c.requestError("patch", path, err)
 }
 
 // List answers a LIST of a path of the API: the names there, folders with a slash at the end; none where there is
@@ -96,7 +96,7 @@ func (c *Client) List(ctx context.Context, path string) ([]string, error) {
 	defer cancel()
 	secret, err := c.vault.Logical().ListWithContext(ctx, path)
 	if err != nil {
-		return nil, classify(c.login.Address, err)
+		return nil, c.requestError("list", path, err)
 	}
 	if secret == nil {
 		return nil, nil
@@ -116,5 +116,5 @@ func (c *Client) Delete(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.login.timeout())
 	defer cancel()
 	_, err := c.vault.Logical().DeleteWithContext(ctx, path)
-	return classify(c.login.Address, err)
+	return c.requestError("delete", path, err)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/denial"
 	"github.com/strongroom/strongroom/operator/serverconfig"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
@@ -37,7 +38,11 @@ func (s server) checkAccess(ctx context.Context) error {
 	if has("root") || has("read") && (has("create") || has("update")) {
 		return nil
 	}
-	return s.problem(&vaultclient.Refused{Status: http.StatusForbidden}, s.path, `"create", "read", "update", "delete"`)
+	request := denial.Request{Namespace: s.namespace, Path: s.path, Capability: "read"}
+	if has("read") {
+		request.Capability = "update"
+	}
+	return s.problem(&vaultclient.Refused{Status: http.StatusForbidden, Request: request}, s.path, `"create", "read", "update", "delete"`)
 }
 
 func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {

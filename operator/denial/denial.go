@@ -1,0 +1,123 @@
+// Package denial owns the text that explains a denied request. The operator appends it to a status message, and the
+// kubectl plugin reads it from there.
+package denial
+
+import (
+	"net/url"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/accessreport"
+)
+
+// ExplainPath is the API path that explains a request of the calling token.
+const ExplainPath = "sys/access/explain-self"
+
+const (
+	maxText       = 500 // bytes
+	textPrefix    = ". The server explains: "
+	commandPrefix = " For details, run `"
+	ellipsis      = "…"
+)
+
+var shellSafe = regexp.MustCompile(`^\w[\w./@:+=,-]*$`)
+
+// Request is the request that a server denied.
+type Request struct {
+	Namespace  string // of the server
+	Path       string // API path within Namespace
+	Capability string
+}
+
+// Query returns the parameters for ExplainPath.
+func (r Request) Query() url.Values {
+	return url.Values{"path": {r.Path}, "path_type": {"api"}, "capability": {r.Capability}}
+}
+
+// Role is the role that the denied token logged in with.
+type Role struct{ Namespace, Method, Mount, Name string }
+
+// Explanation says why a request was denied. The zero value means that the cause is unknown.
+type Explanation struct {
+	Text    string // the server's summary and hints, on one line
+	Command string // prints the details; may be empty
+}
+
+// Explain converts a server's report. A report that allows the request without any hint or restriction explains nothing.
+func Explain(report accessreport.Explanation, role Role, request Request) Explanation {
+	if report.Summary == "" || report.Allowed && len(report.Hints)+len(report.Restrictions) == 0 {
+		return Explanation{}
+	}
+	sentences := []string{report.Summary}
+	for _, hint := range report.Hints {
+		sentences = append(sentences, hint.Message)
+	}
+	// A tenant chooses the server, so its text must not control a terminal or imitate the command.
+	words := strings.FieldsFunc(truncate(strings.Join(sentences, " "), maxText), func(r rune) bool {
+		return r == ' ' || r == '`' || !unicode.IsPrint(r)
+	})
+	return Explanation{Text: strings.Join(words, " "), Command: command(role, request)}
+}
+
+// command runs in the role's namespace. It is empty for a request outside that namespace.
+func command(role Role, request Request) string {
+	home := namespacePrefix(role.Namespace)
+	path, inside := strings.CutPrefix(namespacePrefix(request.Namespace)+request.Path, home)
+	if !inside {
+		return ""
+	}
+	if role.Method == v1beta1.MethodAppRole { // the operator knows only the role ID
+		role.Name = ""
+	}
+	line := "vault policy explain -role=auth/" + argument(strings.Trim(role.Mount, "/"), "MOUNT") + "/role/" + argument(role.Name, "ROLE")
+	if home != "" {
+		line += " -namespace=" + argument(strings.TrimSuffix(home, "/"), "NAMESPACE")
+	}
+	return line + " -capability=" + request.Capability + " -api " + argument(path, "PATH")
+}
+
+func namespacePrefix(namespace string) string {
+	if namespace = strings.Trim(namespace, "/"); namespace == "" || namespace == "root" {
+		return ""
+	}
+	return namespace + "/"
+}
+
+// argument replaces a value that a shell would interpret: a tenant writes the value, and an administrator pastes the command.
+func argument(value, placeholder string) string {
+	if shellSafe.MatchString(value) {
+		return value
+	}
+	return placeholder
+}
+
+// AppendTo adds as much of e to message as fits in limit bytes. It never shortens the message or the command.
+func (e Explanation) AppendTo(message string, limit int) string {
+	room := limit - len(message) - len(textPrefix)
+	if e.Text == "" || room <= len(ellipsis) {
+		return message
+	}
+	text := e.Text + commandPrefix + e.Command + "`"
+	if e.Command == "" || len(text) > room {
+		text = truncate(e.Text, room)
+	}
+	return message + textPrefix + text
+}
+
+// Split reverses AppendTo.
+func Split(full string) (message string, e Explanation) {
+	message, e.Text, _ = strings.Cut(full, textPrefix)
+	if i := strings.LastIndex(e.Text, commandPrefix); i >= 0 && strings.HasSuffix(e.Text, "`") {
+		e.Text, e.Command = e.Text[:i], strings.TrimSuffix(e.Text[i+len(commandPrefix):], "`")
+	}
+	return message, e
+}
+
+func truncate(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
+}
