@@ -25,6 +25,11 @@ const maxListedAccounts = 1000
 
 // serviceAccounts returns, as NAMESPACE/NAME, the accounts that can log in by r and get the alias.
 func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
+	for key := range alias.Metadata {
+		if !slices.Contains([]string{"role", "service_account_name", "service_account_namespace", "service_account_uid", "service_account_secret_name"}, key) {
+			return nil, false // no login sets it
+		}
+	}
 	namespace, name := alias.Metadata["service_account_namespace"], alias.Metadata["service_account_name"]
 	if before, after, ok := strings.Cut(alias.Name, "/"); ok {
 		namespace, name = cmp.Or(namespace, before), cmp.Or(name, after)

@@ -96,12 +96,13 @@ type RuleChange struct {
 // Effect is how the access of one holder to existing KV secrets changes.
 type Effect struct {
 	Holder
-	Changes []Change `json:"changes"`
+	If      map[string]string `json:"if,omitempty" help:"The effect applies to a role's logins with these values."`
+	Changes []Change          `json:"changes"`
 }
 
 // Change is one action that a holder gains or loses.
 type Change struct {
-	Change  string   `json:"change" enum:"gains,loses,restricted" help:"restricted: still allowed, but only with certain parameters, response wrapping or a list filter."`
+	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"restricted: now only with certain parameters, response wrapping or a list filter. constraints: these become wider or narrower."`
 	Action  string   `json:"action" help:"Such as read, write, list or read metadata."`
 	Secrets []string `json:"secrets" help:"The first secrets or folders, as vault kv names them."`
 	Total   int      `json:"total"`

@@ -43,7 +43,7 @@ Stores a policy under a name, in place of any that was there. PATH is a file, or
     EOF`,
 		setup: func(f *flag.FlagSet) action {
 			dryRun := f.Bool("dry-run", false, "Write nothing. Show who would gain or lose access to which existing KV secrets.")
-			limit := f.Int("limit", 0, "With -dry-run: the maximum number of holders, and of secrets for each change. The defaults are 1000 and 20.")
+			limit := f.Int("limit", 0, "With -dry-run: the maximum number of results, and of secrets for each change. The defaults are 1000 and 20.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				name := policyName(c.args[0])
 				rules, err := c.fileOrStdin(c.args[1])

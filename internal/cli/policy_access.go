@@ -62,7 +62,9 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 	switch {
 	case isStatus(err, http.StatusNotFound) || err == nil && secret == nil:
 		return nil, answerf("The server has no %s. Check the namespace. Vault and earlier releases of Strongroom do not have this report", path)
-	case isStatus(err, http.StatusForbidden) && route != "explain-self":
+	case isStatus(err, http.StatusForbidden) && route == "explain-self":
+		return nil, apiError(`The server refused the token itself, or does not have this report. Check "vault token lookup" and -namespace`, err)
+	case isStatus(err, http.StatusForbidden):
 		capability := map[string]string{http.MethodGet: "read", http.MethodPost: "update"}[method]
 		return nil, apiError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
 	case err != nil:

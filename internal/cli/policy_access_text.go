@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -131,12 +132,14 @@ func dryRunText(report accessreport.DryRun) string {
 	}
 	for _, effect := range report.Effects {
 		l.addHolder(effect.Holder)
+		l.addField("only", strings.Join(accessreport.Conditions{If: effect.If}.Phrases(), " and "))
 		for _, change := range mergeActions(effect.Changes) {
 			names := change.Secrets
 			if more := change.Total - len(names); more > 0 {
 				names = append(slices.Clip(names), fmt.Sprintf("%d more", more))
 			}
-			l.addField(change.Change, change.Action+": "+strings.Join(names, ", "))
+			label := map[string]string{"restricted": "gets constraints on", "constraints": "gets other constraints on"}[change.Change]
+			l.addField(cmp.Or(label, change.Change), change.Action+": "+strings.Join(names, ", "))
 		}
 	}
 	return l.String()

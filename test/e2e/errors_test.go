@@ -152,7 +152,9 @@ func testOperatorErrors(t *testing.T, w *world) {
 		{
 			"denied", "errors", "app", "other", "{{ .user }}", "PermissionDenied",
 			`role "app" (auth/errors, service account errors/default) has no capability "read" on errors/data/other: ` +
-				`attach a policy with path "errors/data/other" { capabilities = ["read"] } to the role`,
+				`attach a policy with path "errors/data/other" { capabilities = ["read"] } to the role. ` +
+				`The server explains: No rule matches errors/data/other. The nearest rule is "errors/data/none". ` +
+				"For details, run `vault policy explain -role=auth/errors/role/app -capability=read -api errors/data/other`",
 		},
 		{
 			"missing", "errors", "app", "none", "{{ .user }}", "NotFound",

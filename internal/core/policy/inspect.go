@@ -40,6 +40,16 @@ func (r *Rule) Written() string { return cmp.Or(r.filledFrom, r.Path) }
 // Templated reports whether the rule's path depends on the caller's identity.
 func (r *Rule) Templated() bool { return r.template != nil }
 
+// Accessors returns the accessors of the auth methods that the rule's templates name.
+func (r *Rule) Accessors() (accessors []string) {
+	for _, p := range r.template {
+		if len(p.parts) > 2 && p.parts[1] == "aliases" {
+			accessors = append(accessors, p.parts[2])
+		}
+	}
+	return accessors
+}
+
 // Pattern returns the rule's path with a wildcard for each segment that has a template.
 func (r *Rule) Pattern() string {
 	if r.template == nil {
@@ -79,10 +89,13 @@ func (r *Rule) Reaches(folder string) bool { return compile(Rule{Path: r.Pattern
 
 // Equal reports whether two rules have the same path, capabilities and constraints.
 func (r Rule) Equal(other Rule) bool {
-	sameFilters := slices.EqualFunc(r.ListFilters, other.ListFilters, ListFilter.equal)
-	r.Line, r.ListFilters = other.Line, nil
-	other.ListFilters = nil
-	return sameFilters && reflect.DeepEqual(r, other)
+	return r.Path == other.Path && r.Capabilities == other.Capabilities && slices.Equal(r.EventTypes, other.EventTypes) && r.SameConstraints(&other)
+}
+
+// SameConstraints reports whether two rules restrict parameters, wrapping and lists in the same way.
+func (r *Rule) SameConstraints(o *Rule) bool {
+	return reflect.DeepEqual(r.Allowed, o.Allowed) && reflect.DeepEqual(r.Denied, o.Denied) && slices.Equal(r.Required, o.Required) &&
+		r.MinWrappingTTL == o.MinWrappingTTL && r.MaxWrappingTTL == o.MaxWrappingTTL && slices.EqualFunc(r.ListFilters, o.ListFilters, ListFilter.equal)
 }
 
 // Only returns p with the rules whose Prefix keep accepts, or nil if the result would have no effect.

@@ -4,6 +4,8 @@ package accessapi
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
@@ -15,6 +17,8 @@ const (
 	maxLimit     = 50_000
 	// maxScans is how many reports read all policies and roles at once. The others wait, which bounds memory.
 	maxScans = 2
+	// scanTimeout is below the 60 seconds after which clients give up.
+	scanTimeout = 50 * time.Second
 )
 
 // Routes returns the routes, relative to sys/. decodePolicy converts the parameter "policy" as a real write does.
@@ -68,10 +72,16 @@ func (s scanSlots) run(h call.Handler) engine.Handler {
 		select {
 		case s <- struct{}{}:
 			defer func() { <-s }()
-			return h(ctx, call.Of(req), req)
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+		ctx, cancel := context.WithTimeout(ctx, scanTimeout)
+		defer cancel()
+		resp, err := h(ctx, call.Of(req), req)
+		if errors.Is(err, context.DeadlineExceeded) { // not a 5xx, which clients would retry
+			err = engine.Invalidf("the report timed out: try again when the server is less busy, or remove unused policies and tokens")
+		}
+		return resp, err
 	}
 }
 

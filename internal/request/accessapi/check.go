@@ -1,6 +1,8 @@
 package accessapi
 
 import (
+	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -30,8 +32,8 @@ func (k *checker) matters(prefix string) bool {
 	return strings.HasPrefix(k.path(), prefix) || strings.HasPrefix(k.prefix+k.target.Canonical, prefix)
 }
 
-// grants returns the access of h: one grant, or one for each identity that a templated rule would allow.
-func (k *checker) grants(h *holder) []accessreport.Grant {
+// grants returns the access of h: one grant, or one for each identity that a templated rule would allow. It is incomplete if ctx is done.
+func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 	var conditional []accessreport.Grant
 	for _, names := range h.policySets() {
 		ps := k.policies.pick(names)
@@ -44,8 +46,8 @@ func (k *checker) grants(h *holder) []accessreport.Grant {
 			}
 			return []accessreport.Grant{g}
 		}
-		if h.Kind != accessreport.Entity && h.Kind != accessreport.Token {
-			conditional = k.appendConditional(conditional, h, ps)
+		if h.Kind != accessreport.Entity && h.Kind != accessreport.Token && !h.variant {
+			conditional = k.appendConditional(ctx, conditional, h, ps)
 		}
 	}
 	return conditional
@@ -78,9 +80,15 @@ func restrictions(acl *policy.ACL, prefix string, t call.Target) (names []string
 }
 
 // appendConditional adds a grant for each set of template values with which ps allow the request.
-func (k *checker) appendConditional(grants []accessreport.Grant, h *holder, ps []*policy.Policy) []accessreport.Grant {
+func (k *checker) appendConditional(ctx context.Context, grants []accessreport.Grant, h *holder, ps []*policy.Policy) []accessreport.Grant {
+	tried := map[string]bool{}
 	for _, p := range ps {
-		for _, bindings := range k.solve(p) {
+		for _, bindings := range k.solve(ctx, p) {
+			key := fmt.Sprintf("%q", bindings)
+			if tried[key] || ctx.Err() != nil {
+				continue
+			}
+			tried[key] = true
 			alias, consistent := h.aliasWith(bindings)
 			subjects, possible := h.subjects(alias)
 			if !consistent || !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
@@ -112,14 +120,18 @@ func compileAssuming(ps []*policy.Policy, h *holder, bindings policy.Bindings) r
 }
 
 // solve returns the template values with which a rule of p matches the request.
-func (k *checker) solve(p *policy.Policy) []policy.Bindings {
+func (k *checker) solve(ctx context.Context, p *policy.Policy) []policy.Bindings {
 	all, known := k.solutions[p]
 	if known || !p.Templated() {
 		return all
 	}
 	for _, r := range p.Rules {
+		if ctx.Err() != nil || k.unknownAccessor(&r) != "" {
+			continue
+		}
 		solutions, complete := r.Solve(k.target.Operation, k.path())
-		if all = append(all, solutions...); !complete {
+		if all = append(all, solutions...); !complete || len(all) > defaultLimit {
+			all = all[:min(len(all), defaultLimit)]
 			k.warn("The templates of the policy " + p.Name + " match the path in too many ways to list. Existing entities and tokens are all checked.")
 		}
 	}

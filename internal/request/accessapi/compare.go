@@ -1,6 +1,7 @@
 package accessapi
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -33,11 +34,10 @@ func levelOf(acls []*policy.ACL, t call.Target) level {
 }
 
 // changesOf returns what h gains and loses. The caller must not change the result.
-func (d *dryRunner) changesOf(h *holder) ([]accessreport.Change, error) {
-	sets := h.policySets()
-	all := d.policies.pick(sets[0])
+func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Change, error) {
+	all := d.policies.pick(acl.WithIdentity(h.policies, h.caller))
 	key := fmt.Sprint(h.chooses, namesKey(all))
-	if h.caller != nil && d.dependsOnEntity(all) {
+	if h.caller != nil && (h.chooses || d.dependsOnEntity(all)) {
 		key += h.caller.Entity.ID
 	}
 	if changes, ok := d.known[key]; ok {
@@ -49,11 +49,8 @@ func (d *dryRunner) changesOf(h *holder) ([]accessreport.Change, error) {
 			rules = slices.Concat(rules, p.Rules, p.Limits)
 		}
 	}
-	var before, after []*policy.ACL
-	for _, names := range sets {
-		before, after = append(before, compile(d.before.pick(names), h.caller).acl), append(after, compile(d.policies.pick(names), h.caller).acl)
-	}
-	changes, err := d.compare(before, after, prefixesOf(rules))
+	before, after := d.compileBoth(h, func(ps []*policy.Policy) ruleSet { return compile(ps, h.caller) })
+	changes, err := d.compare(ctx, before, after, prefixesOf(rules))
 	if (len(d.known)+1)*d.perChange > maxNamed/4 {
 		clear(d.known)
 	}
@@ -61,15 +58,23 @@ func (d *dryRunner) changesOf(h *holder) ([]accessreport.Change, error) {
 	return changes, err
 }
 
+// compileBoth returns an ACL for each of h's policy sets, before and after the change.
+func (d *dryRunner) compileBoth(h *holder, build func([]*policy.Policy) ruleSet) (before, after []*policy.ACL) {
+	for _, names := range h.policySets() {
+		before, after = append(before, build(d.before.pick(names)).acl), append(after, build(d.policies.pick(names)).acl)
+	}
+	return before, after
+}
+
 // compare checks every action on the secrets below the prefixes.
-func (d *dryRunner) compare(before, after []*policy.ACL, prefixes prefixSet) (changes []accessreport.Change, _ error) {
+func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, prefixes prefixSet) (changes []accessreport.Change, _ error) {
 	for _, index := range d.indexes {
 		for _, a := range actionsOf(index.mounted) {
 			for name, target := range index.targets(a, prefixes) {
-				if d.decisions += len(before) + len(after); d.decisions > maxDecisions {
-					return nil, errTooManyDecisions
+				if err := ctx.Err(); err != nil {
+					return nil, err
 				}
-				kind := changeKind(levelOf(before, target), levelOf(after, target))
+				kind := changeKind(before, after, target)
 				if kind == "" {
 					continue
 				}
@@ -86,14 +91,21 @@ func (d *dryRunner) compare(before, after []*policy.ACL, prefixes prefixSet) (ch
 	return changes, nil
 }
 
-func changeKind(before, after level) string {
-	switch {
-	case after == before:
+// changeKind returns a value of Change.Change, or "" if the access stays the same.
+func changeKind(before, after []*policy.ACL, t call.Target) string {
+	sameConstraints := func(a, b *policy.ACL) bool {
+		x, y := a.Deciding(t.Operation, t.Path), b.Deciding(t.Operation, t.Path)
+		return x == y || x != nil && y != nil && x.SameConstraints(y)
+	}
+	switch was, is := levelOf(before, t), levelOf(after, t); {
+	case is == was && (is != restricted || slices.EqualFunc(before, after, sameConstraints)):
 		return ""
-	case after > before:
+	case is > was:
 		return "gains"
-	case after == denied:
+	case is == denied:
 		return "loses"
+	case is == was:
+		return "constraints"
 	}
 	return "restricted"
 }

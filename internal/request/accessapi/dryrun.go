@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
@@ -16,21 +17,20 @@ import (
 
 const (
 	defaultSecrets = 20
-	maxDecisions   = 50_000_000 // of one dry run
-	maxNamed       = 200_000    // secrets in one response
+	dryRunTimeout  = 20 * time.Second // after which the effects so far are reported
+	maxNamed       = 200_000          // secrets in one response
 )
-
-var errTooManyDecisions = errors.New("the dry run has reached maxDecisions")
 
 // dryRunner compares the access of each holder before and after a policy is written.
 type dryRunner struct {
 	*scope
-	changed *policy.Policy // the old and new forms of the rules that differ
-	indexes []secretIndex
-	out     accessreport.DryRun
+	changed   *policy.Policy // the old and new forms of the rules that differ
+	indexes   []secretIndex
+	solutions []policy.Bindings // of the changed templated rules
+	out       accessreport.DryRun
 
 	limit, perChange int // of effects, and of secrets in a change
-	decisions, named int
+	named            int
 	tokens           tokenGroups
 	known            map[string][]accessreport.Change // by policies, and by entity if they are templated
 }
@@ -54,13 +54,16 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.indexes, err = loadSecrets(ctx, d.scope, mounts, prefixes); err != nil {
 		return nil, err
 	}
-	if len(d.indexes) > 0 {
-		err = d.visitHolders(ctx, d.check)
+	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
+	defer cancel()
+	if err = d.solveChanged(ctx); err == nil && len(d.indexes) > 0 {
+		err = d.visitHolders(ctx, func(h *holder) error { return d.check(ctx, h) })
 	}
-	if d.out.Incomplete = errors.Is(err, errTooManyDecisions); d.out.Incomplete {
-		d.warn("The report is incomplete, because the change affects too many holders and secrets. Preview fewer rules at a time.")
-	} else if err != nil {
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return nil, err
+	}
+	if d.out.Incomplete = d.out.Incomplete || err != nil; d.out.Incomplete {
+		d.warn("The report is incomplete, because the change affects too many roles, identities and secrets. Preview fewer rules at a time.")
 	}
 	return &engine.Response{Data: d.out, Warnings: appendTruncated(d.warnings, len(d.out.Effects), d.out.Total)}, nil
 }
@@ -82,7 +85,7 @@ func (d *dryRunner) prepare(ctx context.Context, name, text string) (prefixSet, 
 	d.warnings = updated.Warnings()
 	d.out = accessreport.DryRun{Policy: name, Exists: old != nil, Effects: []accessreport.Effect{}}
 	if d.out.Rules, d.changed = diffRules(cmp.Or(old, &policy.Policy{}), updated); d.changed.Templated() {
-		d.warn("Templated rules were checked for existing entities. They also apply to anyone who logs in for the first time.")
+		d.warn("Templated rules were checked for existing entities, and for the aliases that roles create. New entities and groups may match them too.")
 	}
 	prefixes := prefixesOf(d.changed.Rules)
 	if err := d.loadPolicies(ctx, prefixes.overlaps); err != nil {
@@ -128,11 +131,16 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 	return changes, changed
 }
 
-func (d *dryRunner) check(h *holder) error {
+func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if h.refusal != nil || !slices.Contains(acl.WithIdentity(h.policies, h.caller), d.out.Policy) {
 		return nil
 	}
-	changes, err := d.changesOf(h)
+	if h.Kind == accessreport.Role && h.caller == nil {
+		if err := d.checkFirstLogins(ctx, h); err != nil {
+			return err
+		}
+	}
+	changes, err := d.changesOf(ctx, h)
 	if err != nil || len(changes) == 0 {
 		return err
 	}
@@ -146,14 +154,21 @@ func (d *dryRunner) check(h *holder) error {
 		}
 		return nil
 	}
-	if d.out.Total++; d.out.Total > d.limit {
-		return nil
-	}
-	changes = slices.Clone(changes)
-	for i, change := range changes {
-		changes[i].Secrets = change.Secrets[:min(len(change.Secrets), maxNamed-d.named)]
-		d.named += len(changes[i].Secrets)
-	}
-	d.out.Effects = append(d.out.Effects, accessreport.Effect{Holder: described, Changes: changes})
+	d.add(accessreport.Effect{Holder: described, Changes: slices.Clone(changes)})
 	return nil
+}
+
+// add counts an effect, and keeps as much of it as the limits allow.
+func (d *dryRunner) add(effect accessreport.Effect) {
+	if d.out.Total++; d.out.Total > d.limit {
+		return
+	}
+	for i := range effect.Changes {
+		change := &effect.Changes[i]
+		if room := maxNamed - d.named; len(change.Secrets) > room {
+			change.Secrets = append([]string{}, change.Secrets[:room]...)
+		}
+		d.named += len(change.Secrets)
+	}
+	d.out.Effects = append(d.out.Effects, effect)
 }

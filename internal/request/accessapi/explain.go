@@ -33,7 +33,7 @@ func explainSelf(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	if err != nil {
 		return nil, err
 	}
-	h := &holder{Holder: accessreport.Holder{Kind: accessreport.Token}, policies: c.Token.Policies, caller: c.Identity}
+	h := &holder{Holder: accessreport.Holder{Kind: accessreport.Token}, policies: c.Token.Policies, caller: c.Identity, token: c.Token, self: true}
 	return explain(ctx, newScope(c, c.Home), q, h, func(name string) bool {
 		return c.ACL.Follows("sys/policies/acl/"+name) || c.ACL.Follows("sys/policy/"+name)
 	})
@@ -54,26 +54,25 @@ func explainOther(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(policy string) bool) (*engine.Response, error) {
 	e := &explainer{query: q, holder: h, out: accessreport.Explanation{Request: q.report, Rules: []accessreport.Rule{}, Hints: []accessreport.Hint{}}}
 	switch {
-	case q.Open() && q.Route.Public:
+	case q.needsNoPolicy() && q.Route.Public:
 		e.out.Allowed, e.out.Summary = true, "This path needs no token."
 	case !s.Here.Holds(q.place.Here):
 		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside it.", s.Here.Path)
 	case h.refusal != nil:
 		e.out.Summary = "Its entity is disabled or deleted, so every request is denied."
-	case q.Open():
+	case q.needsNoPolicy():
 		e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on its policies."
 	default:
 		e.checker = newChecker(s, q)
 		if err := e.load(ctx, mayRead); err != nil {
 			return nil, err
 		}
-		if grants := e.grants(h); len(grants) > 0 {
-			e.explainGrant(grants[0])
-		} else {
-			e.explainDenial()
-		}
+		e.explainVerdict(e.grants(ctx, h))
 	}
-	return &engine.Response{Data: e.out, Warnings: q.warnings}, nil
+	if problem := q.routeProblem(); problem != "" && e.out.Allowed && (q.mount != nil || q.privileged || h.self) {
+		e.hint("no_route", nil, "%s", problem)
+	}
+	return &engine.Response{Data: e.out, Warnings: q.warnings}, ctx.Err()
 }
 
 // load reads the holder's policies whole, since hints need rules that do not match.
@@ -104,6 +103,23 @@ func (e *explainer) show(r *policy.Rule) []accessreport.Rule {
 	return append([]accessreport.Rule{{Path: r.Path, Capabilities: r.Capabilities.Names()}}, e.visible.sources(r.Path)...)
 }
 
+// explainVerdict counts a templated grant only if a login by the role can meet its condition.
+func (e *explainer) explainVerdict(grants []accessreport.Grant) {
+	i := slices.IndexFunc(grants, func(g accessreport.Grant) bool { return e.holder.loginSets(g.If) })
+	switch {
+	case i >= 0:
+		e.explainGrant(grants[i])
+	case len(grants) > 0:
+		g := grants[0]
+		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
+		e.out.Summary = fmt.Sprintf("The role alone is not enough. Its rule applies only %s. Check a token of the caller instead.", strings.Join(g.Phrases(), " and "))
+	case e.holder.token != nil && e.holder.token.Wraps:
+		e.out.Summary = `This is a wrapping token. Run "vault unwrap" to get what it wraps.`
+	default:
+		e.explainDenial()
+	}
+}
+
 func (e *explainer) explainGrant(g accessreport.Grant) {
 	op := e.target.Operation
 	e.out.Allowed, e.out.Rules, e.out.Conditions = true, g.Rules, g.Conditions
@@ -122,13 +138,13 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 		e.out.Summary = "The root policy allows everything"
 	}
 	conditions := e.out.Conditions.Phrases()
+	if e.holder.variant {
+		conditions = append(conditions, "as the entity "+e.holder.Entity)
+	}
 	if len(conditions) > 0 {
 		e.out.Summary += ", but only " + strings.Join(conditions, " and ")
 	}
 	e.out.Summary += "."
-	if problem := e.query.routeProblem(); problem != "" {
-		e.hint("no_route", nil, "%s", problem)
-	}
 	e.hintAtOtherWrite()
 }
 

@@ -22,6 +22,7 @@ func TestExplainSpotsMistakes(t *testing.T) {
 		{rule("old/App", "read"), "read", "old/app", `The nearest rule is "old/App". Paths are case-sensitive.`},
 		{rule("old/app", "update"), "create", "old/app", "The first write to this path needs create, and later writes need update. The rule has only one of them."},
 		{rule("sys/policy/*", "create"), "create", "sys/policy/a", "Every write to this path needs update, even the first one."},
+		{rule("identity/oidc/provider/+/authorize", "deny"), "read", "identity/oidc/provider/a/authorize", `The rule "identity/oidc/provider/+/authorize" denies all access.`},
 		{rule("sys/audit", "read"), "read", "sys/audit", `The rule "sys/audit" has read, but this path also needs sudo.`},
 		{rule("old/*", "read") + rule("old/app", "deny"), "read", "old/app", `The rule "old/app" denies all access.`},
 		{rule("old/{{identity.entity.name}}", "read") + rule("sys/policies/acl/p", "read"), "read", "old/app",
@@ -72,5 +73,20 @@ func TestExplainFindsRoles(t *testing.T) {
 	s.write("auth/approle/role/app", nil)
 	for role, want := range map[string]string{"app": "auth/approle/role/app, auth/kubernetes/role/app", "nobody": "no role or user", "": "exactly one"} {
 		s.Fails(engine.Invalid, want, s.Root, engine.Update, "sys/access/explain", encode(fields{"role": role, "path": "old/a"}))
+	}
+}
+
+func TestExplainAllowsOnlyTemplatesThatALoginFills(t *testing.T) {
+	s := start(t, "kubernetes", "userpass")
+	s.kubernetesRole("app", "a", "b", "p")
+	own := "aliases." + s.Accessor("kubernetes/")
+	for template, want := range map[string]bool{
+		own + ".metadata.service_account_namespace": true, own + ".metadata.service_account_name": false, own + ".metadata.namespace": false,
+		"aliases.auth_gone.name": false, "aliases." + s.Accessor("userpass/") + ".name": false, "id": false,
+	} {
+		s.policy("p", rule("old/{{identity.entity."+template+"}}", "read"))
+		if got := s.explain(fields{"role": "app", "path": "old/a"}); got.Allowed != want {
+			t.Errorf("%s: %+v", template, got)
+		}
 	}
 }

@@ -95,7 +95,10 @@ func (e *explainer) hintAtOtherWrite() {
 func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	var nearest *policy.Rule
 	first, _, _ := strings.Cut(e.target.Path, "/")
-	best := 2 * (len(e.prefix+first) - 1) // fewer shared characters are chance
+	best := 2 * (len(e.prefix+first) - 1)                         // fewer shared characters are chance
+	if first == "sys" || first == "auth" || first == "identity" { // the default policy has unrelated rules there
+		best += 2 * len("/abcd")
+	}
 	for i, r := range rules {
 		score := 2 * sharedLength(strings.ToLower(r.Path), strings.ToLower(path))
 		if !e.suffices(&r) {
@@ -169,7 +172,10 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 			reason = fmt.Sprintf("it expands to %q", filled)
 		}
 	} else if e.holder.Kind == accessreport.Role {
-		reason = "no login by this role gets access through it"
+		reason = "no login by this role has the values that it needs"
+	}
+	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
+		reason = "no auth method has the accessor " + accessor
 	}
 	e.hint("template", nil, "The templated rule %q of the policy %q does not apply: %s.", r.Path, p.Name, reason)
 }

@@ -24,6 +24,9 @@ type holder struct {
 	role          engine.Role // of a role
 	mountAccessor string      // of a role's auth method
 	chooses       bool        // a token role: the caller picks any of policies
+	anyPolicy     bool        // a token role that allows all policies, or all but some
+	self          bool        // the calling token
+	variant       bool        // the previous holder again, with an entity or a login added
 	token         *token.Token
 	logins        []*holder // for an entity with the policies of a login: the roles that have them
 }
@@ -35,7 +38,9 @@ func (h *holder) policySets() [][]string {
 	}
 	sets := [][]string{acl.WithIdentity(h.policies, h.caller)}
 	if h.chooses { // leaving a policy out may remove a deny
-		sets = slices.AppendSeq(sets, slices.Chunk(h.policies, 1))
+		for one := range slices.Chunk(h.policies, 1) {
+			sets = append(sets, acl.WithIdentity(one, h.caller))
+		}
 	}
 	return sets
 }
@@ -64,9 +69,21 @@ func (h *holder) describe() (accessreport.Holder, bool) {
 	return out, h.logins == nil || out.Via != nil
 }
 
+func (h *holder) aliasTemplate() string { return "identity.entity.aliases." + h.mountAccessor + "." }
+
+// loginSets reports whether a login by the role h decides all of the bindings, without any change to an entity or a group.
+func (h *holder) loginSets(bindings policy.Bindings) bool {
+	for name := range bindings {
+		if field, _ := strings.CutPrefix(name, h.aliasTemplate()); field != "name" && !strings.HasPrefix(field, "metadata.") {
+			return false
+		}
+	}
+	return true
+}
+
 // aliasWith returns the alias that a login by h needs for the bindings. It returns false if they contradict h's entity.
 func (h *holder) aliasWith(bindings policy.Bindings) (engine.Alias, bool) {
-	own := "identity.entity.aliases." + h.mountAccessor + "."
+	own := h.aliasTemplate()
 	alias := engine.Alias{Name: bindings[own+"name"], Metadata: map[string]string{}}
 	for name, value := range bindings {
 		if key, ok := strings.CutPrefix(name, own+"metadata."); ok { // each login replaces the alias's metadata

@@ -185,6 +185,8 @@ func (s *randomServer) checkDryRun(name, text string) {
 			want = "loses"
 		case was[1] && !after[1]:
 			want = "restricted"
+		case after[0] && !after[1] && predicted[key] == "constraints": // these two requests cannot tell constraints apart
+			continue
 		}
 		if s.seen[want]++; predicted[key] != want {
 			s.T.Fatalf("%s: the dry run reports %q, and real requests show %q, for %s:\n%s", key, predicted[key], want, name, text)

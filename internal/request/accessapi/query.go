@@ -98,21 +98,26 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	if err != nil || place == nil {
 		return nil, cmp.Or(err, c.Tree.Refusal(n, false))
 	}
+	if privileged {
+		inspected, err := inspect(ctx, c, req, n)
+		if err != nil {
+			return nil, err
+		}
+		privileged = inspected != nil
+	}
 	q, below := &query{place: place, privileged: privileged}, n.Path[len(c.Here.Path):]
 	m, rest, found := place.Routing.Find(path)
 	if found && (privileged || c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path)) {
 		q.mount = m
 	}
+	if q.mount != nil && rest == "" && req.Data.String("capability") == "" {
+		op, path = engine.List, m.Entry.Path
+	}
 	if pathType := req.Data.String("path_type"); isKV2(q.mount) && pathType != "api" {
-		section, _ := cutSection(rest)
-		isName := section == "" || pathType == "kv"
-		if !isName && privileged {
-			if isName, err = q.isSecretName(ctx, c.Tx, rest); err != nil {
-				return nil, err
-			}
-		}
-		if isName {
+		if section, _ := cutSection(rest); section == "" || pathType == "kv" {
 			path = m.Entry.Path + sectionFor(op) + rest
+		} else if err := q.warnIfSecretName(ctx, c.Tx, rest); err != nil {
+			return nil, err
 		}
 	}
 	if q.Target, err = c.Places.Target(ctx, place, op, path); err != nil {
@@ -128,21 +133,22 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	return q, nil
 }
 
-// isSecretName reports whether name, which looks like an API path, is an existing secret or folder. It then adds a warning.
-func (q *query) isSecretName(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
+// warnIfSecretName warns if name, which was taken as an API path, is also an existing secret or folder.
+func (q *query) warnIfSecretName(ctx context.Context, tx *storage.Tx, name string) error {
 	lister, ok := q.mount.Engine.(engine.SecretLister)
-	if !ok {
-		return false, nil
+	if !ok || !q.privileged {
+		return nil
 	}
 	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
-		if err != nil || first != name && !strings.HasSuffix(name, "/") {
-			return false, err
+		if err == nil && (first == name || strings.HasSuffix(name, "/")) {
+			q.warnings = append(q.warnings, fmt.Sprintf("This report is about the API path. %s also has a secret or folder named %q: check it with -mount (path_type=kv).", q.mount.Entry.Path, name))
 		}
-		q.warnings = append(q.warnings, fmt.Sprintf("%s has a secret or folder named %q, and this report is about it. For the API path, use -api (path_type=api).", q.mount.Entry.Path, name))
-		return true, nil
+		return err
 	}
-	return false, nil
+	return nil
 }
+
+func (q *query) needsNoPolicy() bool { return q.Open() && q.Route.Path != call.OIDCAuthorize }
 
 // routeProblem says why an allowed request would still fail; "" if it reaches a handler.
 func (q *query) routeProblem() string {

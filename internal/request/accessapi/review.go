@@ -79,6 +79,9 @@ func (r *reviewer) ruleProblem(rule *policy.Rule) string {
 	if hasLiteralStar(rule) {
 		return `matches only names that contain "*". ` + literalStarAdvice
 	}
+	if accessor := r.unknownAccessor(rule); accessor != "" {
+		return fmt.Sprintf(`names the accessor %s, which no auth method has. See "vault auth list".`, accessor)
+	}
 	problem, prefix := "matches no mount.", rule.Prefix()
 	for _, m := range r.mounts {
 		if !overlaps(prefix, m.path) || !rule.Reaches(m.path) {
@@ -94,11 +97,11 @@ func (r *reviewer) ruleProblem(rule *policy.Rule) string {
 }
 
 func (r *reviewer) checkHolder(h *holder) error {
-	if h.Kind == accessreport.Policy {
+	if h.Kind == accessreport.Policy || h.variant {
 		return nil
 	}
 	used := h.named
-	if !slices.Contains(h.role.Wildcards, "allowed_policies_glob") { // a token role that allows every policy is no evidence of use
+	if !h.anyPolicy { // a token role that allows every policy is no evidence of use
 		used = slices.Concat(used, h.policies)
 	}
 	for _, name := range used {
@@ -120,7 +123,7 @@ func (r *reviewer) checkHolder(h *holder) error {
 		}
 	}
 	if len(h.role.Wildcards) > 0 {
-		r.add("wildcard_role", h, "Any value matches %s. List the values that it needs.", strings.Join(h.role.Wildcards, " and "))
+		r.add("wildcard_role", h, "It allows any value for %s. List the values that it needs.", strings.Join(h.role.Wildcards, " and "))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ func TestReview(t *testing.T) {
 	s.Grant("no-data", rule("secret/app/*", "read"))
 	s.Grant("no-mount", rule("gone/*", "read"))
 	s.Grant("star", rule("secret/data/*/db", "deny"))
+	s.Grant("accessor", rule("old/{{identity.entity.aliases.auth_gone.name}}", "read"))
 	s.policy("unused", rule("old/*", "read"))
 	s.policy("ci-build", rule("old/*", "read"))
 	s.write("auth/token/roles/ci", fields{"allowed_policies_glob": "ci-*"})
@@ -28,5 +29,5 @@ func TestReview(t *testing.T) {
 		got = append(got, f.Code+" "+label(f.Holder))
 	}
 	wantLines(t, got, "root_token token root", "wildcard_role role auth/kubernetes/role/open */app", "missing_policy role auth/kubernetes/role/typo team-*/app",
-		"missing_policy group ops", "unmatched_rule policy no-data", "unmatched_rule policy no-mount", "unmatched_rule policy star", "unused_policy policy unused")
+		"missing_policy group ops", "unmatched_rule policy accessor", "unmatched_rule policy no-data", "unmatched_rule policy no-mount", "unmatched_rule policy star", "unused_policy policy unused")
 }

@@ -36,7 +36,7 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 	}
 	logins := templatedLogins{}
 	err := s.visitRoles(ctx, func(h *holder) error {
-		if ps := s.policies.pick(h.policies); h.role.Alias == "" && s.dependsOnEntity(ps) { // with a fixed alias, the role already has its entity
+		if ps := s.policies.pick(h.policies); h.role.Alias == "" && !h.chooses && s.dependsOnEntity(ps) { // the other roles are visited with their entities
 			logins.add(h, ps)
 		}
 		return visit(h)
@@ -108,44 +108,6 @@ func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, 
 		}
 	}
 	return visit(h)
-}
-
-func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit visitor) error {
-	names, err := s.Tokens.Roles(ctx, s.begin(), "", 0)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		r, err := s.Tokens.Role(ctx, s.begin(), name)
-		if err == nil && r != nil && r.Decides() { // any other role only passes on its caller's policies
-			err = visit(s.tokenRoleHolder(m, name, r))
-		}
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {
-	h := s.newHolder(accessreport.Role, name, m.Entry.Path+"roles/"+name, r.AllowedPolicies)
-	candidates := append([]string{"default"}, r.AllowedPolicies...)
-	if len(r.AllowedPoliciesGlob) > 0 || !r.Listed() {
-		candidates = slices.AppendSeq(candidates, maps.Keys(s.policies))
-	}
-	// Only a root token can use a role to create another one.
-	h.policies = token.Policies(slices.DeleteFunc(candidates, func(p string) bool { return p == "root" || r.Check([]string{p}) != nil }), true)
-	h.chooses, h.mountAccessor = true, m.Entry.Accessor
-	h.role.Subjects = func(a engine.Alias) ([]string, bool) {
-		return nil, len(r.AllowedEntityAliases) > 0 && (a.Name == "" || r.AllowsAlias(a.Name))
-	}
-	if slices.Contains(r.AllowedPoliciesGlob, "*") || !r.Listed() {
-		h.role.Wildcards = []string{"allowed_policies_glob"}
-	}
-	if slices.Contains(r.AllowedEntityAliases, "*") {
-		h.role.Wildcards = append(h.role.Wildcards, "allowed_entity_aliases")
-	}
-	return h
 }
 
 func (s *scope) visitGroups(ctx context.Context, visit visitor) error {
@@ -222,7 +184,7 @@ func (l templatedLogins) of(entity *holder) (out []*holder) {
 	for _, alias := range entity.caller.Entity.Aliases {
 		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
 			roles := l[alias.Accessor][key]
-			out = append(out, &holder{Holder: entity.Holder, caller: entity.caller, policies: roles[0].policies, chooses: roles[0].chooses, logins: roles})
+			out = append(out, &holder{Holder: entity.Holder, caller: entity.caller, policies: roles[0].policies, variant: true, logins: roles})
 		}
 	}
 	return out

@@ -85,3 +85,13 @@ func namesKey(ps []*policy.Policy) string {
 	}
 	return string(key)
 }
+
+// unknownAccessor returns an accessor in the templates of r that no auth method has; "" if there is none.
+func (s *scope) unknownAccessor(r *policy.Rule) string {
+	for _, accessor := range r.Accessors() {
+		if s.Routing.ByAccessor(accessor) == nil {
+			return accessor
+		}
+	}
+	return ""
+}

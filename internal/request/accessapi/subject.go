@@ -3,10 +3,12 @@ package accessapi
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 )
@@ -21,10 +23,11 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	switch given[0] {
 	case "role":
 		s := newScope(c, &c.Place)
-		if err := s.loadPolicies(ctx, newChecker(s, q).matters); err != nil { // a token role's globs choose among them
+		k := newChecker(s, q)
+		if err := s.loadPolicies(ctx, k.matters); err != nil { // a token role's globs choose among them
 			return nil, nil, err
 		}
-		h, err := findRole(ctx, s, strings.Trim(req.Data.String("role"), "/"))
+		h, err := findRole(ctx, k, strings.Trim(req.Data.String("role"), "/"))
 		return s, h, err
 	case "accessor":
 		find = tokenapi.ByAccessor
@@ -41,24 +44,24 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	return s, h, err
 }
 
-func findRole(ctx context.Context, s *scope, name string) (*holder, error) {
-	var found, exact *holder
-	var paths []string
-	err := s.visitRoles(ctx, func(h *holder) error {
-		if h.Path == name {
-			exact = h
-		} else if strings.EqualFold(h.Name, name) || strings.EqualFold(h.Path, name) {
-			found, paths = h, append(paths, h.Path)
+// findRole returns the role with a name or path. Of a token role's variants, it prefers one that has access.
+func findRole(ctx context.Context, k *checker, name string) (*holder, error) {
+	found := map[string]*holder{} // by path
+	err := k.visitRoles(ctx, func(h *holder) error {
+		if (strings.EqualFold(h.Name, name) || strings.EqualFold(h.Path, name)) &&
+			(!h.variant || k.grants(ctx, h) != nil && !slices.ContainsFunc(k.grants(ctx, found[h.Path]), func(g accessreport.Grant) bool { return g.If == nil })) {
+			found[h.Path] = h
 		}
 		return nil
 	})
+	paths, exact := slices.Sorted(maps.Keys(found)), found[name]
 	switch {
 	case err != nil || exact != nil:
 		return exact, err
-	case found == nil:
+	case len(paths) == 0:
 		return nil, engine.Invalidf("no role or user %q assigns policies in this namespace: give its name, or a path such as auth/kubernetes/role/app. For a plugin's role, check one of its tokens", name)
 	case len(paths) > 1:
 		return nil, engine.Invalidf("several roles are named %q: give one of %s", name, strings.Join(paths, ", "))
 	}
-	return found, nil
+	return found[paths[0]], nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
@@ -27,9 +28,9 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
-	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.Open(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
-	if problem := q.routeProblem(); problem != "" {
-		q.warnings = append(q.warnings, problem)
+	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
+	if caveat := q.caveat(); caveat != "" {
+		q.warnings = append(q.warnings, caveat)
 	}
 	for _, n := range c.Tree.Line(q.place.Here) { // a policy applies in its namespace and below
 		place, err := inspect(ctx, c, req, n)
@@ -49,17 +50,33 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
 }
 
+// caveat says why the grants for the path do not tell the whole story; "" if they do.
+func (q *query) caveat() string {
+	switch {
+	case q.mount == nil && !q.privileged:
+		return "The path was checked as an API path, because your token may not see the mounts of its namespace."
+	case q.mount != nil && q.mount.Personal:
+		return "Each token has its own cubbyhole, and cannot read that of another."
+	}
+	for route, other := range map[string]string{"sys/policy/": "sys/policies/acl/", "sys/policies/acl/": "sys/policy/"} {
+		if name, ok := strings.CutPrefix(q.Path, route); ok {
+			return "The path " + other + name + " gives the same access. Check it too."
+		}
+	}
+	return q.routeProblem()
+}
+
 func (r *whoReport) collect(ctx context.Context, k *checker) error {
 	if err := k.loadPolicies(ctx, k.matters); err != nil {
 		return err
 	}
-	listed := "" // the last holder with access, so that an entity's logins do not repeat its own access
+	listed := "" // the last holder with access, so that its variants do not repeat it
 	return k.visitHolders(ctx, func(h *holder) error {
-		if h.logins != nil && h.Path == listed {
+		if h.variant && h.Path == listed {
 			return nil
 		}
-		for _, g := range k.grants(h) {
-			if h.logins == nil {
+		for _, g := range k.grants(ctx, h) {
+			if !h.variant && g.If == nil {
 				listed = h.Path
 			}
 			if row, seen := r.tokens.rowOf(h, r.Total); !seen {
@@ -70,7 +87,7 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 				r.Grants[row].Tokens++
 			}
 		}
-		return nil
+		return ctx.Err()
 	})
 }
 

@@ -68,7 +68,7 @@ func TestPathsAreReadAsKVDoes(t *testing.T) {
 	for _, c := range []struct{ path, pathType, want string }{
 		{"secret/app", "", "read secret/data/app"}, {"/secret/", "", "list secret/metadata/"}, {"old/app", "", "read old/app"},
 		{"secret/config", "", "read secret/data/config"}, {"secret/config", "api", "read secret/config"},
-		{"secret/data/app", "", "read secret/data/app"}, {"secret/data/app", "kv", "read secret/data/data/app"}, {"secret/data/odd", "", "read secret/data/data/odd"},
+		{"secret/data/app", "", "read secret/data/app"}, {"secret/data/app", "kv", "read secret/data/data/app"}, {"secret/data/odd", "", "read secret/data/odd"}, {"secret", "", "list secret/metadata/"},
 	} {
 		if got := s.who(fields{"path": c.path, "path_type": c.pathType}); got.Capability+" "+got.Path != c.want {
 			t.Errorf("%+v: got %+v", c, got.Request)
@@ -111,8 +111,37 @@ func TestWhoStaysInTheCallersNamespaces(t *testing.T) {
 	} {
 		resp := s.Must(c.token, engine.Read, c.route, encode(fields{"path": c.path}))
 		wantLines(t, holders(resp.Data.(accessreport.Who)), c.want...)
-		if len(resp.Warnings) != 2-len(c.want) {
+		if strings.Contains(encode(resp.Warnings), "is not included") != (len(c.want) == 1) {
 			t.Errorf("%v: warnings %q", c.want, resp.Warnings)
 		}
 	}
+}
+
+func TestWhoHidesMountsOfOtherNamespaces(t *testing.T) {
+	s := start(t)
+	s.write("sys/namespaces/team", nil)
+	auditor := s.Grant("auditor", rule("sys/access/*", "read sudo"))
+	observe := func() string {
+		resp := s.Must(auditor, engine.Read, "sys/access/who", `{"path":"team/kv/app"}`)
+		return encode(resp.Data) + encode(resp.Warnings)
+	}
+	before := observe()
+	s.write("team/sys/mounts/kv", fields{"type": "kv-v2"})
+	wantLines(t, []string{observe()}, before)
+}
+
+func TestWhoFollowsTokenRolesToEntities(t *testing.T) {
+	s := start(t)
+	s.put("old/app")
+	s.policy("app", rule("old/app", "read"))
+	s.policy("own", rule("old/{{identity.entity.name}}", "read"))
+	id := s.create("identity/entity", fields{"name": "boss", "policies": "app"})
+	s.write("identity/entity-alias", fields{"name": "boss", "canonical_id": id, "mount_accessor": s.Accessor("token/")})
+	s.write("auth/token/roles/as-boss", fields{"allowed_entity_aliases": "b*"})
+	s.write("auth/token/roles/as-other", fields{"allowed_entity_aliases": "other"})
+	s.write("auth/token/roles/own", fields{"allowed_policies": "own"})
+	const condition = ` if identity.entity.name is "app"`
+	wantLines(t, holders(s.who(fields{"path": "old/app"})), "policy app", "entity boss", "role auth/token/roles/as-boss", "policy own"+condition, "role auth/token/roles/own"+condition)
+	wantLines(t, []string{s.explain(fields{"path": "old/app", "role": "as-boss"}).Summary}, `The rule "old/app" allows read, but only as the entity boss.`)
+	s.Must(s.write("auth/token/create/as-boss", fields{"entity_alias": "boss", "policies": "default"}).Auth.ClientToken, engine.Read, "old/app", "")
 }

@@ -20,6 +20,9 @@ import (
 // Preflight is where clients ask for a path's mount before they ask for the path. It does not use up a token of few uses.
 const Preflight = "internal/ui/mounts/{path...}"
 
+// OIDCAuthorize is the one open route whose handler checks policies, with CheckPolicies. It reports a denial as OAuth does.
+const OIDCAuthorize = "oidc/provider/{name}/authorize"
+
 // Call is one request inside the gateway.
 type Call struct {
 	Tx        *storage.Tx

@@ -54,7 +54,7 @@ type refusal struct {
 func (a *API) flowRoutes() []engine.Route {
 	provided := named("Name of the provider.", param.Fields[asked]()...)
 	answer := engine.Bare{Data: engine.Either{authorized{}, refusal{}}}
-	return []engine.Route{{Path: "oidc/provider/{name}/authorize", Help: "A code with which a client learns who the caller is.", Fields: provided, Public: true, Self: true, FreeForm: true,
+	return []engine.Route{{Path: call.OIDCAuthorize, Help: "A code with which a client learns who the caller is.", Fields: provided, Public: true, Self: true, FreeForm: true,
 		Answers: engine.Answers{engine.Read: answer, engine.Update: answer}, Read: call.Handle(a.authorize), Write: call.Handle(a.authorize)}}
 }
 

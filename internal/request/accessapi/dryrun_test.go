@@ -1,0 +1,40 @@
+package accessapi_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/accessreport"
+)
+
+func effects(report accessreport.DryRun) (lines []string) {
+	for _, e := range report.Effects {
+		for _, c := range e.Changes {
+			lines = append(lines, strings.Join(append([]string{label(e.Holder), c.Change, c.Action}, c.Secrets...), " "))
+		}
+	}
+	return lines
+}
+
+func TestDryRunReportsChangedConstraints(t *testing.T) {
+	s := start(t)
+	s.put("old/app")
+	text := func(value string) string {
+		return rule("old/", "list", `list_scan_response_keys_filter_path = "`+value+`/{{ .key }}"`) + rule("old/app", "update", `allowed_parameters = {"`+value+`" = []}`)
+	}
+	s.policy("p", text("a"))
+	wantLines(t, effects(s.dryRun("p", text("b"))), "policy p constraints list old/", "policy p constraints write old/app")
+	if report := s.dryRun("p", "# moved\n"+text("a")); len(report.Rules)+len(report.Effects) != 0 {
+		t.Errorf("a comment is a change: %+v", report)
+	}
+}
+
+func TestDryRunCoversFirstLogins(t *testing.T) {
+	s := start(t, "kubernetes")
+	s.put("secret/data/team-a/db", "secret/data/other/db")
+	s.kubernetesRole("teams", "team-*", "app", "p")
+	text := rule("secret/data/{{identity.entity.aliases."+s.Accessor("kubernetes/")+".metadata.service_account_namespace}}/*", "read")
+	wantLines(t, effects(s.dryRun("p", text)), "role auth/kubernetes/role/teams team-a/app gains read secret/team-a/db")
+	s.policy("p", text)
+	wantLines(t, effects(s.dryRun("p", rule("none", "read"))), "role auth/kubernetes/role/teams team-a/app loses read secret/team-a/db")
+}
