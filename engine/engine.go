@@ -139,8 +139,16 @@ type Request struct {
 	Memo *Memo // what outlives this attempt; see Once
 	// Server is a call.Call for the server's own mounts, an Origin for a Plugin, and otherwise nil.
 	Server any
+	// SecretRead is set by a KV handler that returns a secret's data. The read is recorded if the request succeeds.
+	SecretRead SecretRead
 
 	events []Event // see Emit
+}
+
+// SecretRead names a secret that was read, and the storage version of its record.
+type SecretRead struct {
+	Name    string
+	Version uint64
 }
 
 // Caller is who asks, as far as an engine may know.

@@ -47,6 +47,9 @@ type Metadata struct {
 	Custom      map[string]string            `json:"custom_metadata" api:"null"`
 	UpdatedBy   *Author                      `json:"last_updated_by" help:"Who last wrote, deleted or undeleted a version."`
 	Versions    map[string]AttributedVersion `json:"versions" help:"By number."`
+	LastRead    string                       `json:"last_read,omitempty" help:"The day in UTC on which the data was last read. Missing if no read is recorded."`
+	RotateAfter string                       `json:"rotate_after,omitempty" help:"Such as 2160h0m0s."`
+	ExpiresAt   string                       `json:"expires_at,omitempty" help:"RFC 3339."`
 }
 
 // AttributedVersion is a version with its authors, which only the metadata shows. An unknown author is null.

@@ -1,7 +1,7 @@
 // Package kv is the key-value secrets engine, in its two versions: version 1
 // keeps one value a path; version 2 keeps a history of versions with metadata.
-// It owns what a secret is in storage (docs/format/kv.md) and never interprets
-// the data of one.
+// It owns what a secret is in storage (docs/format/kv.md) and interprets
+// the data of one only to find expiring certificates.
 //
 // What a read costs decided the format. A version 2 secret is ONE record:
 // its metadata, its versions' times and, last, the current version's data.

@@ -31,7 +31,10 @@ func readMetadata(ctx context.Context, req *engine.Request) (*engine.Response, e
 		return nil, err
 	}
 	b := make([]byte, 0, 512+len(s.custom)+s.history.len()*288)
-	return &engine.Response{Data: json.RawMessage(s.appendMetadata(b, by))}, nil
+	if b, err = s.addOptionalMetadata(ctx, s.appendMetadata(b, by)); err != nil {
+		return nil, err
+	}
+	return &engine.Response{Data: json.RawMessage(b)}, nil
 }
 
 func listMetadata(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -90,6 +93,11 @@ func patchMetadata(ctx context.Context, req *engine.Request) (*engine.Response, 
 	if isNull("delete_version_after") {
 		s.deleteAfter = 0
 	}
+	for _, name := range []string{"rotate_after", "expires_at"} {
+		if isNull(name) {
+			req.Data = req.Data.With(name, "")
+		}
+	}
 	if isNull("custom_metadata") {
 		s.custom = nil
 	}
@@ -128,6 +136,9 @@ func (s *secret) configure(ctx context.Context, req *engine.Request, operation s
 		warnings = append(warnings, fmt.Sprintf(`"delete_version_after" is set to %s, but the mount's configuration says %s; the mount's applies`, s.deleteAfter, c.DeleteAfter))
 	}
 	s.save(time.Now().UnixNano())
+	if err := s.updateExpiry(ctx, d); err != nil {
+		return nil, err
+	}
 	tell(req, operation, req.Path, s)
 	if warnings == nil {
 		return nil, nil
@@ -198,6 +209,8 @@ func deleteMetadata(ctx context.Context, req *engine.Request) (*engine.Response,
 	}
 	s.view.Delete(secretPrefix + s.path)
 	s.view.Delete(authorsPrefix + s.path)
+	s.view.Delete(expiryPrefix + s.path)
+	s.view.Delete(usagePrefix + s.path)
 	tell(req, "metadata-delete", "", nil)
 	return nil, nil
 }

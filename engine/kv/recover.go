@@ -131,6 +131,13 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 		return result, err
 	}
 	s.record, s.found = old.record, true
+	settings, err := old.loadExpiry(ctx)
+	if err == nil {
+		err = s.saveExpiry(settings)
+	}
+	if err != nil {
+		return result, err
+	}
 	for n, size := old.current-1, 0; n >= old.first(); n-- {
 		if v, _ := old.version(n); v.destroyed {
 			continue

@@ -34,7 +34,8 @@ func (plain) Routes() []engine.Route {
 }
 
 func readPlain(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	e, err := get(ctx, req.Storage, secretPrefix+req.Data.String("path"))
+	path := req.Data.String("path")
+	e, err := get(ctx, req.Storage, secretPrefix+path)
 	if err != nil {
 		return nil, err
 	}
@@ -44,6 +45,7 @@ func readPlain(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if len(e.Value) == 0 || e.Value[0] != '{' {
 		return nil, errors.New("kv: the secret was written by version 2 of the engine; tune the mount to version=2 again")
 	}
+	req.SecretRead = engine.SecretRead{Name: path, Version: e.Version}
 	return &engine.Response{
 		Data:  json.RawMessage(e.Value),
 		Lease: &engine.Lease{TTL: refresh(e.Value, req.Mount.DefaultTTL)},
@@ -100,6 +102,7 @@ func writePlain(_ context.Context, req *engine.Request) (*engine.Response, error
 
 func deletePlain(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(secretPrefix + req.Data.String("path"))
+	req.Storage.Delete(usagePrefix + req.Data.String("path"))
 	req.Emit(engine.Event{Type: "kv-v1/delete", Path: req.Path, Subject: req.Path, Modified: true})
 	return nil, nil
 }

@@ -57,6 +57,8 @@ func (versioned) Routes() []engine.Route {
 			Fields: []engine.Field{{Name: "path", Type: engine.String, Help: "Path of the secret, or of the folder to list."},
 				maxVersions, casRequired,
 				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, if that is sooner than the mount says."},
+				{Name: "rotate_after", Type: engine.Duration, Help: "Report the secret as due this long after its current version was written. 0 clears it."},
+				{Name: "expires_at", Type: engine.String, Help: "Report the secret as expired from this date or RFC 3339 time. Reads still work. Empty clears it."},
 				{Name: "custom_metadata", Type: engine.StringMap, Help: "Texts of your own, up to 64."},
 				{Name: "exclude_deleted", Type: engine.Bool, Help: "LIST and SCAN: leave out secrets whose current version is deleted."},
 				{Name: "after", Type: engine.String, Help: "LIST and SCAN: begin after this name."},
@@ -182,7 +184,8 @@ type secret struct {
 	path  string
 	found bool
 	// plain is set if the stored value is still that of version 1, and the time of the mount's upgrade is known.
-	plain bool
+	plain          bool
+	storageVersion uint64
 }
 
 // open loads the secret that req names; found says whether it is there.
@@ -196,7 +199,7 @@ func openPath(ctx context.Context, req *engine.Request, path string) (secret, er
 	if err != nil || !e.Exists() {
 		return s, err
 	}
-	s.found = true
+	s.found, s.storageVersion = true, e.Version
 	s.record, err = decodeRecord(e.Value)
 	if at := req.Mount.Upgraded; err == nil && e.Value[0] == '{' && at != 0 {
 		s.plain, s.created, s.updated = true, at, at

@@ -256,6 +256,9 @@ func (v View) Delete(key string) { v.tx.Delete(v.prefix + key) }
 // View returns the part of this view below prefix.
 func (v View) View(prefix string) View { return View{v.tx, v.prefix + prefix} }
 
+// Detach returns the same view in a new transaction, for reads that must not become conditions of this one.
+func (v View) Detach() View { return Begin(v.tx.store).View(v.prefix) }
+
 // Keys is Tx.Keys below the view's prefix; keys come without it.
 func (v View) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {

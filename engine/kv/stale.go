@@ -1,0 +1,182 @@
+package kv
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Reason says why a secret is stale.
+type Reason string
+
+// The reasons.
+const (
+	Expired             Reason = "expired"
+	RotationDue         Reason = "rotation_due"
+	InvalidSetting      Reason = "invalid_setting"
+	CertificateExpired  Reason = "certificate_expired"
+	CertificateExpiring Reason = "certificate_expiring"
+	Unread              Reason = "unread"
+)
+
+// Finding is one reason why a secret is stale.
+type Finding struct {
+	Reason  Reason `json:"reason" help:"expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread."`
+	Date    string `json:"date" help:"The day in UTC on which it is due, or since which it is unread. Empty for invalid_setting."`
+	Message string `json:"message"`
+}
+
+// Status is the result of checking one secret. It has at most one finding for each reason.
+type Status struct {
+	Name     string
+	Findings []Finding
+
+	usage    usage
+	readable bool // the current version is not deleted
+}
+
+// NeedsStoring reports whether StoreStatus would record anything new.
+func (s Status) NeedsStoring() bool {
+	return s.readable && s.usage.FirstSeen == 0 || !slices.Equal(s.usage.Reported, s.reasons())
+}
+
+func (s Status) reasons() (reasons []Reason) {
+	for _, f := range s.Findings {
+		reasons = append(reasons, f.Reason)
+	}
+	return reasons
+}
+
+// StaleQuery selects the secrets and thresholds of a scan.
+type StaleQuery struct {
+	Path          string // a secret or folder, without a trailing slash; "": the whole mount
+	Now           time.Time
+	UnreadDays    int64 // 0: no secret is reported as unread
+	ExpiresWithin time.Duration
+	TrackedSince  engine.Day             // reads up to this day may be missing
+	MayRead       func(path string) bool // takes an API path below the mount
+}
+
+// IsEngine reports whether e is an engine of this package. A plugin can have the type "kv" too.
+func IsEngine(e engine.Engine) bool {
+	switch e.(type) {
+	case plain, versioned:
+		return true
+	}
+	return false
+}
+
+func isVersioned(m engine.Mount) bool { return m.Options["version"] == "2" }
+
+func apiPaths(m engine.Mount, name string) (metadata, data string) {
+	if isVersioned(m) {
+		return "metadata/" + name, "data/" + name
+	}
+	return name, name
+}
+
+// ScanStale calls visit with the status of each selected secret, in order. It adds nothing to the transaction of req.
+func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit func(Status) error) error {
+	detached := *req
+	return visitKeys(ctx, req.Storage.View(secretPrefix), q.Path, func(name string) error {
+		metadataPath, dataPath := apiPaths(req.Mount, name)
+		if q.Path != "" && name != q.Path && name[len(q.Path)] != '/' || !q.MayRead(metadataPath) {
+			return nil
+		}
+		detached.Storage = req.Storage.Detach()
+		status, err := q.check(ctx, &detached, name, q.MayRead(dataPath))
+		if err != nil {
+			return fmt.Errorf("check %s%s: %w", req.Mount.Path, name, err)
+		}
+		return visit(status)
+	})
+}
+
+// visitKeys reads keys in pages, so that no iterator of the store stays open while visit runs.
+func visitKeys(ctx context.Context, view storage.View, prefix string, visit func(key string) error) error {
+	const pageSize = 512
+	var page []string
+	for after := ""; ctx.Err() == nil; after = page[pageSize-1] {
+		page = page[:0]
+		for key, err := range view.Keys(ctx, prefix, after) {
+			if err != nil {
+				return fmt.Errorf("kv: list: %w", err)
+			}
+			if page = append(page, key); len(page) == pageSize {
+				break
+			}
+		}
+		for _, key := range page {
+			if err := visit(key); err != nil {
+				return err
+			}
+		}
+		if len(page) < pageSize {
+			return nil
+		}
+	}
+	return ctx.Err()
+}
+
+func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string, mayReadData bool) (Status, error) {
+	status := Status{Name: name}
+	s, err := openPath(ctx, req, name)
+	if err != nil {
+		return status, err
+	}
+	if status.usage, err = loadUsage(ctx, s.view, name); err != nil {
+		return status, err
+	}
+	current, ok := s.version(s.current)
+	if status.readable = ok && current.readable(q.Now.UnixNano()); !status.readable {
+		return status, nil
+	}
+	if isVersioned(req.Mount) {
+		e, err := s.loadExpiry(ctx)
+		if err != nil {
+			return status, err
+		}
+		status.Findings = q.checkExpiry(&s.record, e)
+	}
+	if mayReadData {
+		status.Findings = append(status.Findings, q.checkCertificates(s.data)...)
+	}
+	status.Findings = append(status.Findings, q.checkUnread(status.usage)...)
+	return status, nil
+}
+
+func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
+	problems := e.applyCustom(r.custom)
+	if !e.ExpiresAt.IsZero() && !q.Now.Before(e.ExpiresAt) {
+		findings = append(findings, Finding{Expired, formatDate(e.ExpiresAt), "expired at " + e.ExpiresAt.Format(time.RFC3339)})
+	}
+	current, _ := r.version(r.current)
+	written := time.Unix(0, current.created)
+	if due := written.Add(e.RotateAfter); e.RotateAfter > 0 && !q.Now.Before(due) {
+		findings = append(findings, Finding{RotationDue, formatDate(due), fmt.Sprintf("version %d was written on %s", r.current, formatDate(written))})
+	}
+	if problems != nil {
+		findings = append(findings, Finding{InvalidSetting, "", strings.Join(problems, "; ")})
+	}
+	return findings
+}
+
+// checkUnread counts only whole days on which a read would have been recorded, because people delete what it reports.
+func (q StaleQuery) checkUnread(u usage) []Finding {
+	since := max(u.LastRead, u.FirstSeen, q.TrackedSince)
+	days := int64(engine.DayOf(q.Now) - since - 1)
+	switch {
+	case q.UnreadDays == 0 || u.FirstSeen == 0 || days < q.UnreadDays:
+		return nil
+	case since == u.LastRead:
+		return []Finding{{Unread, since.String(), "last read on " + since.String()}}
+	}
+	return []Finding{{Unread, since.String(), "not read since tracking started on " + since.String()}}
+}
+
+func formatDate(t time.Time) string { return t.UTC().Format(time.DateOnly) }
