@@ -30,6 +30,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/events"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
@@ -51,6 +52,7 @@ type Config struct {
 	Scratch func() (Scratch, error) // opens the temporary store of an import
 	Host    schedule.Host           // of scheduled snapshots
 	Loading loaded.Config
+	Reads   *stale.Recorder // the node's; nil: reads are stored only before each scan
 	// Version and BuildDate are this server's own.
 	Version, BuildDate string
 	APIAddr            string // URL at which clients reach this node; "": nobody knows
@@ -65,6 +67,7 @@ const lockedNames = 20_000
 // Session serves requests until it is closed.
 type Session struct {
 	*gateway.Gateway
+	Stale *stale.Monitor
 	store storage.Store
 	bus   *events.Bus // nil on a standby
 	usage usage       // of an active node
@@ -102,6 +105,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 		Quotas: quota.Open(namespace.RootID), Lockouts: lockout.New(lockedNames), Factors: mfa.NewGuard(), Consumers: consumer.New(consumer.DefaultLimits)}
 	deps.Schedules = newScheduler(c)
 	deps.Loaded = loaded.NewSlot(c.Loading, c.Logger)
+	deps.Stale = newStaleMonitor(c)
 	types := deps.Types()
 	maps.Copy(types, c.Types)
 	deps.Mounts = mount.NewManager(types, c.Limits, c.Logger)
@@ -115,8 +119,10 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
+	s.Stale = deps.Stale
+	s.Stale.Mounts, s.Stale.Events = s.mounts, s.bus
 	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Gate: &s.plugins.Gate, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
-		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Standby: c.Standby})
+		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Reads: s.Stale.Recorder, Standby: c.Standby})
 	if c.Standby {
 		return s, nil
 	}

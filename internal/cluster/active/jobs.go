@@ -28,6 +28,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		workers.Wait()
 	})
 	s.done.Go(func() { s.schedules.Run(ctx) })
+	s.done.Go(func() { s.Stale.Run(ctx) })
 	s.done.Go(func() { s.plugins.Run(ctx) })
 }
 

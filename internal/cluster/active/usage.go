@@ -60,6 +60,7 @@ func (s *Session) Usage(ctx context.Context, emit metrics.Emit) {
 		emit("events.cut_off", float64(st.Cut))
 	}
 	s.emitSchedules(ctx, emit)
+	s.Stale.EmitGauges(emit)
 	if c := s.usage.get(ctx); c != nil {
 		emit("expire.num_leases", float64(c.leases))
 		emit("token.count", float64(c.tokens))

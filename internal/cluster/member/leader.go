@@ -39,6 +39,7 @@ type leaderRecord struct {
 	APIAddr     string    `json:"api_addr"`
 	ClusterAddr string    `json:"cluster_addr"`
 	Since       time.Time `json:"since"`
+	TracksReads bool      `json:"tracks_reads"` // earlier releases omit it
 }
 
 // Leader is where the active node is.
@@ -50,7 +51,7 @@ type Leader struct {
 // RecordLeadership tells all others that this node leads, and where clients and nodes
 // reach it.
 func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr string) error {
-	rec := leaderRecord{NodeID: m.id, APIAddr: apiAddr, ClusterAddr: clusterAddr, Since: time.Now().UTC()}
+	rec := leaderRecord{NodeID: m.id, APIAddr: apiAddr, ClusterAddr: clusterAddr, Since: time.Now().UTC(), TracksReads: true}
 	tx := storage.Begin(m.Store)
 	if err := storage.PutJSON(tx, LeaderPath, rec); err != nil {
 		return err
@@ -59,6 +60,12 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 		return fmt.Errorf("node: record leadership: %w", err)
 	}
 	return nil
+}
+
+// LeaderTrackedReads reports whether the last node that recorded its leadership tracked the reads of KV secrets.
+func LeaderTrackedReads(ctx context.Context, m *Member) (bool, error) {
+	rec, _, err := record(ctx, m, m.known.leaders, LeaderPath)
+	return rec.TracksReads, err
 }
 
 // Leader returns the node that leads, if one is known. APIAddr and Since are

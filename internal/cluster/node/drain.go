@@ -13,6 +13,7 @@ var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and
 // HandOver prepares an active node to stop. It drains the calls to plugins, and then spends at most three seconds on
 // transferring leadership, so that nobody waits for an election. After a transfer, the node is a standby.
 func (n *Node) HandOver() {
+	kvReads{n}.flush() // while the cluster still has a leader
 	m, s := n.member.Load(), n.session.Load()
 	if m == nil || s == nil {
 		return
@@ -44,5 +45,6 @@ func (d drainer) drain(ctx context.Context) (resume func()) {
 func (d drainer) Seal(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	defer d.drain(ctx)()
+	kvReads(d).flush()
 	return d.node.Unsealer.Seal(ctx)
 }

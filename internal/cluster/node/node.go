@@ -25,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/stage"
@@ -124,6 +125,7 @@ func New(config Config) *Node {
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files)
+	n.config.Session.Reads = stale.NewRecorder(kvReads{n}.store)
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(files.Path()) }
@@ -170,6 +172,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(n.founder.alone)
 	}
 	n.Go(n.run)
+	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
 	n.Go(n.Membership.Follow)
 	n.Go(n.Membership.Tend)
 	return nil
@@ -178,6 +181,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 // Close stops the node; what it acknowledged is on disk.
 func (n *Node) Close() error {
 	n.HandOver()
+	kvReads{n}.flushBeforeExit()
 	n.stop()
 	n.done.Wait()
 	defer n.Unsealer.Close()
@@ -263,6 +267,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Membership.Serve(mux)
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
+		mux.Handle("POST "+kvReadsPath, kvReads{n})
 		mux.Handle("/v1/", n.forward)
 		c.Handler = mux
 	}

@@ -94,6 +94,9 @@ func (n *Node) settleReader(ctx context.Context, m *member.Member, wanted bool) 
 func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
+	if err := restartTrackingAfterDowngrade(ctx, m); err != nil {
+		return err
+	}
 	if err := m.RecordLeadership(ctx, n.config.APIAddr, n.config.ClusterAddr); err != nil {
 		return err
 	}
@@ -132,6 +135,7 @@ func (n *Node) restore(ctx context.Context, m *member.Member, replace func() err
 	if err := replace(); err != nil {
 		return err
 	}
+	n.config.Session.Reads.MarkGap() // the snapshot lacks all later reads
 	n.followRestore(ctx, m)
 	return nil
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/events"
 	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -42,6 +43,7 @@ type Config struct {
 	LockoutDefaults lockout.Defaults  // where a mount says nothing else
 	Events          *events.Bus       // nil: nobody is told what handlers emit
 	Snapshot        *loaded.Slot      // for requests that name a loaded snapshot
+	Reads           *stale.Recorder   // of KV secrets
 
 	// Standby is set on a node that does not lead. The gateway then answers reads from
 	// this node's state. It answers everything else with storage.ErrNotLeader, before
@@ -61,6 +63,7 @@ type Gateway struct {
 	bus       *events.Bus
 	locks     *pathLocks
 	meter     *meter
+	reads     *stale.Recorder
 	standby   bool
 }
 
@@ -69,7 +72,7 @@ const listingsKept = 8 << 20
 
 // New makes a gateway.
 func New(c Config) *Gateway {
-	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), standby: c.Standby}
+	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}
 	g.lender = &lender{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
@@ -114,6 +117,8 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	out, err := rec.response(ctx, resp, err)
 	if err != nil {
 		g.lender.withdraw(ctx, resp)
+	} else if v := rec.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {
+		g.reads.Record(v.engReq, start)
 	}
 	return out, err
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/request/mfaapi"
+	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
@@ -48,6 +49,7 @@ type Config struct {
 
 	Consumers *consumer.Registry
 	Schedules *schedule.Scheduler
+	Stale     *stale.Monitor
 }
 
 // Node is what sys asks of the node it runs on.
@@ -106,6 +108,7 @@ func (c *Config) system() []engine.Route {
 		historyRoutes(),
 		mfaapi.New(c.Factors).LoginRoutes(),
 		consumerRoutes{c.Consumers}.routes(),
+		c.Stale.Routes(),
 		rootOnly(slices.Concat(
 			raftRoutes{c.Node}.routes(),
 			snapshotRoutes(),

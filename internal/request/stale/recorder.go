@@ -1,0 +1,194 @@
+// Package stale owns the tracking of KV reads, and the search for secrets that are unread or due (ADR 40).
+// Each node collects its reads in a Recorder. The active node's Monitor stores them, and checks all secrets.
+package stale
+
+import (
+	"context"
+	"hash/maphash"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+const (
+	flushDelay      = 5 * time.Second // after the first new read, and after a failure
+	maxSeen         = 200_000         // hashes: about 5 MB
+	maxPendingBytes = 32 << 20
+	pendingOverhead = 128 // bytes of an entry without its name
+	maxBatch        = 256 // secrets in a report or a commit
+	maxBatchBytes   = 512 << 10
+)
+
+// SecretID identifies a secret in a cluster.
+type SecretID struct {
+	Namespace string `json:"namespace"` // ID
+	Mount     string `json:"mount"`     // UUID
+	Name      string `json:"name"`
+}
+
+// Read says on which day a secret was read.
+type Read struct {
+	SecretID
+	Day engine.Day `json:"day"`
+}
+
+// Report is a batch of reads for the active node. Storing it twice is harmless.
+type Report struct {
+	Reads []Read `json:"reads,omitempty"`
+	Gap   bool   `json:"gap,omitempty"` // reads were lost, so tracking must restart
+}
+
+// Recorder holds a node's reads until they are stored. It outlives Sessions, so a change of leader loses nothing.
+// Safe for concurrent use.
+type Recorder struct {
+	store    func(context.Context, Report) error
+	seed     maphash.Seed
+	wake     chan struct{}
+	flushing chan struct{} // a lock that a context can stop waiting for
+
+	mu           sync.RWMutex
+	day          engine.Day
+	seen         map[uint64]struct{} // hashes of the reads on day; forgetting them only repeats a report
+	pending      map[SecretID]engine.Day
+	pendingBytes int
+	gap          bool // see Report.Gap
+}
+
+// NewRecorder returns a Recorder that passes its reports to store.
+func NewRecorder(store func(context.Context, Report) error) *Recorder {
+	return &Recorder{store: store, seed: maphash.MakeSeed(), wake: make(chan struct{}, 1), flushing: make(chan struct{}, 1), pending: map[SecretID]engine.Day{}}
+}
+
+// Record adds the secret that req has read. A repeat on the same day costs one map lookup.
+func (r *Recorder) Record(req *engine.Request, now time.Time) {
+	// With the version, a secret that was deleted and created again is not mistaken for a repeat.
+	hash := maphash.Comparable(r.seed, struct {
+		mount string
+		read  engine.SecretRead
+	}{req.Mount.UUID, req.SecretRead})
+	day := engine.DayOf(now)
+	r.mu.RLock()
+	_, seen := r.seen[hash]
+	seen = seen && r.day == day
+	r.mu.RUnlock()
+	if !seen {
+		r.add(Read{SecretID{req.Namespace, req.Mount.UUID, strings.Clone(req.SecretRead.Name)}, day}, hash)
+	}
+}
+
+func (r *Recorder) add(read Read, hash uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.enqueue(read) {
+		return
+	}
+	if r.seen == nil || r.day != read.Day || len(r.seen) >= maxSeen {
+		r.day, r.seen = read.Day, map[uint64]struct{}{}
+	}
+	r.seen[hash] = struct{}{}
+}
+
+// enqueue reports whether there was room. The caller holds r.mu.
+func (r *Recorder) enqueue(read Read) bool {
+	r.scheduleFlush()
+	previous, queued := r.pending[read.SecretID]
+	if !queued {
+		if r.pendingBytes >= maxPendingBytes {
+			r.gap = true
+			return false
+		}
+		r.pendingBytes += pendingOverhead + len(read.Name)
+	}
+	r.pending[read.SecretID] = max(previous, read.Day)
+	return true
+}
+
+// MarkGap reports that the stored reads are incomplete, as after a restore.
+func (r *Recorder) MarkGap() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.gap = true
+	r.seen = nil
+	r.scheduleFlush()
+}
+
+func (r *Recorder) scheduleFlush() {
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run flushes new reads until ctx is done. Without new reads it has no timer.
+func (r *Recorder) Run(ctx context.Context, logger hclog.Logger) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.wake:
+		}
+		if sleep(ctx, flushDelay) != nil {
+			return
+		}
+		if err := r.Flush(ctx); err != nil {
+			logger.Debug("cannot store the last reads of secrets; retrying", "error", err)
+		}
+	}
+}
+
+// Flush stores all reads that were recorded before the call. After an error, the rest stays pending.
+func (r *Recorder) Flush(ctx context.Context) error {
+	select {
+	case r.flushing <- struct{}{}:
+		defer func() { <-r.flushing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	for reads, gap := r.takePending(); len(reads) > 0 || gap; gap = false {
+		n, size := 0, 0
+		for ; n < min(len(reads), maxBatch) && size < maxBatchBytes; n++ {
+			size += len(reads[n].Name)
+		}
+		if err := r.store(ctx, Report{reads[:n], gap}); err != nil {
+			r.requeue(reads, gap)
+			return err
+		}
+		reads = reads[n:]
+	}
+	return nil
+}
+
+func (r *Recorder) takePending() (reads []Read, gap bool) {
+	r.mu.Lock()
+	pending, gap := r.pending, r.gap
+	r.pending, r.pendingBytes, r.gap = map[SecretID]engine.Day{}, 0, false
+	r.mu.Unlock()
+	reads = make([]Read, 0, len(pending))
+	for id, day := range pending {
+		reads = append(reads, Read{id, day})
+	}
+	return reads, gap
+}
+
+func (r *Recorder) requeue(reads []Read, gap bool) {
+	for _, read := range reads {
+		r.mu.Lock() // for each, so that requests do not wait for all
+		r.enqueue(read)
+		r.mu.Unlock()
+	}
+	if gap {
+		r.MarkGap()
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err()
+}

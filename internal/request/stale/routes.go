@@ -1,0 +1,120 @@
+package stale
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/kv"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	defaultUnreadDays    = 90
+	defaultExpiresWithin = 30 * 24 * time.Hour
+	defaultLimit         = 1000
+	maxLimit             = 10_000
+)
+
+type staleSecret struct {
+	Path  string `json:"path" help:"Mount and name, as vault kv takes them."`
+	Mount string `json:"mount"`
+	Name  string `json:"name"`
+	kv.Finding
+}
+
+type staleSecrets struct {
+	Secrets      []staleSecret     `json:"secrets" help:"One entry for each secret and reason, sorted by path."`
+	Total        int               `json:"total" help:"Number of entries, including those beyond the limit."`
+	Truncated    bool              `json:"truncated"`
+	Counts       map[string]int    `json:"counts" help:"The total by reason."`
+	TrackedSince map[string]string `json:"tracked_since" help:"The day since which reads are tracked, by mount."`
+}
+
+// Routes returns the route of sys/kv/stale.
+func (m *Monitor) Routes() []engine.Route {
+	return []engine.Route{{
+		Path: "kv/stale", Help: "KV secrets that are expired, due for rotation or unread, or hold an expiring certificate.",
+		Fields: []engine.Field{
+			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
+			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},
+			{Name: "expires_within", Type: engine.Duration, Default: defaultExpiresWithin, Help: "Report certificates that expire within this time."},
+			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of entries, up to 10000."},
+		},
+		Answers: engine.Answers{engine.Read: staleSecrets{}},
+		Read:    call.Handle(m.list),
+	}}
+}
+
+func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	limit, unreadDays := req.Data.Int("limit"), req.Data.Int("unread_days")
+	switch {
+	case limit < 1 || limit > maxLimit:
+		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
+	case unreadDays < 0:
+		return nil, engine.Invalidf("unread_days must not be negative")
+	}
+	mounts, path, err := selectMounts(c, strings.Trim(req.Data.String("path"), "/"))
+	if err != nil {
+		return nil, err
+	}
+	if err := m.Recorder.Flush(ctx); err != nil { // a pending read or gap would change the result
+		return nil, err
+	}
+	tracked, err := loadTracking(ctx, storage.Begin(m.Store))
+	if err != nil {
+		return nil, err
+	}
+	q := kv.StaleQuery{Path: path, Now: time.Now(), UnreadDays: unreadDays, ExpiresWithin: req.Data.Duration("expires_within")}
+	out := staleSecrets{Secrets: []staleSecret{}, Counts: map[string]int{}, TrackedSince: map[string]string{}}
+	today := engine.DayOf(q.Now)
+	var tooRecent []string
+	for _, mounted := range mounts {
+		mountPath := mounted.Entry.Path
+		q.TrackedSince = tracked.start(mounted.Entry.UUID, today)
+		q.MayRead = func(path string) bool { return c.ACL.Follows(c.Prefix + mountPath + path) } // may read it without wrapping
+		out.TrackedSince[mountPath] = q.TrackedSince.String()
+		if unreadDays > 0 && int64(today-q.TrackedSince) <= unreadDays {
+			tooRecent = append(tooRecent, fmt.Sprintf("%s (since %s)", mountPath, q.TrackedSince))
+		}
+		if err := kv.ScanStale(ctx, engineRequest(c.Tx, mounted), q, func(status kv.Status) error {
+			out.add(mountPath, status, int(limit))
+			return nil
+		}); err != nil {
+			return nil, err
+		}
+	}
+	resp := &engine.Response{Data: out}
+	if tooRecent != nil {
+		resp.Warnings = []string{fmt.Sprintf("Reads have been tracked for less than %d days, so no secret is reported as unread in: %s", unreadDays, strings.Join(tooRecent, ", "))}
+	}
+	return resp, nil
+}
+
+func (s *staleSecrets) add(mountPath string, status kv.Status, limit int) {
+	for _, f := range status.Findings {
+		s.Total++
+		s.Counts[string(f.Reason)]++
+		if s.Truncated = s.Total > limit; !s.Truncated {
+			s.Secrets = append(s.Secrets, staleSecret{mountPath + status.Name, mountPath, status.Name, f})
+		}
+	}
+}
+
+// selectMounts returns the mounts to scan, and the rest of path. A mount that the caller cannot access looks like a missing one.
+func selectMounts(c *call.Call, path string) ([]*mount.Mounted, string, error) {
+	visible := slices.DeleteFunc(kvMounts(c.Routing), func(m *mount.Mounted) bool { return !c.ACL.AllowsUnder(c.Prefix + m.Entry.Path) })
+	if path == "" {
+		return visible, "", nil
+	}
+	mounted, rest, _ := c.Routing.Find(path)
+	if !slices.Contains(visible, mounted) {
+		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path and the namespace", path)
+	}
+	return []*mount.Mounted{mounted}, rest, nil
+}
