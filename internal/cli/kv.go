@@ -23,7 +23,7 @@ both in one path:
     $ {program} kv get secret/app`,
 		sub: []*command{
 			kvDeleteCommand(), kvDestroyCommand(), kvEnableVersioningCommand(), kvGetCommand(), kvListCommand(),
-			kvMetadataGroup(), kvPatchCommand(), kvPutCommand(), kvRollbackCommand(), kvUndeleteCommand(),
+			kvMetadataGroup(), kvPatchCommand(), kvPutCommand(), kvRollbackCommand(), kvStaleCommand(), kvUndeleteCommand(),
 		},
 	}
 }

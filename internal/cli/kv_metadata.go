@@ -86,6 +86,8 @@ type metadataFlags struct {
 	maxVersions  int
 	casRequired  bool
 	deleteAfter  ttl
+	rotateAfter  ttl
+	expiresAt    string
 	custom       pairs
 	removeCustom list
 }
@@ -94,6 +96,8 @@ func (m *metadataFlags) declare(f *flag.FlagSet) {
 	f.IntVar(&m.maxVersions, "max-versions", 0, "How many versions to keep. 0 is what the engine keeps.")
 	f.BoolVar(&m.casRequired, "cas-required", false, "Refuse writes that do not give -cas.")
 	f.Var(&m.deleteAfter, "delete-version-after", "How long after it is written a version is deleted by itself.")
+	f.Var(&m.rotateAfter, "rotate-after", "Report the secret as due this long after its current version was written, such as 90d. 0 clears it.")
+	f.StringVar(&m.expiresAt, "expires-at", "", "Report the secret as expired from this `date` or RFC 3339 time. Reads still work. An empty value clears it.")
 	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. It is not secret.")
 }
 
@@ -108,6 +112,12 @@ func (m *metadataFlags) body(c *call) map[string]any {
 	}
 	if c.given("delete-version-after") {
 		body["delete_version_after"] = m.deleteAfter.Duration.String()
+	}
+	if c.given("rotate-after") {
+		body["rotate_after"] = m.rotateAfter.Duration.String()
+	}
+	if c.given("expires-at") {
+		body["expires_at"] = m.expiresAt
 	}
 	if len(m.custom) == 0 && len(m.removeCustom) == 0 {
 		return body

@@ -111,6 +111,7 @@ func (m *mount) secret2(ctx context.Context, name string) error {
 		}
 		return unless(err)
 	}
+	delete(there, "last_read") // a read is not a change
 	now := stateOf(there)
 	now.created, now.version = text(there["created_time"]), number(there["current_version"])
 	changed, before := m.fresh(at, now)
@@ -164,6 +165,11 @@ func (s *versions) copy(ctx context.Context) error {
 	for _, name := range settings {
 		if v := s.there[name]; v != nil {
 			want[name] = v
+		}
+	}
+	for _, name := range []string{"expires_at", "rotate_after"} { // omitted when unset, and cleared by ""
+		if s.there[name] != nil || s.here[name] != nil {
+			want[name] = text(s.there[name])
 		}
 	}
 	if s.here == nil || !holds(s.here, want) {

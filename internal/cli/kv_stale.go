@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+func kvStaleCommand() *command {
+	return &command{
+		name: "stale", synopsis: "List secrets that are due or unused",
+		usage: "[options] [PATH]", max: 1, output: formatted,
+		help: `
+Lists secrets that are past their rotate_after or expires_at, were not read for a long time, or hold a certificate
+that expires soon. PATH is a mount, folder or secret. The default is all KV mounts.
+
+    $ {cmd}
+    $ {cmd} -unread-days=30 secret/apps`,
+		setup: func(f *flag.FlagSet) action {
+			var mount string
+			var expiresWithin ttl
+			mountFlag(f, &mount)
+			unreadDays := f.Int("unread-days", 90, "List secrets that were not read for this many days. 0 turns this off.")
+			limit := f.Int("limit", 1000, "Maximum number of rows, up to 10000.")
+			f.Var(&expiresWithin, "expires-within", "List certificates that expire within this time. The default is 30d.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				query := url.Values{"unread_days": {strconv.Itoa(*unreadDays)}, "limit": {strconv.Itoa(*limit)}}
+				if path := cleanPath(cleanPath(mount) + "/" + cleanPath(strings.Join(c.args, ""))); path != "" {
+					query.Set("path", path)
+				}
+				if c.given("expires-within") {
+					query.Set("expires_within", expiresWithin.Duration.String())
+				}
+				secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/kv/stale", query)
+				switch {
+				case err != nil:
+					return apiError("Error listing stale secrets", err)
+				case secret == nil:
+					return answerf("No value found at sys/kv/stale: check the namespace, or upgrade the server")
+				case secret.WrapInfo != nil:
+					return c.printSecret(secret)
+				}
+				c.warnings(secret.Warnings)
+				return c.print(secret.Data, func() string { return staleTable(secret.Data) })
+			}).action()
+		},
+	}
+}
+
+func staleTable(data map[string]any) string {
+	entries, _ := data["secrets"].([]any)
+	if len(entries) == 0 {
+		return "No stale secrets found."
+	}
+	rows := []string{row("Path", "Reason", "Date", "Details")}
+	for _, entry := range entries {
+		e, _ := entry.(map[string]any)
+		rows = append(rows, row(e["path"], e["reason"], e["date"], e["message"]))
+	}
+	if data["truncated"] == true {
+		return fmt.Sprintf("%s\n\nShowing %d of %v. Name a folder, or raise -limit.", table(rows), len(entries), data["total"])
+	}
+	return table(rows)
+}

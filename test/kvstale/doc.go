@@ -1,0 +1,2 @@
+// Package kvstale tests read tracking and "vault kv stale" on real servers.
+package kvstale
