@@ -776,6 +776,8 @@ serverTelemetry:
     # Alerts for an unhealthy seal and for seal changes that wait for consent. See docs/metrics.md.
     # With server.ha, a second ServiceMonitor scrapes the seal metrics of every server, unless serviceMonitor.matchLabels is set.
     sealAlerts: true
+    # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/stale-secrets.md.
+    secretAlerts: true
     # Your own rules, as one more group.
     rules: []
     # - alert: vault-sealed

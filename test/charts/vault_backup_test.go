@@ -48,6 +48,8 @@ func TestVaultBackupAlerts(t *testing.T) { testAlerts(t, "testdata/backup-alerts
 
 func TestVaultSealAlerts(t *testing.T) { testAlerts(t, "testdata/seal-alerts.yaml") }
 
+func TestVaultSecretAlerts(t *testing.T) { testAlerts(t, "testdata/secret-alerts.yaml") }
+
 // testAlerts evaluates the chart's alerts with Prometheus' promtool, on the series in a file.
 func testAlerts(t *testing.T, series string) {
 	t.Parallel()

@@ -300,12 +300,12 @@ func TestVaultTelemetry(t *testing.T) {
 				end + ".tlsConfig.foo": "bar", end + ".authorization.type": "x", end + ".metricRelabelings[*]": "foo", end + ".relabelings[*]": "foo",
 			}},
 		{name: "off", set: ruled[1:], file: rules, none: true},
-		{name: "only the chart's alerts", set: ruled[:1], file: rules, want: map[string]string{".spec.groups[*].name": "vault-backup vault-seal"}},
+		{name: "only the chart's alerts", set: ruled[:1], file: rules, want: map[string]string{".spec.groups[*].name": "vault-backup vault-seal vault-secrets"}},
 		{name: "no backups in development mode", set: with(dev, ruled[0]), file: rules, none: true},
-		{name: "only seals", set: with(ruled[:1], "serverTelemetry.prometheusRules.backupAlerts=false"), file: rules, want: map[string]string{".spec.groups[*].name": "vault-seal"}},
-		{name: "no rules", set: with(ruled[:1], "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.sealAlerts=false"), file: rules, none: true},
+		{name: "only seals", set: with(ruled[:1], "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, want: map[string]string{".spec.groups[*].name": "vault-seal"}},
+		{name: "no rules", set: with(ruled[:1], "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.sealAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, none: true},
 		{name: "by default", set: ruled, file: rules, want: map[string]string{
-			".metadata.labels.release": "prometheus", ".spec.groups[*].name": "vault vault-backup vault-seal", ".spec.groups[0].rules[0].foo": "bar",
+			".metadata.labels.release": "prometheus", ".spec.groups[*].name": "vault vault-backup vault-seal vault-secrets", ".spec.groups[0].rules[0].foo": "bar",
 		}},
 		{name: "selectors", set: with(ruled, "serverTelemetry.prometheusRules.selectors.baz=qux"), file: rules, want: map[string]string{
 			".metadata.labels.release": "", ".metadata.labels.baz": "qux",

@@ -410,6 +410,7 @@ serverTelemetry:
     enabled: false
     rules: []
     sealAlerts: true
+    secretAlerts: true
     selectors: {}
   serviceMonitor:
     authorization: {}

@@ -46,3 +46,16 @@
     summary: The configured seals of {{ $release }} differ from the enrolled seals
     description: "To list the changes, run: vault status. If they are intended, the key holders run: vault operator seals apply"
 {{- end -}}
+
+{{/* The alert about KV secrets. The range bridges a failover: a new active server reports after its first check. */}}
+{{- define "vault.alerts.secrets" -}}
+{{- $release := printf "%s/%s" (include "vault.namespace" .) (include "vault.fullname" .) -}}
+{{- $pods := printf "namespace=%q,pod=~\"%s-[0-9]+\"" (include "vault.namespace" .) (include "vault.fullname" .) -}}
+- alert: StrongroomSecretsDue
+  expr: max by (namespace, exported_namespace, mount_point, reason) (last_over_time(vault_kv_stale_secrets{ {{- $pods }},reason!="unread"}[5m])) > 0
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: "Secrets in {{ "{{ $labels.mount_point }}" }} of {{ $release }} need attention: {{ "{{ $value }} with {{ $labels.reason }}" }}"
+    description: "To list them, run in the Vault namespace {{ "{{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}" }}"
+{{- end -}}

@@ -71,7 +71,7 @@ server.standalone.config server.ha.raft server.dataStorage: servers without serv
 {{- if not $server.serviceAccount.create }}
 server.serviceAccount.createSecret server.serviceAccount.annotations server.serviceAccount.extraLabels: server.serviceAccount.create is false
 {{- end }}
-{{- if not (or .Values.serverTelemetry.prometheusRules.rules (and (or .Values.serverTelemetry.prometheusRules.backupAlerts .Values.serverTelemetry.prometheusRules.sealAlerts) (ne $mode "dev"))) }}
+{{- if not (or .Values.serverTelemetry.prometheusRules.rules (and (or .Values.serverTelemetry.prometheusRules.backupAlerts .Values.serverTelemetry.prometheusRules.sealAlerts .Values.serverTelemetry.prometheusRules.secretAlerts) (ne $mode "dev"))) }}
 serverTelemetry.prometheusRules.enabled: serverTelemetry.prometheusRules.rules is empty
 {{- end }}
 {{- end -}}

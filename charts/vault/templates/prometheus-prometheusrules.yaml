@@ -2,7 +2,8 @@
 {{- $rules := .Values.serverTelemetry.prometheusRules }}
 {{- $backup := and $rules.backupAlerts (ne (include "vault.mode" .) "dev") }}
 {{- $seal := and $rules.sealAlerts (ne (include "vault.mode" .) "dev") }}
-{{- if and (include "vault.runs" .) $rules.enabled (or $rules.rules $backup $seal) }}
+{{- $secrets := and $rules.secretAlerts (ne (include "vault.mode" .) "dev") }}
+{{- if and (include "vault.runs" .) $rules.enabled (or $rules.rules $backup $seal $secrets) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -23,5 +24,10 @@ spec:
     - name: {{ include "vault.fullname" . }}-seal
       rules:
         {{- include "vault.alerts.seal" . | nindent 8 }}
+    {{- end }}
+    {{- if $secrets }}
+    - name: {{ include "vault.fullname" . }}-secrets
+      rules:
+        {{- include "vault.alerts.secrets" . | nindent 8 }}
     {{- end }}
 {{- end }}

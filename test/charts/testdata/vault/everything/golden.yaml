@@ -1007,6 +1007,15 @@ spec:
           annotations:
             summary: The configured seals of vault/vault differ from the enrolled seals
             description: "To list the changes, run: vault status. If they are intended, the key holders run: vault operator seals apply"
+    - name: vault-secrets
+      rules:
+        - alert: StrongroomSecretsDue
+          expr: max by (namespace, exported_namespace, mount_point, reason) (last_over_time(vault_kv_stale_secrets{namespace="vault",pod=~"vault-[0-9]+",reason!="unread"}[5m])) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "Secrets in {{ $labels.mount_point }} of vault/vault need attention: {{ $value }} with {{ $labels.reason }}"
+            description: "To list them, run in the Vault namespace {{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}"
 ---
 # Source: vault/templates/prometheus-servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
