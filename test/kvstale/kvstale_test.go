@@ -64,10 +64,22 @@ func (f fixture) awaitLastRead(name string) {
 	}
 }
 
+// awaitLocalReads waits until n serves reads itself. A standby that has just joined forwards them.
+func (f fixture) awaitLocalReads(n *cluster.Node) {
+	f.t.Helper()
+	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(f.vault(n, "read -format=raw sys/metrics"), "route.read.secret"); {
+		if time.Now().After(deadline) {
+			f.t.Fatalf("%s serves no reads", n.Name)
+		}
+		f.vault(n, "kv metadata get secret/stopped")
+	}
+}
+
 func TestReadsSurviveFailover(t *testing.T) {
 	t.Parallel()
 	f, first := start(t, 3, "stopped", "stepped-down", "vault-0", "vault-1", "vault-2")
 	standby := f.Nodes[(slices.Index(f.Nodes, first)+1)%3]
+	f.awaitLocalReads(standby)
 	f.vault(standby, "kv get secret/stopped")
 	f.noError(standby.Terminate())
 	f.awaitLastRead("stopped")
@@ -81,11 +93,16 @@ func TestReadsSurviveFailover(t *testing.T) {
 		second = f.leader()
 	}
 	for _, n := range f.Nodes {
+		f.awaitLocalReads(n)
 		f.vault(n, "kv get secret/"+n.Name)
 	}
 	second.Kill()
 	f.awaitLastRead("stepped-down")
-	f.awaitLastRead(first.Name)
+	for _, n := range f.Nodes {
+		if n != second {
+			f.awaitLastRead(n.Name)
+		}
+	}
 }
 
 func TestReadsSurviveSealAndShutdown(t *testing.T) {
