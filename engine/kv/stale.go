@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Reason says why a secret is stale.
@@ -60,6 +59,7 @@ type StaleQuery struct {
 	ExpiresWithin time.Duration
 	TrackedSince  engine.Day             // reads up to this day may be missing
 	MayRead       func(path string) bool // takes an API path below the mount
+	MayList       func(path string) bool // whether the caller may learn that name; nil: every name
 }
 
 // IsEngine reports whether e is an engine of this package. A plugin can have the type "kv" too.
@@ -83,9 +83,12 @@ func apiPaths(m engine.Mount, name string) (metadata, data string) {
 // ScanStale calls visit with the status of each selected secret, in order. It adds nothing to the transaction of req.
 func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit func(Status) error) error {
 	detached := *req
-	return visitKeys(ctx, req.Storage.View(secretPrefix), q.Path, func(name string) error {
+	return req.Storage.View(secretPrefix).VisitKeys(ctx, q.Path, func(name string) error {
 		metadataPath, dataPath := apiPaths(req.Mount, name)
 		if q.Path != "" && name != q.Path && name[len(q.Path)] != '/' || !q.MayRead(metadataPath) {
+			return nil
+		}
+		if name != q.Path && q.MayList != nil && !q.MayList(metadataPath) {
 			return nil
 		}
 		detached.Storage = req.Storage.Detach()
@@ -95,32 +98,6 @@ func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit fun
 		}
 		return visit(status)
 	})
-}
-
-// visitKeys reads keys in pages, so that no iterator of the store stays open while visit runs.
-func visitKeys(ctx context.Context, view storage.View, prefix string, visit func(key string) error) error {
-	const pageSize = 512
-	var page []string
-	for after := ""; ctx.Err() == nil; after = page[pageSize-1] {
-		page = page[:0]
-		for key, err := range view.Keys(ctx, prefix, after) {
-			if err != nil {
-				return fmt.Errorf("kv: list: %w", err)
-			}
-			if page = append(page, key); len(page) == pageSize {
-				break
-			}
-		}
-		for _, key := range page {
-			if err := visit(key); err != nil {
-				return err
-			}
-		}
-		if len(page) < pageSize {
-			return nil
-		}
-	}
-	return ctx.Err()
 }
 
 func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string, mayReadData bool) (Status, error) {

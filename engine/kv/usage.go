@@ -86,7 +86,7 @@ func staleEvent(m engine.Mount, name string, reason Reason) engine.Event {
 
 // OrphanedUsage calls visit with each name that has a usage record but no secret.
 func OrphanedUsage(ctx context.Context, req *engine.Request, visit func(name string) error) error {
-	return visitKeys(ctx, req.Storage.View(usagePrefix), "", func(name string) error {
+	return req.Storage.View(usagePrefix).VisitKeys(ctx, "", func(name string) error {
 		if version, err := req.Storage.Detach().Version(ctx, secretPrefix+name); err != nil || version != 0 {
 			return err
 		}

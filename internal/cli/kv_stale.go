@@ -46,7 +46,7 @@ that expires soon. PATH is a mount, folder or secret. The default is all KV moun
 					return c.printSecret(secret)
 				}
 				c.warnings(secret.Warnings)
-				return c.print(secret.Data, func() string { return staleTable(secret.Data) })
+				return c.print(secret, func() string { return staleTable(secret.Data) })
 			}).action()
 		},
 	}
@@ -55,7 +55,7 @@ that expires soon. PATH is a mount, folder or secret. The default is all KV moun
 func staleTable(data map[string]any) string {
 	entries, _ := data["secrets"].([]any)
 	if len(entries) == 0 {
-		return "No stale secrets found."
+		return "No stale secrets among those that your token may see."
 	}
 	rows := []string{row("Path", "Reason", "Date", "Details")}
 	for _, entry := range entries {

@@ -1,14 +1,17 @@
 package storage
 
-import "context"
+import (
+	"cmp"
+	"context"
+)
 
-// Visit calls visit for each committed entry of the view, in order, and stops at the first error.
-// It is for reports: the entries do not become conditions of the transaction, and need not be of one moment.
-func (v View) Visit(ctx context.Context, visit func(key string, value []byte) error) error {
-	const pageSize = 1000
-	for after := ""; ; {
-		var page []string // so that no iterator stays open while visit runs
-		for key, err := range v.tx.store.Keys(ctx, v.prefix, after) {
+// VisitKeys calls visit for each key that starts with prefix, in order, and stops at the first error.
+// It reads keys in pages, so that no iterator stays open while visit runs.
+func (v View) VisitKeys(ctx context.Context, prefix string, visit func(key string) error) error {
+	const pageSize = 512
+	var page []string
+	for after := ""; ; after, page = page[pageSize-1], page[:0] {
+		for key, err := range v.Keys(ctx, prefix, after) {
 			if err != nil {
 				return err
 			}
@@ -16,15 +19,8 @@ func (v View) Visit(ctx context.Context, visit func(key string, value []byte) er
 				break
 			}
 		}
-		for _, after = range page {
-			e, err := v.tx.store.Get(ctx, after)
-			if err == nil && e.Exists() {
-				err = visit(after[len(v.prefix):], e.Value)
-			}
-			if err == nil {
-				err = ctx.Err()
-			}
-			if err != nil {
+		for _, key := range page {
+			if err := cmp.Or(visit(key), ctx.Err()); err != nil {
 				return err
 			}
 		}
@@ -32,4 +28,16 @@ func (v View) Visit(ctx context.Context, visit func(key string, value []byte) er
 			return nil
 		}
 	}
+}
+
+// Visit is VisitKeys for all committed entries of the view, with their values.
+// It is for reports: the entries do not become conditions of the transaction, and need not be of one moment.
+func (v View) Visit(ctx context.Context, visit func(key string, value []byte) error) error {
+	return v.VisitKeys(ctx, "", func(key string) error {
+		e, err := v.tx.store.Get(ctx, v.prefix+key)
+		if err != nil || !e.Exists() {
+			return err
+		}
+		return visit(key, e.Value)
+	})
 }

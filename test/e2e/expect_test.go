@@ -79,7 +79,7 @@ func expectations() []expectation {
 		{section: "Using the web UI", first: "kubectl port-forward -n vault svc/vault 8200:8200", meanwhile: browse, prints: []string{`^Forwarding from 127\.0\.0\.1:8200 -> 8200$`}},
 
 		{section: "Rotate what is stored", first: shell, after: mend, prints: []string{loggedIn, `^secret/data/longhorn-r2$`, `^version +2$`}},
-		{section: "Rotate what is stored", first: "vault kv metadata patch -rotate-after=90d secret/longhorn-r2", prints: []string{`^Success! Data written to: secret/metadata/longhorn-r2$`, `^STALE`}},
+		{section: "Rotate what is stored", first: "vault kv metadata patch -rotate-after=90d secret/longhorn-r2", prints: []string{`^Success! Data written to: secret/metadata/longhorn-r2$`, `^No stale secrets `}},
 		{section: "Keep policies narrow", first: "vault policy who secret/longhorn-r2", after: lacksArgoCD, prints: []string{`^role longhorn-role .*\n +for +longhorn-system/default$`}},
 		{section: "Keep policies narrow", first: "vault policy write -dry-run argocd-secrets-reader - <<EOF", prints: []string{`Nothing was written\.$`}},
 		{section: "Keep policies narrow", first: "vault policy review", after: lacksArgoCD, prints: []string{`^  root token: `}},

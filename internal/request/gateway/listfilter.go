@@ -94,8 +94,9 @@ func (f *listFilter) serve(ctx context.Context, req *engine.Request) (*engine.Re
 
 func (f *listFilter) filter(ctx context.Context, listed engine.Named[json.RawMessage]) (engine.Named[json.RawMessage], error) {
 	out := engine.Named[json.RawMessage]{Info: map[string]json.RawMessage{}}
+	folder := strings.TrimSuffix(f.visit.path, "/") + "/"
 	for _, key := range listed.Keys {
-		visible, err := f.visible(ctx, key)
+		visible, err := f.visit.PassesFilters(ctx, f.filters, folder, key)
 		if err != nil {
 			return out, err
 		}
@@ -110,26 +111,4 @@ func (f *listFilter) filter(ctx context.Context, listed engine.Named[json.RawMes
 		}
 	}
 	return out, nil
-}
-
-// visible reports whether the caller may read key, or list it if it is a folder.
-func (f *listFilter) visible(ctx context.Context, key string) (bool, error) {
-	v, op := f.visit, engine.Read
-	if err := ctx.Err(); err != nil {
-		return false, err
-	}
-	if strings.HasSuffix(key, "/") {
-		op = engine.List
-	}
-	for _, filter := range f.filters {
-		path, err := filter.Path(strings.TrimSuffix(v.path, "/")+"/", key)
-		if err != nil { // an error for one key would reveal that it exists
-			return false, nil
-		}
-		target, err := v.Places.Target(ctx, &v.Place, op, path)
-		if err != nil || !target.AllowsPlain(v.ACL, v.Prefix) {
-			return false, err
-		}
-	}
-	return true, nil
 }

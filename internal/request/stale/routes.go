@@ -78,6 +78,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 		mountPath := mounted.Entry.Path
 		q.TrackedSince = tracked.start(mounted.Entry.UUID, today)
 		q.MayRead = func(path string) bool { return c.ACL.Follows(c.Prefix + mountPath + path) } // may read it without wrapping
+		q.MayList = func(path string) bool { return c.SeesInList(ctx, mountPath+path) }
 		out.TrackedSince[mountPath] = q.TrackedSince.String()
 		if unreadDays > 0 && int64(today-q.TrackedSince) <= unreadDays {
 			tooRecent = append(tooRecent, fmt.Sprintf("%s (since %s)", mountPath, q.TrackedSince))

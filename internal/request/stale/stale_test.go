@@ -241,7 +241,15 @@ func TestFindingsNeedReadAccess(t *testing.T) {
 			}
 			return rules
 		}
-		token := s.Grant("p", allow("sys/kv/stale", "secret/+/both", "secret/data/data", "secret/metadata/metadata")+
+		token := s.Grant("no-list", allow("sys/kv/stale", "secret/metadata/*"))
+		s.equal(s.findings(token, ""), "[]")
+		s.equal(s.findings(token, `{"path":"secret/both"}`), "[secret/both expired 1999-01-01]")
+		token = s.Grant("filtered", allow("sys/kv/stale", "secret/metadata/*", "visible/data")+
+			`path "secret/metadata/" { capabilities = ["list"], list_scan_response_keys_filter_path = "visible/{{ .key }}" }`)
+		s.equal(s.findings(token, ""), "[secret/data expired 1999-01-01]")
+
+		const listing = `path "secret/metadata/" { capabilities = ["list"] } path "team/secret/" { capabilities = ["list"] }` + "\n"
+		token = s.Grant("p", listing+allow("sys/kv/stale", "secret/+/both", "secret/data/data", "secret/metadata/metadata")+
 			"path \"secret/+/wrapped\" {\ncapabilities = [\"read\"]\nmin_wrapping_ttl = \"1s\"\n}")
 		s.equal(s.findings(token, ""), "[secret/both expired 1999-01-01 secret/both certificate_expiring 2000-01-02 secret/metadata expired 1999-01-01]")
 		data := activetest.Data(t, s.Must(token, engine.Read, "sys/kv/stale", ""))
@@ -254,7 +262,7 @@ func TestFindingsNeedReadAccess(t *testing.T) {
 		for _, name := range []string{"a", "b"} {
 			s.write("team/secret/"+name, fmt.Sprintf(`{"crt":%q}`, s.certificate(day)))
 		}
-		token = s.Grant("r", allow("team/sys/kv/stale", "team/secret/a", "secret/*"))
+		token = s.Grant("r", listing+allow("team/sys/kv/stale", "team/secret/a", "secret/*"))
 		s.equal(activetest.Data(t, s.Must(token, engine.Read, "team/sys/kv/stale", ""))["secrets"],
 			`[map[date:2000-01-02 message:certificate "example.com" in key "crt" expires at 2000-01-02T00:00:00Z mount:secret/ name:a path:secret/a reason:certificate_expiring]]`)
 	})
