@@ -428,6 +428,18 @@ export interface components {
             };
             voters: string[];
         };
+        Change: {
+            /** @description Such as read, write, list or read metadata. */
+            action: string;
+            /**
+             * @description restricted: still allowed, but only with certain parameters, response wrapping or a list filter.
+             * @enum {string}
+             */
+            change: "gains" | "loses" | "restricted";
+            /** @description The first secrets or folders, as vault kv names them. */
+            secrets: string[];
+            total: number;
+        };
         ConsumerResource: {
             cluster: string;
             kind: string;
@@ -531,6 +543,38 @@ export interface components {
             rotation_window?: number;
             username: string;
         };
+        DryRun: {
+            effects: components["schemas"]["Effect"][];
+            /** @description The policy would be replaced, not created. */
+            exists: boolean;
+            /** @description The server stopped before it had checked every holder. */
+            incomplete: boolean;
+            policy: string;
+            rules: components["schemas"]["RuleChange"][];
+            /** @description Number of effects, including those beyond the limit. */
+            total: number;
+        };
+        Effect: {
+            /** @description Accessor of one of those tokens. */
+            accessor?: string;
+            changes: components["schemas"]["Change"][];
+            /** @description For a token or a user: the name of its entity. */
+            entity?: string;
+            /** @enum {string} */
+            kind: "policy" | "role" | "group" | "entity" | "token";
+            /** @description For a token, its display name. */
+            name: string;
+            /** @description Full path of its namespace; absent for the root namespace. */
+            namespace?: string;
+            /** @description API path of its record. For a token, the path that issued it. */
+            path: string;
+            /** @description Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT. */
+            subjects?: string[];
+            /** @description Number of tokens with this name, path, entity and policies. */
+            tokens?: number;
+            /** @description For an entity: it must log in by one of these roles. */
+            via?: string[];
+        };
         Envelope: {
             /** @description The token of a login. */
             auth: components["schemas"]["Auth"] | null;
@@ -543,6 +587,84 @@ export interface components {
             warnings: string[] | null;
             /** @description Where the answer is, if it was asked for wrapped. */
             wrap_info: components["schemas"]["WrapInfo"] | null;
+        };
+        Explanation: {
+            allowed: boolean;
+            capability: string;
+            hints: components["schemas"]["Hint"][];
+            /** @description Values that the caller's identity must have, for a templated rule. */
+            if?: {
+                [key: string]: string;
+            };
+            /** @description The API path that was checked. */
+            path: string;
+            /** @description What else the rule restricts. */
+            restrictions?: ("parameters" | "wrapping" | "list_filter")[];
+            /** @description The deciding rule; empty if none matches. */
+            rules: components["schemas"]["Rule"][];
+            /** @description A rule that would allow the request, in HCL. */
+            suggestion?: string;
+            summary: string;
+        };
+        Finding: {
+            /** @enum {string} */
+            code: "root_token" | "wildcard_role" | "unreadable_policy" | "missing_policy" | "unmatched_rule" | "unused_policy";
+            holder: components["schemas"]["Holder"];
+            message: string;
+        };
+        Grant: {
+            /** @description Accessor of one of those tokens. */
+            accessor?: string;
+            /** @description For a token or a user: the name of its entity. */
+            entity?: string;
+            /** @description Values that the caller's identity must have, for a templated rule. */
+            if?: {
+                [key: string]: string;
+            };
+            /** @enum {string} */
+            kind: "policy" | "role" | "group" | "entity" | "token";
+            /** @description For a token, its display name. */
+            name: string;
+            /** @description Full path of its namespace; absent for the root namespace. */
+            namespace?: string;
+            /** @description API path of its record. For a token, the path that issued it. */
+            path: string;
+            /** @description What else the rule restricts. */
+            restrictions?: ("parameters" | "wrapping" | "list_filter")[];
+            /** @description The deciding rule, from each policy that has it. */
+            rules: components["schemas"]["Rule"][];
+            /** @description Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT. */
+            subjects?: string[];
+            /** @description Number of tokens with this name, path, entity and policies. */
+            tokens?: number;
+            /** @description For an entity: it must log in by one of these roles. */
+            via?: string[];
+        };
+        Hint: {
+            /** @enum {string} */
+            code: "missing_data" | "extra_data" | "missing_list" | "hidden_rule" | "nearest_rule" | "create_and_update" | "missing_policy" | "unreadable_policy" | "template" | "parameters" | "no_route";
+            message: string;
+            rules?: components["schemas"]["Rule"][];
+        };
+        Holder: {
+            /** @description Accessor of one of those tokens. */
+            accessor?: string;
+            /** @description For a token or a user: the name of its entity. */
+            entity?: string;
+            /** @enum {string} */
+            kind: "policy" | "role" | "group" | "entity" | "token";
+            /** @description For a token, its display name. */
+            name: string;
+            /** @description Full path of its namespace; absent for the root namespace. */
+            namespace?: string;
+            /** @description API path of its record. For a token, the path that issued it. */
+            path: string;
+            /** @description Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT. */
+            subjects?: string[];
+            /** @description Number of tokens with this name, path, entity and policies. */
+            tokens?: number;
+            /** @description For an entity: it must log in by one of these roles. */
+            via?: string[];
         };
         InspectFlight: {
             client_id: string;
@@ -1901,6 +2023,15 @@ export interface components {
             "ssh/roles/{role}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SshSigningRole"] | components["schemas"]["SshPasswordRole"];
             };
+            "sys/access/explain-self": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Explanation"];
+            };
+            "sys/access/review": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Review"];
+            };
+            "sys/access/who": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["Who"];
+            };
             "sys/audit": components["schemas"]["Envelope"] & {
                 data: {
                     [key: string]: components["schemas"]["SysAuditDevice"];
@@ -2218,6 +2349,28 @@ export interface components {
         };
         Refusal: {
             errors: string[];
+        };
+        Review: {
+            /** @description Number of findings by code, including those beyond the limit. */
+            counts: {
+                [key: string]: number;
+            };
+            /** @description The most urgent kinds first. */
+            findings: components["schemas"]["Finding"][];
+        };
+        Rule: {
+            capabilities: string[];
+            line?: number;
+            path: string;
+            /** @description Absent if the caller may not read the policy. */
+            policy?: string;
+        };
+        RuleChange: {
+            /** @description Capabilities; empty if the rule is removed. */
+            after: string[];
+            /** @description Capabilities; empty if the rule is new. */
+            before: string[];
+            path: string;
         };
         SshAuthorityInfo: {
             /** @description For TrustedUserCAKeys of hosts, or @cert-authority in known_hosts. */
@@ -3475,6 +3628,16 @@ export interface components {
         };
         TransitWrappingKeyInfo: {
             public_key: string;
+        };
+        Who: {
+            capability: string;
+            grants: components["schemas"]["Grant"][];
+            /** @description The path needs no policy. */
+            open: boolean;
+            /** @description The API path that was checked. */
+            path: string;
+            /** @description Number of grants, including those beyond the limit. */
+            total: number;
         };
         WrapInfo: {
             accessor: string;
@@ -6336,6 +6499,29 @@ export interface components {
                     otp: string;
                 };
             };
+            "sys/access/dry-run/{name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["DryRun"];
+                };
+                takes: {
+                    limit?: number;
+                    policy?: string;
+                    secrets?: number;
+                };
+            };
+            "sys/access/explain": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["Explanation"];
+                };
+                takes: {
+                    accessor?: string;
+                    capability?: string;
+                    path: string;
+                    path_type?: string;
+                    role?: string;
+                    token?: string;
+                };
+            };
             "sys/audit-hash/{path}": {
                 answers: components["schemas"]["Envelope"] & {
                     data: components["schemas"]["SysAuditHash"];
@@ -7574,6 +7760,7 @@ export type AuthLdapUserInfo = components['schemas']['AuthLdapUserInfo'];
 export type AuthShows = components['schemas']['AuthShows'];
 export type AutopilotServer = components['schemas']['AutopilotServer'];
 export type AutopilotState = components['schemas']['AutopilotState'];
+export type Change = components['schemas']['Change'];
 export type ConsumerResource = components['schemas']['ConsumerResource'];
 export type DatabaseConnection = components['schemas']['DatabaseConnection'];
 export type DatabaseCredentialConfig = components['schemas']['DatabaseCredentialConfig'];
@@ -7584,7 +7771,14 @@ export type DatabaseReloaded = components['schemas']['DatabaseReloaded'];
 export type DatabaseRole = components['schemas']['DatabaseRole'];
 export type DatabaseStaticCredentials = components['schemas']['DatabaseStaticCredentials'];
 export type DatabaseStaticRole = components['schemas']['DatabaseStaticRole'];
+export type DryRun = components['schemas']['DryRun'];
+export type Effect = components['schemas']['Effect'];
 export type Envelope = components['schemas']['Envelope'];
+export type Explanation = components['schemas']['Explanation'];
+export type Finding = components['schemas']['Finding'];
+export type Grant = components['schemas']['Grant'];
+export type Hint = components['schemas']['Hint'];
+export type Holder = components['schemas']['Holder'];
 export type InspectFlight = components['schemas']['InspectFlight'];
 export type Keys = components['schemas']['Keys'];
 export type KubernetesCredentials = components['schemas']['KubernetesCredentials'];
@@ -7677,6 +7871,9 @@ export type PkiTidyInfo = components['schemas']['PkiTidyInfo'];
 export type PkiUrlsConfig = components['schemas']['PkiUrlsConfig'];
 export type Reads = components['schemas']['Reads'];
 export type Refusal = components['schemas']['Refusal'];
+export type Review = components['schemas']['Review'];
+export type Rule = components['schemas']['Rule'];
+export type RuleChange = components['schemas']['RuleChange'];
 export type SshAuthorityInfo = components['schemas']['SshAuthorityInfo'];
 export type SshCredential = components['schemas']['SshCredential'];
 export type SshEcho = components['schemas']['SshEcho'];
@@ -7825,6 +8022,7 @@ export type TransitResult = components['schemas']['TransitResult'];
 export type TransitSettings = components['schemas']['TransitSettings'];
 export type TransitSumInfo = components['schemas']['TransitSumInfo'];
 export type TransitWrappingKeyInfo = components['schemas']['TransitWrappingKeyInfo'];
+export type Who = components['schemas']['Who'];
 export type WrapInfo = components['schemas']['WrapInfo'];
 export type Writes = components['schemas']['Writes'];
 export type $defs = Record<string, never>;
