@@ -13,6 +13,7 @@ const keys = new Set([
   'min_wrapping_ttl',
   'max_wrapping_ttl',
   'subscribe_event_types',
+  'list_scan_response_keys_filter_path',
   'policy',
   'name',
 ])
@@ -78,7 +79,7 @@ export function completePolicy(paths: () => Promise<{ path: string; about: strin
     if (capability) return { from: context.pos - (capability[1] ?? '').length, options: options(capabilities, 'enum'), validFor: /^\w*$/ }
     const word = context.matchBefore(/\w+/)
     if ((!word && !context.explicit) || /"[^"]*$/.test(before)) return null
-    const inside = /\{[^}]*$/.test(recent)
+    const inside = /\{[^}]*$/.test(recent.replace(/\{\{.*?\}\}/g, '')) // a template's braces do not close the rule
     return {
       from: word?.from ?? context.pos,
       validFor: /^\w*$/,

@@ -34,3 +34,10 @@ test('a change leaves the rest of the text alone', () => {
   expect(rules(setCapabilities('path "a" {}', rule('path "a" {}', 0), ['read']))?.[0]?.capabilities).toEqual(['read'])
   expect(rules(addRule(text, 'new'))?.map((r) => r.path)).toEqual(['secret/data/payments/*', 'secret/data/"odd"', 'new'])
 })
+
+test('a list filter survives edits in the form', () => {
+  const filtered = 'path "a/*" {\n  list_scan_response_keys_filter_path = "{{ .path }}{{ .key }}"\n  capabilities = ["list"]\n}\n'
+  expect(rule(filtered, 0)).toMatchObject({ path: 'a/*', capabilities: ['list'], more: true })
+  expect(setCapabilities(filtered, rule(filtered, 0), ['scan'])).toBe(filtered.replace('["list"]', '["scan"]'))
+  expect(setPath(filtered, rule(filtered, 0), 'b/*')).toBe(filtered.replace('a/*', 'b/*'))
+})
