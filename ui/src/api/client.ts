@@ -1,3 +1,4 @@
+import type { Operation } from './access'
 import type { Answer, Engine, Formed, Known, Sent, Written } from './answers'
 import { hear } from './clock'
 import { ApiError } from './errors'
@@ -88,12 +89,22 @@ async function decode<T>(response: Response, { exact }: Options): Promise<T> {
   return (exact ? parse(await response.text()) : await response.json()) as T
 }
 
+/** Undefined for a request to a snapshot: it needs recover, which explain-self cannot check. */
+function operationOf(method: Method | 'DELETE', { query }: Options): Operation | undefined {
+  if (query?.read_snapshot_id || query?.recover_snapshot_id) return undefined
+  if (query?.list) return 'list'
+  if (query?.scan) return 'scan'
+  return ({ GET: 'read', POST: 'update', PATCH: 'patch', DELETE: 'delete' } as const)[method]
+}
+
 async function sendSignedIn(method: Method | 'DELETE', path: string, options: Options): Promise<Response> {
   for (;;) {
     const used = options.token ?? session.token()
     const response = await send(method, path, options)
     if (response.ok) return response
     const error = await fail(response, path)
+    if (used && options.token === undefined && (options.namespace ?? session.namespace()) === session.namespace())
+      error.operation = operationOf(method, options)
     if (!error.tokenGone || options.token !== undefined || !used) throw error
     await session.replaced(used)
   }

@@ -1,5 +1,10 @@
+import type { Operation } from './access'
+
 /** The server refused, or could not be asked: `status` is HTTP's, 0 when no answer came. */
 export class ApiError extends Error {
+  /** Set if the request used the session's token and namespace, so that explain-self can explain a denial. */
+  operation?: Operation
+
   constructor(
     readonly status: number,
     readonly texts: string[],

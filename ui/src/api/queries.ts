@@ -46,11 +46,14 @@ export type Capability = SysGrantedHere['capabilities'][number]
 
 type Granted = Record<string, Capability[]>
 
+/** The server's limit for one request. */
+const maxPaths = 1000
+
 let next: { paths: Set<string>; answer: Promise<Granted> } | undefined
 
 /** Asks for the capabilities on `paths`. What all parts of a page ask as they appear is one request: the menu alone has ten questions. */
 async function granted(paths: string[]): Promise<Granted> {
-  if (!next) {
+  if (!next || next.paths.size + paths.length > maxPaths) {
     const asked = new Set<string>()
     const answer = Promise.resolve().then(async () => {
       next = undefined

@@ -25,6 +25,7 @@ import type { Confirmed } from '../api/permits'
 import { Icon, type IconName } from './icons'
 import { capital } from './text'
 import { toast } from './toast'
+import { WhyDenied } from './WhyDenied'
 import './kit.css'
 
 export { Icon, type IconName, Mark } from './icons'
@@ -489,6 +490,7 @@ export function Problem({ error, retry }: { error: unknown; retry?: () => void }
     <Note kind="bad">
       <p>{what}</p>
       {next && <p>{next}</p>}
+      <WhyDenied error={error} />
       {retry && (
         <p>
           <Button small icon="refresh" onPress={retry}>

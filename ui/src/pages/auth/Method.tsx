@@ -5,6 +5,7 @@ import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { Badge, capital, Empty, Icon, Loading, Note, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
+import { WhyDenied } from '../../kit/WhyDenied'
 import { Config } from './Config'
 import { LoginTest } from './LoginTest'
 import { type Items, itemNames, kinds, useMethod } from './methods'
@@ -90,6 +91,7 @@ function List({ at, items }: { at: string; items: Items }) {
       <div className="card">
         <Empty icon="lock" title={`Your token may not list the ${items.many}`}>
           <p>You may still be able to open one by its name.</p>
+          <WhyDenied error={error} />
         </Empty>
       </div>
     )

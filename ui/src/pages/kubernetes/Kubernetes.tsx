@@ -6,6 +6,7 @@ import { mounts } from '../../api/queries'
 import { Empty, Loading, Note, PageHead, Problem, SearchField, Select } from '../../kit'
 import { Snippet } from '../../kit/parts'
 import { When } from '../../kit/When'
+import { WhyDenied } from '../../kit/WhyDenied'
 import { type Consumers, consumers } from './consumers'
 import { List } from './List'
 
@@ -26,6 +27,7 @@ export default function Kubernetes() {
             <p>
               Your policy lacks <code>read</code> on <code>sys/kubernetes/consumers</code>.
             </p>
+            <WhyDenied error={error} />
           </Empty>
         </div>
       ) : error && !data ? (

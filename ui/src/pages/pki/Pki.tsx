@@ -6,6 +6,7 @@ import { useMay } from '../../api/queries'
 import { Badge, Button, Empty, Icon, Loading, PageHead, Problem, Table, TextField } from '../../kit'
 import { ActForm, Card, Trail } from '../../kit/parts'
 import { Expires } from '../../kit/When'
+import { WhyDenied } from '../../kit/WhyDenied'
 import { Certificate, Issuer } from './Certificate'
 import { Intermediate } from './Intermediate'
 import { To } from './links'
@@ -56,6 +57,7 @@ function Listed<T>({
         <div className="card-body">
           <Empty icon="lock" title={`Your token may not list the ${title.toLowerCase()}`}>
             <p>You may still be able to use one by its name.</p>
+            <WhyDenied error={error} />
           </Empty>
         </div>
       ) : error ? (

@@ -4,6 +4,7 @@ import { useDeferredValue, useEffect, useMemo, useRef, useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { Button, Empty, Icon, Loading, Menu, PageHead, Problem, SearchField, Segments } from '../../kit'
+import { WhyDenied } from '../../kit/WhyDenied'
 import { Below } from './Below'
 import { Crumbs } from './Crumbs'
 import { KeyList } from './KeyList'
@@ -73,6 +74,7 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
           <Empty icon="lock" title="Your token may not list this folder">
             <p>You may still be able to read a secret by its path.</p>
             <OpenPath mount={kv.mount} folder={folder} />
+            <WhyDenied error={error} />
           </Empty>
         </div>
       ) : error ? (

@@ -6,6 +6,7 @@ import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { Button, Check, Dialog, Empty, Loading, PageHead, Problem, Select, Table, TextField, toast } from '../../kit'
 import { ActForm, Trail } from '../../kit/parts'
+import { WhyDenied } from '../../kit/WhyDenied'
 import { KeyPage } from './KeyPage'
 import { keys } from './transit'
 
@@ -55,6 +56,7 @@ function Keys({ mount }: { mount: string }) {
         <div className="card">
           <Empty icon="lock" title="Your token may not list the keys">
             <p>You may still be able to use one by its name.</p>
+            <WhyDenied error={error} />
           </Empty>
         </div>
       ) : error ? (
