@@ -4,6 +4,9 @@ import { useState } from 'react'
 import { useMay } from '../../api/queries'
 import { Badge, Empty, Icon, Loading, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Tabs } from '../../kit/parts'
+import { useLinkedTab } from '../../kit/useLinkedTab'
+import { CheckAccess } from '../access/CheckAccess'
+import { Review, useMayReview } from '../access/Review'
 import { PasswordList } from './Passwords'
 import { names } from './policies'
 import { Tester } from './Tester'
@@ -11,6 +14,8 @@ import { Tester } from './Tester'
 /** What tokens may do, by name. */
 export default function Policies() {
   const mayPasswords = useMay('sys/policies/password', 'list')
+  const mayReview = useMayReview()
+  const [tab, setTab] = useLinkedTab()
   return (
     <div>
       <PageHead title="Policies" about="Policies define what a token may do. Everything else is denied.">
@@ -18,9 +23,13 @@ export default function Policies() {
       </PageHead>
       <Tabs
         label="About policies"
+        at={tab}
+        onAt={setTab}
         tabs={[
           { id: 'list', label: 'Policies', show: () => <List /> },
           { id: 'test', label: 'Test a token', show: () => <Tester /> },
+          { id: 'access', label: 'Check access', show: () => <CheckAccess /> },
+          (mayReview || tab === 'review') && { id: 'review', label: 'Review', show: () => <Review /> },
           mayPasswords && { id: 'passwords', label: 'Passwords', show: () => <PasswordList /> },
         ]}
       />

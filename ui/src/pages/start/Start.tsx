@@ -5,6 +5,7 @@ import { haStatus, mounts, useMay, useSession } from '../../api/queries'
 import { Badge, Icon, PageHead } from '../../kit'
 import { Card } from '../../kit/parts'
 import { When } from '../../kit/When'
+import { Review, useMayReview } from '../access/Review'
 import { SealSummary } from '../cluster/SealHealth'
 import { recent } from '../secrets/recent'
 import { BackupWarning } from '../snapshots/BackupWarning'
@@ -12,6 +13,7 @@ import { expiring } from './expiring'
 
 /** Where one begins: what a new cluster still needs, what was looked at last, and what needs attention. */
 export default function Start() {
+  const mayReview = useMayReview()
   return (
     <div>
       <PageHead title="Start" about="Next steps, recent secrets, and what needs attention." />
@@ -20,6 +22,7 @@ export default function Start() {
         <SealSummary />
         <Steps />
         <Recently />
+        {mayReview && <Review top={3} />}
         <Health />
         <Certificates />
       </div>

@@ -1,0 +1,90 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { type AccessQuery, type Operation, operations } from '../../api/access'
+import { useMay } from '../../api/queries'
+import { Check, Select, TextField } from '../../kit'
+import { Explanation } from '../../kit/Explanation'
+import { ActForm, Card } from '../../kit/parts'
+import { WhoHasAccess } from './WhoHasAccess'
+
+type Target = 'everyone' | 'self' | 'role' | 'accessor'
+interface Input {
+  path: string
+  capability: Operation
+  exact: boolean
+  target?: Target
+  name: string
+}
+
+function useTargets() {
+  const mayList = useMay('sys/access/who', 'read', 'sudo')
+  const mayExplain = useMay('sys/access/explain', 'update', 'sudo')
+  const all: { value: Target; label: string; allowed: boolean }[] = [
+    { value: 'everyone', label: 'Everyone', allowed: mayList },
+    { value: 'self', label: 'My token', allowed: true },
+    { value: 'role', label: 'A role or user', allowed: mayExplain },
+    { value: 'accessor', label: 'Another token', allowed: mayExplain },
+  ]
+  return all.filter((target) => target.allowed)
+}
+
+/** Checks any path: who has access, or why one token or role is allowed or denied. */
+export function CheckAccess() {
+  const client = useQueryClient()
+  const targets = useTargets()
+  const [input, setInput] = useState<Input>({ path: '', capability: 'read', exact: false, name: '' })
+  const [submitted, setSubmitted] = useState<Input>()
+  const edit = (change: Partial<Input>) => setInput({ ...input, ...change })
+  const target = input.target ?? targets[0]?.value ?? 'self'
+  const needsName = target === 'role' || target === 'accessor'
+  const submit = async () => (submitted === input ? client.invalidateQueries({ queryKey: ['access'] }) : setSubmitted(input))
+  return (
+    <div className="stack">
+      <div className="card pad">
+        <ActForm action="Check" onSubmit={submit} disabled={!input.path.trim() || (needsName && !input.name.trim())}>
+          <TextField
+            label="Path"
+            hint="A secret, such as secret/my-app/db, or an API path."
+            value={input.path}
+            onChange={(path) => edit({ path })}
+            code
+            data-search
+          />
+          <div className="columns">
+            <Select
+              label="Capability"
+              value={input.capability}
+              options={operations.map((value) => ({ value, label: value }))}
+              onChange={(value) => edit({ capability: value as Operation })}
+            />
+            <Select label="Check for" value={target} options={targets} onChange={(value) => edit({ target: value as Target, name: '' })} />
+            {needsName && (
+              <TextField
+                label={target === 'role' ? 'Role' : 'Token accessor'}
+                hint={target === 'role' && 'Its name, or a path such as auth/kubernetes/role/app.'}
+                value={input.name}
+                onChange={(name) => edit({ name })}
+                code
+              />
+            )}
+          </div>
+          <Check checked={input.exact} onChange={(exact) => edit({ exact })}>
+            Exact API path: do not add data/ or metadata/
+          </Check>
+        </ActForm>
+      </div>
+      {submitted === input && <Result input={input} target={target} />}
+    </div>
+  )
+}
+
+function Result({ input, target }: { input: Input; target: Target }) {
+  const query: AccessQuery = { path: input.path.trim().replace(/^\/v1\//, ''), capability: input.capability, path_type: input.exact ? 'api' : undefined }
+  if (target === 'everyone') return <WhoHasAccess query={query} />
+  const name = input.name.trim()
+  return (
+    <Card title="Explanation">
+      <Explanation query={query} subject={{ self: undefined, role: { role: name }, accessor: { accessor: name } }[target]} />
+    </Card>
+  )
+}

@@ -1,0 +1,48 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
+import { accessReview } from '../../api/access'
+import type { Finding, Review as Report } from '../../api/generated'
+import { useMay } from '../../api/queries'
+import { Badge } from '../../kit'
+import { Card, Loaded } from '../../kit/parts'
+import { ReportRows } from '../../kit/ReportRows'
+import { firstLimit, RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { HolderName } from './HolderName'
+
+export const useMayReview = () => useMay('sys/access/review', 'read', 'sudo')
+
+const total = (report: Report) => Object.values(report.counts).reduce((sum, count) => sum + count, 0)
+
+/** Policies, roles and tokens that need attention. With `top`, it shows only that many, and links to the rest. */
+export function Review({ top }: { top?: number }) {
+  const [limit, setLimit] = useState(firstLimit)
+  const report = useQuery(accessReview(limit))
+  return (
+    <Card title="Access review" actions={<Reload of={report} />}>
+      <Loaded of={report}>
+        {({ data, warnings }) => (
+          <>
+            <Warnings of={warnings} />
+            {total(data) === 0 && <p className="muted">No findings.</p>}
+            <ReportRows label="Findings" rows={data.findings.slice(0, top)} name={({ holder }) => <HolderName holder={holder} />} details={describeFinding} />
+            {top !== undefined && total(data) > top && (
+              <p>
+                <Link to="/policies" search={{ tab: 'review' }}>
+                  See all {total(data).toLocaleString('en')} findings
+                </Link>
+              </p>
+            )}
+            {top === undefined && total(data) > data.findings.length && <RaiseLimit limit={limit} onChange={setLimit} />}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+const describeFinding = ({ code, message }: Finding) => (
+  <p>
+    <Badge kind={code === 'unused_policy' ? undefined : 'warn'}>{code.replaceAll('_', ' ')}</Badge> {message}
+  </p>
+)

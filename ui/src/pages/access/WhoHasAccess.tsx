@@ -1,0 +1,57 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { type AccessQuery, whoHasAccess } from '../../api/access'
+import type { Grant } from '../../api/generated'
+import { Note } from '../../kit'
+import { Card, Loaded } from '../../kit/parts'
+import { ReportRows } from '../../kit/ReportRows'
+import { RuleList } from '../../kit/RuleList'
+import { firstLimit, RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { HolderName } from './HolderName'
+
+/** Everyone with access to a path. */
+export function WhoHasAccess({ query }: { query: AccessQuery }) {
+  const [limit, setLimit] = useState(firstLimit)
+  const report = useQuery(whoHasAccess(query, limit))
+  return (
+    <Card title="Who has access" actions={<Reload of={report} />}>
+      <Loaded of={report}>
+        {({ data, warnings }) => (
+          <>
+            <p className="muted break" role="status">
+              {data.total.toLocaleString('en')} {data.total === 1 ? 'result' : 'results'} for {data.capability} on <code>{data.path}</code>
+            </p>
+            {data.open && <Note>This path needs no policy. The list shows only those who also have a rule for it.</Note>}
+            <Warnings of={warnings} />
+            <ReportRows
+              label="Who has access"
+              rows={data.grants}
+              name={(grant) => <HolderName holder={grant} />}
+              details={(grant) => <GrantRules grant={grant} />}
+            />
+            {data.total > data.grants.length && <RaiseLimit limit={limit} onChange={setLimit} />}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+const restrictions = { parameters: 'with certain parameters', wrapping: 'with response wrapping', list_filter: 'for filtered keys' }
+
+function GrantRules({ grant }: { grant: Grant }) {
+  const conditions = [
+    ...Object.entries(grant.if ?? {}).map(([name, value]) => `if ${name} is "${value}"`),
+    ...(grant.restrictions ?? []).map((name) => restrictions[name]),
+  ]
+  return (
+    <>
+      <RuleList rules={grant.rules} namespace={grant.namespace ?? ''} />
+      {conditions.length > 0 && (
+        <p>
+          <b>Only</b> {conditions.join(' and ')}
+        </p>
+      )}
+    </>
+  )
+}
