@@ -53,10 +53,28 @@ export function KeyList({
                 <Icon name={isFolder ? 'folder' : 'key'} />
                 <span>{name}</span>
               </Link>
+              {under === '/secrets' && !isFolder && mount !== 'cubbyhole/' && <AccessLink mount={mount} path={folder + name} />}
             </li>
           )
         })}
       </ul>
     </div>
+  )
+}
+
+/** Opens a secret without reading it, which would count as a use. */
+function AccessLink({ mount, path }: { mount: string; path: string }) {
+  return (
+    <Link
+      className="access-link"
+      to="/secrets/$mount/show/$"
+      params={{ mount, _splat: path }}
+      search={{ tab: 'access' }}
+      preload={false}
+      aria-label="Access"
+      title={`See who has access to ${path}, without reading it`}
+    >
+      <Icon name="people" />
+    </Link>
   )
 }

@@ -1,22 +1,25 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
-import { isForbidden, isMissing } from '../../api/errors'
+import { isForbidden } from '../../api/errors'
 import { allows, capabilities, useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Note, PageHead, Problem, toast } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
+import { WhyDenied } from '../../kit/WhyDenied'
 import { consumersOf } from '../kubernetes/consumers'
 import { ReadBy } from '../kubernetes/ReadBy'
 import { RecoverLink } from '../recover/RecoverLink'
+import { AccessTab } from './AccessTab'
 import { Crumbs } from './Crumbs'
-import { at, type Kv, metadata as metadataOf, removeAll, removeLatest, removeVersion, secret as secretOf, undelete, useAddress } from './kv'
+import { at, type Kv, removeAll, removeLatest, removeVersion, undelete, useAddress } from './kv'
 import { MetadataTab } from './MetadataTab'
 import { OtherEngine } from './OtherEngine'
 import { seen } from './recent'
 import { Share } from './Share'
 import { Transfer } from './Transfer'
 import { Use } from './Use'
+import { useSecretPage } from './useSecretPage'
 import { Values } from './Values'
 import { Versions } from './Versions'
 import './secrets.css'
@@ -27,17 +30,16 @@ export default function Secret() {
   if (error) return <Problem error={error} />
   if (kv === undefined) return <Loading />
   if (kv === null) return <OtherEngine mount={mount} />
-  return <Shown key={path} kv={kv} path={path} />
+  return <Shown key={mount + path} kv={kv} path={path} />
 }
 
 function Shown({ kv, path }: { kv: Kv; path: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const [version, setVersion] = useState<number>()
-  const [tab, setTab] = useState<string>()
   const [ask, setAsk] = useState<'share' | 'delete' | 'destroy' | 'all' | 'transfer'>()
-  const { data: meta } = useQuery(metadataOf(kv, path))
-  const { data: last, error, refetch } = useQuery(secretOf(kv, path, version))
+  const { tab, setTab, meta, value, missing, loading } = useSecretPage(kv, path, version)
+  const { data: last, error, refetch } = value
   const data = isForbidden(error) ? undefined : last // read by someone else, who was signed in before
   const paths = { data: at.data(kv, path), meta: at.metadata(kv, path), undelete: at.action(kv, 'undelete', path), destroy: at.action(kv, 'destroy', path) }
   const { data: caps } = useQuery(capabilities(Object.values(paths)))
@@ -93,7 +95,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
             Current version
           </Button>
         )}
-        {version === undefined && (may(paths.data, 'update') || may(paths.data, 'create')) && (data || isForbidden(error)) && (
+        {version === undefined && (may(paths.data, 'update') || may(paths.data, 'create')) && (data || meta || isForbidden(error)) && (
           <Link className="button primary" to="/secrets/$mount/edit/$" params={{ mount: kv.mount, _splat: path }} data-create>
             <Icon name="edit" />
             {kv.v2 ? 'New version' : 'Edit'}
@@ -101,7 +103,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         )}
         {more.length > 0 && <Menu label="More about this secret" entries={more} />}
       </PageHead>
-      {isMissing(error) ? (
+      {missing ? (
         <div className="card">
           <Empty icon="key" title="There is no secret here">
             <p>The path is wrong, or the secret was deleted.</p>
@@ -115,7 +117,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         </div>
       ) : error && !data && !isForbidden(error) ? (
         <Problem error={error} retry={() => void refetch()} />
-      ) : !data && !error ? (
+      ) : loading ? (
         <Loading />
       ) : (
         <Tabs
@@ -128,10 +130,13 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
               label: 'Data',
               show: () => (
                 <>
-                  {!data ? (
+                  {!data && !error ? (
+                    <Loading />
+                  ) : !data ? (
                     <div className="card">
                       <Empty icon="lock" title="No access">
                         <p>There is no secret at this path, or your policies do not allow reading it.</p>
+                        <WhyDenied error={error} />
                       </Empty>
                     </div>
                   ) : data.data ? (
@@ -183,6 +188,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
               ),
             },
             meta && { id: 'metadata', label: 'Metadata', show: () => <MetadataTab kv={kv} path={path} meta={meta} /> },
+            !kv.own && { id: 'access', label: 'Access', show: () => <AccessTab kv={kv} path={path} /> },
             readers && readers.total > 0 && { id: 'readers', label: 'Kubernetes', show: () => <ReadBy of={readers} version={meta?.current_version} /> },
             !kv.own && { id: 'use', label: 'Use it', show: () => <Use kv={kv} path={path} keys={Object.keys(data?.data ?? {})} /> },
           ]}
