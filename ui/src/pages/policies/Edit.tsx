@@ -13,6 +13,8 @@ import { useAct } from '../../kit/useAct'
 import { Builder } from './Builder'
 import './policies.css'
 import { faults, knownPaths, names, policy, savePolicy } from './policies'
+import type { Draft } from './preview'
+import { usePreview } from './usePreview'
 
 const Editor = lazy(() => import('../../kit/Editor'))
 const loadHcl = () => import('../../kit/hcl')
@@ -57,32 +59,34 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
   const extensions = useMemo(() => hcl && [hcl.hcl, hcl.completePolicy(() => client.ensureQueryData(knownPaths).catch(() => [])), hcl.marks], [hcl, client])
   const exists = !old && !!have?.includes(name.trim().toLowerCase())
 
-  const save = async (over = false) => {
+  const store = async (draft: Draft) => {
+    if (old) {
+      const { current, checked } = await reread(`sys/policies/acl/${old}`, { optional: true })
+      const now = String(current.policy ?? base)
+      if (now !== base && !draft.overwrite) return setChanged(now)
+      await savePolicy(old, draft.text, checked)
+    } else {
+      await guard.create({ kind: 'policy', under: 'sys/policies/acl/', name: draft.name, nested: true }, (checked) =>
+        savePolicy(draft.name, draft.text, checked),
+      )
+    }
+    setBase(draft.text)
+    setChanged(undefined)
+    await client.invalidateQueries({ queryKey: ['policies'] })
+    await client.invalidateQueries({ queryKey: ['capabilities'] })
+    toast(`Policy ${draft.name} saved. It takes effect with the next request.`)
+    if (!old) void navigate({ to: '/policies/edit/$name', params: { name: draft.name.toLowerCase() }, ignoreBlocker: true })
+  }
+  const markErrors = async (step: () => Promise<void>) => {
     if (view.current && hcl) hcl.mark(view.current, [])
-    await act.run(async () => {
-      try {
-        if (old) {
-          const { current, checked } = await reread(`sys/policies/acl/${old}`, { optional: true })
-          const now = String(current.policy ?? base)
-          if (now !== base && !over) return setChanged(now)
-          await savePolicy(old, text, checked)
-        } else {
-          await guard.create({ kind: 'policy', under: 'sys/policies/acl/', name: name.trim(), nested: true }, (checked) =>
-            savePolicy(name.trim(), text, checked),
-          )
-        }
-      } catch (e) {
-        if (view.current && hcl) hcl.mark(view.current, faults(e))
-        throw e
-      }
-      setBase(text)
-      setChanged(undefined)
-      await client.invalidateQueries({ queryKey: ['policies'] })
-      await client.invalidateQueries({ queryKey: ['capabilities'] })
-      toast(`Policy ${name.trim()} saved. It takes effect with the next request.`)
-      if (!old) void navigate({ to: '/policies/edit/$name', params: { name: name.trim().toLowerCase() }, ignoreBlocker: true })
+    await step().catch((e: unknown) => {
+      if (view.current && hcl) hcl.mark(view.current, faults(e))
+      throw e
     })
   }
+  const draft = { name: name.trim(), text, overwrite: false }
+  const preview = usePreview(draft.name, store, (step) => void act.run(() => markErrors(step)))
+  const save = (overwrite = false) => act.busy || preview.save({ ...draft, overwrite })
   const dirty = text !== base
   const submit = (e: FormEvent) => {
     e.preventDefault()
@@ -168,10 +172,16 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
               {old ? 'Save' : 'Create'}
             </Button>
           )}
+          {preview.allowed && (dirty || !old) && (
+            <Button isDisabled={act.busy || exists} onPress={() => preview.show(draft)}>
+              Preview effect
+            </Button>
+          )}
           {dirty && old && <Button onPress={() => setText(base)}>Undo changes</Button>}
         </div>
       </form>
       {dialog}
+      {preview.dialog}
       <Unsaved when={dirty || (!old && !!name)} />
       {deleting && (
         <Confirm

@@ -1,0 +1,33 @@
+import { explain } from '../../api/errors'
+import { Button, Dialog, Note } from '../../kit'
+import { Warnings } from '../../kit/report'
+import { PolicyEffect } from './PolicyEffect'
+import type { Draft, Preview } from './preview'
+
+/** Shows the effect of a draft, and offers to save that draft. */
+export function PreviewDialog({ preview, onSave, onClose }: { preview: Preview; onSave: (draft: Draft) => void; onClose: () => void }) {
+  const { draft, response, error } = preview
+  return (
+    <Dialog title={`Effect of saving ${draft.name}`} onClose={onClose} wide>
+      <div className="stack">
+        {response ? (
+          <>
+            <Warnings of={response.warnings} />
+            <PolicyEffect report={response.data} />
+          </>
+        ) : (
+          <Note kind="warn">
+            <p>The effect could not be checked. You can still save.</p>
+            <p>{explain(error).what}</p>
+          </Note>
+        )}
+      </div>
+      <div className="buttons">
+        <Button onPress={onClose}>Keep editing</Button>
+        <Button look="primary" onPress={() => onSave(draft)}>
+          Save policy
+        </Button>
+      </div>
+    </Dialog>
+  )
+}

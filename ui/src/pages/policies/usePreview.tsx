@@ -1,0 +1,30 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { allows, capabilities, useMay } from '../../api/queries'
+import { PreviewDialog } from './PreviewDialog'
+import { type Draft, dryRunPath, loadPreview, needsConfirmation, type Preview } from './preview'
+
+/** Puts a dry run in front of `store`. `run` executes each step and reports its error. */
+export function usePreview(name: string, store: (draft: Draft) => Promise<void>, run: (step: () => Promise<void>) => void) {
+  const client = useQueryClient()
+  const [preview, setPreview] = useState<Preview>()
+  const allowed = useMay(name && dryRunPath(name), 'update', 'sudo')
+  const checkAndStore = async (draft: Draft) => {
+    const path = dryRunPath(draft.name)
+    // `allowed` may not have loaded yet for a name that was just typed.
+    const granted = await client.fetchQuery(capabilities([path])).catch(() => undefined)
+    const result = allows(granted?.[path], 'update', 'sudo') && (await loadPreview(draft))
+    if (result && needsConfirmation(result)) setPreview(result)
+    else await store(draft)
+  }
+  const confirm = (draft: Draft) => {
+    setPreview(undefined)
+    run(() => store(draft))
+  }
+  return {
+    allowed,
+    show: (draft: Draft) => run(() => loadPreview(draft).then(setPreview)),
+    save: (draft: Draft) => run(() => checkAndStore(draft)),
+    dialog: preview && <PreviewDialog preview={preview} onSave={confirm} onClose={() => setPreview(undefined)} />,
+  }
+}
