@@ -732,10 +732,16 @@ export interface components {
                 [key: string]: string;
             } | null;
             delete_version_after: string;
+            /** @description RFC 3339. */
+            expires_at?: string;
+            /** @description The day in UTC on which the data was last read. Missing if no read is recorded. */
+            last_read?: string;
             /** @description Who last wrote, deleted or undeleted a version. */
             last_updated_by: components["schemas"]["KvAuthor"] | null;
             max_versions: number;
             oldest_version: number;
+            /** @description Such as 2160h0m0s. */
+            rotate_after?: string;
             updated_time: string;
             /** @description By number. */
             versions: {
@@ -2133,6 +2139,9 @@ export interface components {
             "sys/kubernetes/consumers/{path}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysConsumers"];
             };
+            "sys/kv/stale": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["StaleStaleSecrets"];
+            };
             "sys/leader": components["schemas"]["SysLeader"];
             "sys/leases": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysIrrevocableLeases"];
@@ -2462,6 +2471,32 @@ export interface components {
         };
         SshTidied: {
             message: string;
+        };
+        StaleStaleSecret: {
+            /** @description The day in UTC on which it is due, or since which it is unread. Empty for invalid_setting. */
+            date: string;
+            message: string;
+            mount: string;
+            name: string;
+            /** @description Mount and name, as vault kv takes them. */
+            path: string;
+            /** @description expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread. */
+            reason: string;
+        };
+        StaleStaleSecrets: {
+            /** @description The total by reason. */
+            counts: {
+                [key: string]: number;
+            };
+            /** @description One entry for each secret and reason, sorted by path. */
+            secrets: components["schemas"]["StaleStaleSecret"][];
+            /** @description Number of entries, including those beyond the limit. */
+            total: number;
+            /** @description The day since which reads are tracked, by mount. */
+            tracked_since: {
+                [key: string]: string;
+            };
+            truncated: boolean;
         };
         SysAliasInfo: {
             /** @description Of the entity or group that it is of. */
@@ -5188,8 +5223,10 @@ export interface components {
                     };
                     delete_version_after?: string;
                     exclude_deleted?: boolean;
+                    expires_at?: string;
                     limit?: number;
                     max_versions?: number;
+                    rotate_after?: string;
                 };
             };
             "kv-v2/undelete/{path}": {
@@ -7885,6 +7922,8 @@ export type SshRolesOf = components['schemas']['SshRolesOf'];
 export type SshSigned = components['schemas']['SshSigned'];
 export type SshSigningRole = components['schemas']['SshSigningRole'];
 export type SshTidied = components['schemas']['SshTidied'];
+export type StaleStaleSecret = components['schemas']['StaleStaleSecret'];
+export type StaleStaleSecrets = components['schemas']['StaleStaleSecrets'];
 export type SysAliasInfo = components['schemas']['SysAliasInfo'];
 export type SysAliasMade = components['schemas']['SysAliasMade'];
 export type SysAliasOfAnEntity = components['schemas']['SysAliasOfAnEntity'];

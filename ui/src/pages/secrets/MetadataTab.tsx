@@ -8,9 +8,19 @@ import { differing } from '../../kit/fields'
 import { When } from '../../kit/When'
 import { newRow, type Row } from './draft'
 import { at, type Kv, type Metadata } from './kv'
+import { Rotation } from './Rotation'
 
 /** What is known about a secret besides its values; all of it is readable without reading them. */
-export function MetadataTab({ kv, path, meta }: { kv: Kv; path: string; meta: Metadata }) {
+export function MetadataTab(props: { kv: Kv; path: string; meta: Metadata }) {
+  return (
+    <div className="stack">
+      <Rotation {...props} />
+      <MetadataDetails {...props} />
+    </div>
+  )
+}
+
+function MetadataDetails({ kv, path, meta }: { kv: Kv; path: string; meta: Metadata }) {
   const may = useMay(at.metadata(kv, path), 'update')
   const [edit, setEdit] = useState(false)
   if (edit) return <MetadataForm kv={kv} path={path} meta={meta} onDone={() => setEdit(false)} />

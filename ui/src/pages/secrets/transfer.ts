@@ -58,11 +58,13 @@ export const exists = async (kv: Kv, path: string) => !(await ifFree(at.metadata
 
 const settings = (kv: Kv, path: string): Promise<Metadata> => request<{ data: Metadata }>('GET', at.metadata(kv, path)).then((a) => a.data)
 
-const carried = ({ custom_metadata, max_versions, cas_required, delete_version_after }: Metadata) => ({
+const carried = ({ custom_metadata, max_versions, cas_required, delete_version_after, rotate_after, expires_at }: Metadata) => ({
   custom_metadata: custom_metadata ?? {},
   max_versions,
   cas_required,
   delete_version_after,
+  ...(rotate_after && { rotate_after }),
+  ...(expires_at && { expires_at }),
 })
 
 const readable = ({ versions }: Metadata) =>

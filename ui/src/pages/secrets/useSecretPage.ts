@@ -3,11 +3,11 @@ import { isMissing } from '../../api/errors'
 import { useLinkedTab } from '../../kit/useLinkedTab'
 import { type Kv, metadata, secret } from './kv'
 
-/** Loads what the selected tab needs. Reading a secret counts as a use, so the Access and Metadata tabs do not. */
+/** Loads what the selected tab needs. Reading a secret counts as a use, so the Access, Metadata and Kubernetes tabs do not. */
 export function useSecretPage(kv: Kv, path: string, version: number | undefined) {
   const [selected, setTab] = useLinkedTab()
   const meta = useQuery(metadata(kv, path))
-  const needsData = !!kv.own || (selected !== 'access' && selected !== 'metadata')
+  const needsData = !!kv.own || !['access', 'metadata', 'readers'].includes(selected ?? 'data')
   const value = useQuery({ ...secret(kv, path, version), enabled: needsData })
   return {
     tab: selected === 'metadata' && !meta.data ? 'access' : selected,

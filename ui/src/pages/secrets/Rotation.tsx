@@ -1,0 +1,81 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { writeIn } from '../../api/client'
+import { useMay } from '../../api/queries'
+import { reread } from '../../api/records'
+import { Button, TextField, toast } from '../../kit'
+import { differing } from '../../kit/fields'
+import { ActForm, Card, Facts } from '../../kit/parts'
+import { at, type Kv, type Metadata } from './kv'
+
+interface Props {
+  kv: Kv
+  path: string
+  meta: Metadata
+}
+
+/** The settings as people type them: 90d for 2160h0m0s, and a date for midnight in UTC. */
+function rotationSettings({ rotate_after = '', expires_at = '' }: Metadata) {
+  const hours = Number(/^(\d+)h0m0s$/.exec(rotate_after)?.[1])
+  return { rotate_after: hours % 24 === 0 ? `${hours / 24}d` : rotate_after, expires_at: expires_at.replace('T00:00:00Z', '') }
+}
+
+/** When a secret was last read, and when it is due. */
+export function Rotation({ kv, path, meta }: Props) {
+  const mayEdit = useMay(at.metadata(kv, path), 'update')
+  const [editing, setEditing] = useState(false)
+  const describe = (name: 'rotate_after' | 'expires_at') => {
+    const fallback = meta.custom_metadata?.[name]
+    return rotationSettings(meta)[name] || (fallback ? `${fallback} (from custom metadata)` : 'Not set')
+  }
+  return (
+    <Card
+      title="Use and rotation"
+      actions={
+        mayEdit &&
+        !editing && (
+          <Button small icon="edit" onPress={() => setEditing(true)}>
+            Set due dates
+          </Button>
+        )
+      }
+    >
+      {editing ? (
+        <RotationForm kv={kv} path={path} meta={meta} onDone={() => setEditing(false)} />
+      ) : (
+        <Facts
+          of={[
+            ['Last read', meta.last_read ? `${meta.last_read} (UTC)` : 'No read recorded'],
+            ['Rotate after', describe('rotate_after')],
+            ['Expires at', describe('expires_at')],
+          ]}
+        />
+      )}
+    </Card>
+  )
+}
+
+function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }) {
+  const client = useQueryClient()
+  const [before] = useState(rotationSettings(meta))
+  const [values, setValues] = useState(before)
+  const changes = differing(values, before)
+  const dirty = Object.keys(changes).length > 0
+  const bind = (name: keyof typeof values) => ({ value: values[name], onChange: (value: string) => setValues({ ...values, [name]: value.trim() }) })
+  const save = async () => {
+    const { checked } = await reread(at.metadata(kv, path))
+    await writeIn('kv-v2', kv.mount, `metadata/${path}`, changes, checked)
+    await client.invalidateQueries({ queryKey: ['kv', kv.mount, 'metadata'] })
+    toast('Metadata saved.')
+    onDone()
+  }
+  return (
+    <ActForm action="Save" label="Due dates" onSubmit={save} cancel={onDone} disabled={!dirty} unsaved={dirty}>
+      <div className="columns">
+        <TextField label="Rotate after" hint="Maximum age of the current version, such as 90d." {...bind('rotate_after')} code autoFocus />
+        <TextField label="Expires at" hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time." {...bind('expires_at')} code />
+      </div>
+      <p className="muted">A secret that is due is reported as stale, and can still be read. An empty field removes the setting.</p>
+    </ActForm>
+  )
+}
