@@ -59,6 +59,7 @@ const unwrap = createRoute({ getParentRoute: () => root, path: '/unwrap', compon
 const pages = [
   page('/secrets', () => import('./pages/secrets/Engines')),
   page('/secrets/enable', () => import('./pages/secrets/Enable')),
+  page('/secrets/stale', () => import('./pages/stale/StalePage')),
   page('/secrets/$mount/list/$', () => import('./pages/secrets/Browse')),
   page('/secrets/$mount/show/$', () => import('./pages/secrets/Secret')),
   page('/secrets/$mount/edit/$', () => import('./pages/secrets/Edit').then((m) => ({ default: m.EditSecret }))),

@@ -9,11 +9,14 @@ import { Review, useMayReview } from '../access/Review'
 import { SealSummary } from '../cluster/SealHealth'
 import { recent } from '../secrets/recent'
 import { BackupWarning } from '../snapshots/BackupWarning'
+import { StaleSecrets } from '../stale/StaleSecrets'
+import { useMayListStale } from '../stale/stale'
 import { expiring } from './expiring'
 
 /** Where one begins: what a new cluster still needs, what was looked at last, and what needs attention. */
 export default function Start() {
   const mayReview = useMayReview()
+  const mayListStale = useMayListStale()
   return (
     <div>
       <PageHead title="Start" about="Next steps, recent secrets, and what needs attention." />
@@ -23,6 +26,7 @@ export default function Start() {
         <Steps />
         <Recently />
         {mayReview && <Review top={3} />}
+        {mayListStale && <StaleSecrets title="Stale secrets" top={3} />}
         <Health />
         <Certificates />
       </div>

@@ -1,0 +1,35 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { PageHead, TextField } from '../../kit'
+import { ActForm, Trail } from '../../kit/parts'
+import { StaleSecrets } from './StaleSecrets'
+
+/** All stale secrets, with a choice of path and thresholds. */
+export default function StalePage() {
+  const client = useQueryClient()
+  const [input, setInput] = useState({ path: '', unread_days: '90', expires_within: '30d' })
+  const [filter, setFilter] = useState(input)
+  const bind = (name: keyof typeof input) => ({ value: input[name], onChange: (value: string) => setInput({ ...input, [name]: value }) })
+  const submit = async () => (filter === input ? client.invalidateQueries({ queryKey: ['stale'] }) : setFilter(input))
+  return (
+    <div>
+      <PageHead
+        above={<Trail steps={[{ label: 'Secrets', link: { to: '/secrets' } }]} />}
+        title="Stale secrets"
+        about="KV secrets that are expired, due for rotation or unread, or contain a certificate that expires soon."
+      />
+      <div className="stack">
+        <div className="card pad">
+          <ActForm action="Apply" onSubmit={submit}>
+            <div className="columns">
+              <TextField label="Path" hint="A mount or folder. Empty for all." {...bind('path')} code data-search />
+              <TextField label="Days without a read" hint="0 turns this check off." type="number" min={0} required {...bind('unread_days')} />
+              <TextField label="Certificates that expire within" hint="For example 30d." required {...bind('expires_within')} code />
+            </div>
+          </ActForm>
+        </div>
+        <StaleSecrets title="Results" filter={filter} />
+      </div>
+    </div>
+  )
+}
