@@ -16,6 +16,7 @@ import * as operate from './operate.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as pki from './pki.mjs'
 import * as recover from './recover.mjs'
+import * as reports from './reports.mjs'
 import * as signin from './signin.mjs'
 import * as seals from './seals.mjs'
 import * as search from './search.mjs'
@@ -146,6 +147,13 @@ const parts = {
     ['Kubernetes', kubernetes.consumers],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', operate.smallOperate],
+    ['reports: who has access', reports.who],
+    ['reports: check any path', reports.anyPath],
+    ['reports: preview a policy', reports.preview],
+    ['reports: what needs attention', reports.attention],
+    ['reports: due dates', reports.dueDates],
+    ['reports: few rights', reports.fewRights],
+    ['reports: in a namespace', reports.inNamespace],
     ['a node is removed', operate.removal],
   ],
 }
