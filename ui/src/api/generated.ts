@@ -432,10 +432,10 @@ export interface components {
             /** @description Such as read, write, list or read metadata. */
             action: string;
             /**
-             * @description restricted: still allowed, but only with certain parameters, response wrapping or a list filter.
+             * @description restricted: now only with certain parameters, response wrapping or a list filter. constraints: these become wider or narrower.
              * @enum {string}
              */
-            change: "gains" | "loses" | "restricted";
+            change: "gains" | "loses" | "restricted" | "constraints";
             /** @description The first secrets or folders, as vault kv names them. */
             secrets: string[];
             total: number;
@@ -560,6 +560,10 @@ export interface components {
             changes: components["schemas"]["Change"][];
             /** @description For a token or a user: the name of its entity. */
             entity?: string;
+            /** @description The effect applies to a role's logins with these values. */
+            if?: {
+                [key: string]: string;
+            };
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
             /** @description For a token, its display name. */

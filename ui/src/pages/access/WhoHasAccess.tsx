@@ -7,6 +7,7 @@ import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
 import { RuleList } from '../../kit/RuleList'
 import { firstLimit, RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { Conditions } from './Conditions'
 import { HolderName } from './HolderName'
 
 /** Everyone with access to a path. */
@@ -37,21 +38,11 @@ export function WhoHasAccess({ query }: { query: AccessQuery }) {
   )
 }
 
-const restrictions = { parameters: 'with certain parameters', wrapping: 'with response wrapping', list_filter: 'for filtered keys' }
-
 function GrantRules({ grant }: { grant: Grant }) {
-  const conditions = [
-    ...Object.entries(grant.if ?? {}).map(([name, value]) => `if ${name} is "${value}"`),
-    ...(grant.restrictions ?? []).map((name) => restrictions[name]),
-  ]
   return (
     <>
       <RuleList rules={grant.rules} namespace={grant.namespace ?? ''} />
-      {conditions.length > 0 && (
-        <p>
-          <b>Only</b> {conditions.join(' and ')}
-        </p>
-      )}
+      <Conditions grant={grant} />
     </>
   )
 }

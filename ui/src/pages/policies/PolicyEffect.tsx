@@ -1,6 +1,7 @@
-import type { Change, DryRun, RuleChange } from '../../api/generated'
+import type { Change, DryRun, Effect, RuleChange } from '../../api/generated'
 import { Badge } from '../../kit'
 import { ReportRows } from '../../kit/ReportRows'
+import { Conditions } from '../access/Conditions'
 import { HolderName } from '../access/HolderName'
 
 /** The result of a dry run: changed rules, and who gains or loses which secrets. */
@@ -16,7 +17,7 @@ export function PolicyEffect({ report }: { report: DryRun }) {
         label="Changed access"
         rows={report.effects}
         name={(effect) => <HolderName holder={effect} />}
-        details={(effect) => mergeActions(effect.changes).map(describeChange)}
+        details={describeEffect}
       />
     </>
   )
@@ -30,13 +31,22 @@ function describeRule(rule: RuleChange) {
   return before === after ? `Constraints changed: ${after}` : `Changed from [${before}] to [${after}]`
 }
 
-const badgeKinds = { gains: 'good', loses: 'bad', restricted: 'warn' } as const
+function describeEffect(effect: Effect) {
+  return (
+    <>
+      {mergeActions(effect.changes).map(describeChange)}
+      <Conditions grant={effect} />
+    </>
+  )
+}
+
+const badgeKinds = { gains: 'good', loses: 'bad', restricted: 'warn', constraints: 'warn' } as const
 
 function describeChange({ change, action, secrets, total }: Change) {
   const more = total - secrets.length
   return (
     <p key={`${change} ${action}`}>
-      <Badge kind={badgeKinds[change]}>{change}</Badge> {action}: <code>{secrets.join(', ')}</code>
+      <Badge kind={badgeKinds[change]}>{change === 'constraints' ? 'other constraints' : change}</Badge> {action}: <code>{secrets.join(', ')}</code>
       {more > 0 && ` and ${more.toLocaleString('en')} more`}
     </p>
   )
