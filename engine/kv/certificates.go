@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"math/big"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +18,10 @@ import (
 // maxBase64Depth is enough for an encoded kubeconfig, whose certificates are encoded again.
 const maxBase64Depth = 2
 
-// checkCertificates reports the first certificate in data that has expired, and the next one that will.
+// maxChainCAs tells a chain from a trust bundle. A bundle always has some expired CA, which would hide real findings.
+const maxChainCAs = 20
+
+// checkCertificates reports one certificate that has expired, and one that will soon. It prefers leaves to CAs, and then the earliest.
 func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 	if !mayContainCertificate(data) {
 		return nil
@@ -26,17 +32,20 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 		key  string
 		cert *x509.Certificate
 	}
-	earliest := map[Reason]match{}
+	earliest, counts := map[Reason]match{}, map[Reason]int{}
 	for _, key := range slices.Sorted(maps.Keys(object)) {
-		visitCertificates(object[key], func(cert *x509.Certificate) {
+		for _, cert := range ownCertificates(object[key]) {
 			reason := CertificateExpiring
 			if cert.NotAfter.Before(q.Now) {
 				reason = CertificateExpired
+			} else if !cert.NotAfter.Before(q.Now.Add(q.ExpiresWithin)) {
+				continue
 			}
-			if m, ok := earliest[reason]; cert.NotAfter.Before(q.Now.Add(q.ExpiresWithin)) && (!ok || cert.NotAfter.Before(m.cert.NotAfter)) {
+			counts[reason]++
+			if m, ok := earliest[reason]; !ok || m.cert.IsCA && !cert.IsCA || m.cert.IsCA == cert.IsCA && cert.NotAfter.Before(m.cert.NotAfter) {
 				earliest[reason] = match{key, cert}
 			}
-		})
+		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(earliest)) {
 		m := earliest[reason]
@@ -46,9 +55,28 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 			verb = "expired"
 		}
 		message := fmt.Sprintf("certificate %.64q in key %.64q %s at %s", name, m.key, verb, m.cert.NotAfter.UTC().Format(time.RFC3339))
+		if counts[reason] > 1 {
+			message += fmt.Sprintf(", and %d more", counts[reason]-1)
+		}
 		findings = append(findings, Finding{reason, formatDate(m.cert.NotAfter), message})
 	}
 	return findings
+}
+
+// ownCertificates returns the certificates in one value of a secret, without the CAs of a trust bundle.
+func ownCertificates(value any) []*x509.Certificate {
+	var leaves, cas []*x509.Certificate
+	visitCertificates(value, func(cert *x509.Certificate) {
+		if cert.IsCA {
+			cas = append(cas, cert)
+		} else {
+			leaves = append(leaves, cert)
+		}
+	})
+	if len(cas) > maxChainCAs {
+		return leaves
+	}
+	return append(leaves, cas...)
 }
 
 // mayContainCertificate saves decoding most secrets. It searches for a part of the PEM label,
@@ -87,28 +115,53 @@ func visitEncoded(s string, depth int, visit func(*x509.Certificate)) {
 		visitEncoded(string(decoded), depth-1, visit)
 		return
 	}
-	for word := range strings.FieldsFuncSeq(s, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=:,", r) }) {
+	for word := range strings.FieldsFuncSeq(s, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=:,<>", r) }) {
 		if decoded, err := decodeBase64(word); err == nil {
 			visitEncoded(string(decoded), depth-1, visit)
 		}
 	}
 }
 
-// visitPEM is more lenient than encoding/pem: in a configuration file, a block may be indented or have escaped newlines.
+// visitPEM is more lenient than encoding/pem: in a configuration file, a block may be indented or escaped.
 func visitPEM(s string, visit func(*x509.Certificate)) {
-	for block := range strings.SplitSeq(s, "-----BEGIN CERTIFICATE-----") {
-		body, _, found := strings.Cut(block, "-----END CERTIFICATE-----")
+	unescape := strings.NewReplacer(`\n`, "", `\r`, "", `\u002B`, "+", `\u002b`, "+", `\u003d`, "=", `\`, "")
+	for block := range strings.SplitSeq(s, "CERTIFICATE-----") {
+		body, _, found := strings.Cut(block, "-----END")
 		if !found {
 			continue
 		}
-		der, err := decodeBase64(strings.ReplaceAll(strings.ReplaceAll(body, `\n`, ""), `\r`, ""))
-		if err != nil {
-			continue
-		}
-		if cert, err := x509.ParseCertificate(der); err == nil {
-			visit(cert)
+		if der, err := decodeBase64(unescape.Replace(body)); err == nil {
+			if cert := parseCertificate(der); cert != nil {
+				visit(cert)
+			}
 		}
 	}
+}
+
+// parseCertificate returns nil for other data. If crypto/x509 refuses a certificate, such as for its curve, only names and expiry are read.
+func parseCertificate(der []byte) *x509.Certificate {
+	var raw struct {
+		Raw asn1.RawContent // without the trust settings that OpenSSL may append
+		TBS struct {
+			Version           int `asn1:"optional,explicit,tag:0"`
+			Serial            *big.Int
+			Algorithm, Issuer asn1.RawValue
+			Validity          struct{ NotBefore, NotAfter time.Time }
+			Subject           asn1.RawValue
+		}
+	}
+	if _, err := asn1.Unmarshal(der, &raw); err != nil {
+		return nil
+	}
+	if cert, err := x509.ParseCertificate(raw.Raw); err == nil {
+		return cert
+	}
+	cert := &x509.Certificate{NotAfter: raw.TBS.Validity.NotAfter, IsCA: string(raw.TBS.Issuer.Bytes) == string(raw.TBS.Subject.Bytes)}
+	var subject pkix.RDNSequence
+	if _, err := asn1.Unmarshal(raw.TBS.Subject.FullBytes, &subject); err == nil {
+		cert.Subject.FillFromRDNSequence(&subject)
+	}
+	return cert
 }
 
 // decodeBase64 ignores white space and missing padding.

@@ -55,7 +55,7 @@ that expires soon. PATH is a mount, folder or secret. The default is all KV moun
 func staleTable(data map[string]any) string {
 	entries, _ := data["secrets"].([]any)
 	if len(entries) == 0 {
-		return "No stale secrets among those that your token may see."
+		return fmt.Sprintf("No stale secrets (%v checked).", data["checked"])
 	}
 	rows := []string{row("Path", "Reason", "Date", "Details")}
 	for _, entry := range entries {

@@ -24,6 +24,9 @@ const (
 
 var shellSafe = regexp.MustCompile(`^\w[\w./@:+=,-]*$`)
 
+// commandShape matches what command returns. Other parts of a status message can come from a tenant.
+var commandShape = regexp.MustCompile(`^vault policy explain -role=[\w./@:+=,-]+( -namespace=[\w./@:+=,-]+)? -capability=\w+ -api \w[\w./@:+=,-]*$`)
+
 // Request is the request that a server denied.
 type Request struct {
 	Namespace  string // of the server
@@ -111,6 +114,9 @@ func Split(full string) (message string, e Explanation) {
 	message, e.Text, _ = strings.Cut(full, textPrefix)
 	if i := strings.LastIndex(e.Text, commandPrefix); i >= 0 && strings.HasSuffix(e.Text, "`") {
 		e.Text, e.Command = e.Text[:i], strings.TrimSuffix(e.Text[i+len(commandPrefix):], "`")
+	}
+	if !commandShape.MatchString(e.Command) {
+		e.Command = ""
 	}
 	return message, e
 }

@@ -26,7 +26,7 @@ func TestCommand(t *testing.T) {
 
 func TestMessageIsBounded(t *testing.T) {
 	report := accessreport.Explanation{Summary: "No\n\x1b`rule`.", Hints: []accessreport.Hint{{Message: strings.Repeat("ü", 2000)}}}
-	e := Explain(report, Role{}, Request{})
+	e := Explain(report, Role{}, Request{Capability: "read"})
 	if len(e.Text) > maxText || !strings.HasPrefix(e.Text, "No rule . ü") {
 		t.Errorf("text is %q", e.Text)
 	}
@@ -43,5 +43,11 @@ func TestAllowedRequestHasNoExplanation(t *testing.T) {
 	e := Explain(accessreport.Explanation{Allowed: true, Summary: "The rule allows read."}, Role{}, Request{})
 	if got := e.AppendTo("denied", 1000); got != "denied" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestSplitDropsOtherCommands(t *testing.T) {
+	if _, e := Split("denied" + textPrefix + "x" + commandPrefix + "vault kv destroy a`"); e.Command != "" {
+		t.Errorf("got the command %q", e.Command)
 	}
 }

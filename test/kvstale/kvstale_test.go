@@ -158,7 +158,7 @@ secret/app    expired    2020-01-31    expired at 2020-01-31T00:00:00Z
 	imported.expectStale(expired)
 
 	copied, target := start(t, 1)
-	for _, want := range []string{expired, "No stale secrets among those that your token may see.\n"} {
+	for _, want := range []string{expired, "No stale secrets (1 checked).\n"} {
 		copied.vault(target, "operator import -once -from "+n.Addr, "VAULT_FROM_TOKEN="+f.Keys.Root)
 		copied.expectStale(want)
 		f.vault(n, "kv metadata put -expires-at= secret/app")

@@ -145,3 +145,10 @@ func TestWhoFollowsTokenRolesToEntities(t *testing.T) {
 	wantLines(t, []string{s.explain(fields{"path": "old/app", "role": "as-boss"}).Summary}, `The rule "old/app" allows read, but only as the entity boss.`)
 	s.Must(s.write("auth/token/create/as-boss", fields{"entity_alias": "boss", "policies": "default"}).Auth.ClientToken, engine.Read, "old/app", "")
 }
+
+func TestWhoChecksBothSpellingsOfAName(t *testing.T) {
+	s := start(t)
+	token := s.Grant("p", rule("sys/policy/*", "read")+rule("sys/policy/admin", "deny"))
+	s.Fails(engine.Denied, "", token, engine.Read, "sys/policy/ADMIN", "")
+	wantLines(t, holders(s.who(fields{"path": "sys/policy/ADMIN"})))
+}

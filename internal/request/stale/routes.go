@@ -31,6 +31,7 @@ type staleSecret struct {
 type staleSecrets struct {
 	Secrets      []staleSecret     `json:"secrets" help:"One entry for each secret and reason, sorted by path."`
 	Total        int               `json:"total" help:"Number of entries, including those beyond the limit."`
+	Checked      int               `json:"checked" help:"Number of secrets that the caller may see, and that were checked."`
 	Truncated    bool              `json:"truncated"`
 	Counts       map[string]int    `json:"counts" help:"The total by reason."`
 	TrackedSince map[string]string `json:"tracked_since" help:"The day since which reads are tracked, by mount."`
@@ -53,7 +54,9 @@ func (m *Monitor) Routes() []engine.Route {
 
 func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	limit, unreadDays := req.Data.Int("limit"), req.Data.Int("unread_days")
-	switch {
+	switch within := req.Data.Duration("expires_within"); {
+	case within > 0 && within < time.Hour: // such as 30, which means seconds
+		return nil, engine.Invalidf("expires_within must be 0 or at least an hour: add a unit, as in 30d")
 	case limit < 1 || limit > maxLimit:
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	case unreadDays < 0:
@@ -92,12 +95,16 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	}
 	resp := &engine.Response{Data: out}
 	if tooRecent != nil {
-		resp.Warnings = []string{fmt.Sprintf("Reads have been tracked for less than %d days, so no secret is reported as unread in: %s", unreadDays, strings.Join(tooRecent, ", "))}
+		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough to report unread secrets in: %s", strings.Join(tooRecent, ", "))}
+	}
+	if out.Checked == 0 {
+		resp.Warnings = append(resp.Warnings, `No secret was checked. Give the path without data/ or "*". The token needs list and read on the secrets' metadata.`)
 	}
 	return resp, nil
 }
 
 func (s *staleSecrets) add(mountPath string, status kv.Status, limit int) {
+	s.Checked++
 	for _, f := range status.Findings {
 		s.Total++
 		s.Counts[string(f.Reason)]++
@@ -115,7 +122,7 @@ func selectMounts(c *call.Call, path string) ([]*mount.Mounted, string, error) {
 	}
 	mounted, rest, _ := c.Routing.Find(path)
 	if !slices.Contains(visible, mounted) {
-		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path and the namespace", path)
+		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path, and give a namespace with -namespace, not in the path", path)
 	}
 	return []*mount.Mounted{mounted}, rest, nil
 }

@@ -195,11 +195,13 @@ func TestRotationAndExpiry(t *testing.T) {
 		s.equal([]any{len(page["secrets"].([]any)), page["total"], page["truncated"]}, "[2 5 true]")
 		s.equal(s.read("secret/data/a/b")["data"], "map[tls.crt:v]")
 
+		s.equal(len(s.Must(s.Root, engine.Read, "sys/kv/stale", `{"path":"secret/data/a","unread_days":0}`).Warnings), "1")
+
 		s.putJSON("a", "rotated")
 		s.Must(s.Root, engine.Patch, "secret/metadata/a/b", `{"expires_at":null}`)
 		s.Must(s.Root, engine.Delete, "secret/data/ab", "")
 		s.equal(s.findings(s.Root, ""), "[secret/invalid invalid_setting]")
-		for _, params := range []string{`{"limit":0}`, `{"limit":10001}`, `{"unread_days":-1}`, `{"path":"cubbyhole"}`, `{"path":"none"}`} {
+		for _, params := range []string{`{"limit":0}`, `{"limit":10001}`, `{"unread_days":-1}`, `{"expires_within":30}`, `{"path":"cubbyhole"}`, `{"path":"none"}`} {
 			s.Fails(engine.Invalid, "", s.Root, engine.Read, "sys/kv/stale", params)
 		}
 	})

@@ -124,7 +124,7 @@ export const attention = withFixture(async () => {
   await row(page, 'Findings', 'root token').first().waitFor()
   equal(await row(page, 'Findings').count(), 3, 'findings on the start page')
   await link(row(page, 'Stale secrets').first(), 'reports/team/db').waitFor()
-  await page.getByText('Reads have been tracked for less than').scrollIntoViewIfNeeded()
+  await page.getByText('Reads have not been tracked long enough').scrollIntoViewIfNeeded()
   await inspect(page, 'report-start')
   await page.getByRole('link', { name: /^See all \d+ findings/ }).click()
   await link(row(page, 'Findings', 'gone-2'), 'dba').waitFor()

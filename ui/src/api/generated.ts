@@ -2488,6 +2488,8 @@ export interface components {
             reason: string;
         };
         StaleStaleSecrets: {
+            /** @description Number of secrets that the caller may see, and that were checked. */
+            checked: number;
             /** @description The total by reason. */
             counts: {
                 [key: string]: number;

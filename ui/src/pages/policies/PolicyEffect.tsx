@@ -13,12 +13,7 @@ export function PolicyEffect({ report }: { report: DryRun }) {
       <ReportRows label="Changed rules" rows={report.rules} name={(rule) => <code>{rule.path}</code>} details={describeRule} />
       <h3>Access to existing KV secrets</h3>
       {report.total === 0 && <p className="muted">{report.incomplete ? 'The check did not finish.' : 'Nobody gains or loses access.'}</p>}
-      <ReportRows
-        label="Changed access"
-        rows={report.effects}
-        name={(effect) => <HolderName holder={effect} />}
-        details={describeEffect}
-      />
+      <ReportRows label="Changed access" rows={report.effects} name={(effect) => <HolderName holder={effect} />} details={describeEffect} />
     </>
   )
 }

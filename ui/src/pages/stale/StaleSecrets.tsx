@@ -16,9 +16,9 @@ export function StaleSecrets({ title, filter = {}, top }: { title: string; filte
       <Loaded of={report}>
         {({ data, warnings }) => (
           <>
-            <p className="muted">{describeCounts(data.counts) || 'None found.'}</p>
+            <p className="muted">{describeCounts(data.counts) || `None found (${data.checked.toLocaleString('en')} checked).`}</p>
             <ReportRows label="Stale secrets" rows={mostUrgentFirst(data.secrets).slice(0, top)} name={secretLink} details={describeFinding} />
-            <Warnings of={warnings} />
+            {top === undefined ? <Warnings of={warnings} /> : data.checked > 0 && <p className="muted">{warnings?.join(' ')}</p>}
             {top !== undefined && (
               <p>
                 <Link to="/secrets/stale">{data.total > 0 ? 'See all results' : 'Change the thresholds'}</Link>
