@@ -27,11 +27,16 @@ func (t *Token) Role(folder, name string, extra ...string) engine.Role {
 }
 
 // FixAlias describes a role whose logins all get the same alias, with the role's name under nameKey in its metadata.
-func FixAlias(role *engine.Role, alias, nameKey string) {
+// otherKeys says whether a login can add more metadata.
+func FixAlias(role *engine.Role, alias, nameKey string, otherKeys bool) {
 	role.Alias = alias
 	role.Subjects = func(a engine.Alias) ([]string, bool) {
-		name, known := a.Metadata[nameKey]
-		return nil, !known || name == role.Name
+		for key, value := range a.Metadata {
+			if key == nameKey && value != role.Name || key != nameKey && !otherKeys {
+				return nil, false
+			}
+		}
+		return nil, true
 	}
 }
 

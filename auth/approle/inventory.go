@@ -11,7 +11,7 @@ import (
 func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
 	return m.roles.Visit(ctx, req, func(name string, r *role) error {
 		out := r.Token.Role("role/", name)
-		auth.FixAlias(&out, r.RoleID, "role_name")
+		auth.FixAlias(&out, r.RoleID, "role_name", true)
 		return visit(out)
 	})
 }

@@ -171,7 +171,7 @@ func (r *role) bind(c claims) error {
 			return denied("claim %q is missing", name)
 		}
 		if !slices.ContainsFunc(c.texts(name), func(have string) bool {
-			return slices.ContainsFunc(wanted, func(want string) bool { return have == want || bool(r.ClaimsGlob) && glob.Glob(want, have) })
+			return r.matchesClaim(wanted, have)
 		}) {
 			return denied("claim %q does not match any associated bound claim values", name)
 		}
@@ -231,4 +231,8 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 		return nil, denied("claim %q, the role's groups_claim, is not a list of strings", r.GroupsClaim)
 	}
 	return g, nil
+}
+
+func (r *role) matchesClaim(wanted []string, have string) bool {
+	return slices.ContainsFunc(wanted, func(want string) bool { return have == want || bool(r.ClaimsGlob) && glob.Glob(want, have) })
 }

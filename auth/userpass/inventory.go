@@ -11,7 +11,7 @@ import (
 func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
 	return m.users.Visit(ctx, req, func(name string, r *user) error {
 		out := r.Token.Role("users/", name)
-		auth.FixAlias(&out, name, "username")
+		auth.FixAlias(&out, name, "username", false)
 		return visit(out)
 	})
 }

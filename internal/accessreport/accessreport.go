@@ -102,7 +102,7 @@ type Effect struct {
 
 // Change is one action that a holder gains or loses.
 type Change struct {
-	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"restricted: now only with certain parameters, response wrapping or a list filter. constraints: these become wider or narrower."`
+	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"restricted: now only with certain parameters, response wrapping or a list filter. constraints: the existing constraints change."`
 	Action  string   `json:"action" help:"Such as read, write, list or read metadata."`
 	Secrets []string `json:"secrets" help:"The first secrets or folders, as vault kv names them."`
 	Total   int      `json:"total"`

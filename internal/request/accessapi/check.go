@@ -89,9 +89,8 @@ func (k *checker) appendConditional(ctx context.Context, grants []accessreport.G
 				continue
 			}
 			tried[key] = true
-			alias, consistent := h.aliasWith(bindings)
-			subjects, possible := h.subjects(alias)
-			if !consistent || !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
+			subjects, possible := h.subjectsWith(bindings)
+			if !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
 				continue
 			}
 			if g, ok := k.grant(compileAssuming(ps, h, bindings)); ok {

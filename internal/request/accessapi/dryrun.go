@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -26,37 +27,37 @@ type dryRunner struct {
 	*scope
 	changed   *policy.Policy // the old and new forms of the rules that differ
 	indexes   []secretIndex
-	solutions []policy.Bindings // of the changed templated rules
+	prefixes  prefixSet                             // of all paths whose access can change
+	solutions map[string]map[string]policy.Bindings // by the path of a templated rule
 	out       accessreport.DryRun
 
 	limit, perChange int // of effects, and of secrets in a change
-	named            int
+	named, solved    int // secrets in the response, and entries of solutions
 	tokens           tokenGroups
 	known            map[string][]accessreport.Change // by policies, and by entity if they are templated
 }
 
 func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string) (_ *engine.Response, err error) {
-	d := &dryRunner{scope: newScope(c, &c.Place), tokens: tokenGroups{}, known: map[string][]accessreport.Change{}}
+	d := &dryRunner{scope: newScope(c, &c.Place), tokens: tokenGroups{}, known: map[string][]accessreport.Change{}, solutions: map[string]map[string]policy.Bindings{}}
 	if d.limit, err = readLimit(req, "limit"); err != nil {
 		return nil, err
 	}
 	if d.perChange, err = readLimit(req, "secrets"); err != nil {
 		return nil, err
 	}
-	prefixes, err := d.prepare(ctx, req.Data.String("name"), text)
-	if err != nil {
+	if d.prefixes, err = d.prepare(ctx, req.Data.String("name"), text); err != nil {
 		return nil, err
 	}
 	mounts, err := mountsBelow(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	if d.indexes, err = loadSecrets(ctx, d.scope, mounts, prefixes); err != nil {
+	if d.indexes, err = loadSecrets(ctx, d.scope, mounts, d.prefixes); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
 	defer cancel()
-	if err = d.solveChanged(ctx); err == nil && len(d.indexes) > 0 {
+	if len(d.indexes) > 0 {
 		err = d.visitHolders(ctx, func(h *holder) error { return d.check(ctx, h) })
 	}
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
@@ -84,15 +85,14 @@ func (d *dryRunner) prepare(ctx context.Context, name, text string) (prefixSet, 
 	}
 	d.warnings = updated.Warnings()
 	d.out = accessreport.DryRun{Policy: name, Exists: old != nil, Effects: []accessreport.Effect{}}
-	if d.out.Rules, d.changed = diffRules(cmp.Or(old, &policy.Policy{}), updated); d.changed.Templated() {
-		d.warn("Templated rules were checked for existing entities, and for the aliases that roles create. New entities and groups may match them too.")
-	}
+	d.out.Rules, d.changed = diffRules(cmp.Or(old, &policy.Policy{}), updated)
 	prefixes := prefixesOf(d.changed.Rules)
-	if err := d.loadPolicies(ctx, prefixes.overlaps); err != nil {
+	matters := func(prefix string) bool { return prefixes.overlaps(prefix) && !strings.HasPrefix(prefix, "identity/") } // the default policy has templates there
+	if err := d.loadPolicies(ctx, matters); err != nil {
 		return nil, err
 	}
 	d.before = maps.Clone(d.policies)
-	d.policies[name] = cmp.Or(updated.Only(prefixes.overlaps), &policy.Policy{Name: name})
+	d.policies[name] = cmp.Or(updated.Only(matters), &policy.Policy{Name: name})
 	return prefixes, nil
 }
 
@@ -132,13 +132,17 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 }
 
 func (d *dryRunner) check(ctx context.Context, h *holder) error {
-	if h.refusal != nil || !slices.Contains(acl.WithIdentity(h.policies, h.caller), d.out.Policy) {
+	names := acl.WithIdentity(h.policies, h.caller)
+	if h.refusal != nil || !slices.Contains(names, d.out.Policy) {
 		return nil
 	}
-	if h.Kind == accessreport.Role && h.caller == nil {
-		if err := d.checkFirstLogins(ctx, h); err != nil {
+	if h.Kind == accessreport.Role && !h.variant {
+		if err := d.checkFutureLogins(ctx, h, names); err != nil {
 			return err
 		}
+	}
+	if d.dependsOnEntity(d.policies.pick(names)) {
+		d.warn("Templated rules were checked for existing entities, and for the aliases that roles create. New entities and groups may match them too.")
 	}
 	changes, err := d.changesOf(ctx, h)
 	if err != nil || len(changes) == 0 {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 )
 
@@ -37,4 +38,14 @@ func TestDryRunCoversFirstLogins(t *testing.T) {
 	wantLines(t, effects(s.dryRun("p", text)), "role auth/kubernetes/role/teams team-a/app gains read secret/team-a/db")
 	s.policy("p", text)
 	wantLines(t, effects(s.dryRun("p", rule("none", "read"))), "role auth/kubernetes/role/teams team-a/app loses read secret/team-a/db")
+}
+
+func TestDryRunFindsUncoveredTemplates(t *testing.T) {
+	s := start(t, "approle")
+	s.put("old/red/db", "old/blue/db")
+	s.write("auth/approle/role/ci", fields{"role_id": "ci", "bind_secret_id": false, "secret_id_bound_cidrs": "10.0.0.0/8", "token_policies": "team,blocked"})
+	s.Must("", engine.Update, "auth/approle/login", `{"role_id":"ci"}`) // a later login can have other metadata
+	s.policy("team", rule("old/{{identity.entity.aliases."+s.Accessor("approle/")+".metadata.team}}/*", "read"))
+	s.policy("blocked", rule("old/red/db", "deny"))
+	wantLines(t, effects(s.dryRun("blocked", rule("none", "deny"))), "role auth/approle/role/ci gains read old/red/db")
 }

@@ -112,7 +112,7 @@ func (e *explainer) explainVerdict(grants []accessreport.Grant) {
 	case len(grants) > 0:
 		g := grants[0]
 		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
-		e.out.Summary = fmt.Sprintf("The role alone is not enough. Its rule applies only %s. Check a token of the caller instead.", strings.Join(g.Phrases(), " and "))
+		e.out.Summary = fmt.Sprintf("The role alone is not enough. Its rule applies only %s. Log in with the role, then check that token.", strings.Join(g.Phrases(), " and "))
 	case e.holder.token != nil && e.holder.token.Wraps:
 		e.out.Summary = `This is a wrapping token. Run "vault unwrap" to get what it wraps.`
 	default:
@@ -166,7 +166,7 @@ func (e *explainer) explainDenial() {
 	case !e.suffices(rule):
 		e.out.Summary = fmt.Sprintf("The rule %q has %s, but this path also needs sudo.", rule.Path, op)
 	default:
-		e.out.Summary = fmt.Sprintf(`The rule %q has %s, but a templated rule overrides it. Its value is empty or contains "/", "*" or "+".`, rule.Path, op)
+		e.out.Summary = fmt.Sprintf(`The rule %q has %s, but a templated rule overrides it. The template's value is empty or contains "/", "*" or "+".`, rule.Path, op)
 	}
 	if rule != nil {
 		e.out.Rules = e.show(rule)

@@ -90,3 +90,16 @@ func TestExplainAllowsOnlyTemplatesThatALoginFills(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainChecksClaimMappings(t *testing.T) {
+	s := start(t, "jwt")
+	s.write("auth/jwt/role/ci", fields{"role_type": "jwt", "user_claim": "sub", "bound_subject": "ada", "token_policies": "p",
+		"bound_claims": fields{"dept": "red"}, "claim_mappings": fields{"dept": "team"}})
+	alias := "{{identity.entity.aliases." + s.Accessor("jwt/")
+	s.policy("p", rule("old/user/"+alias+".name}}", "read")+rule("old/team/"+alias+".metadata.team}}", "read")+rule("old/dept/"+alias+".metadata.dept}}", "read"))
+	for path, want := range map[string]bool{"user/ada": true, "user/bob": false, "team/red": true, "team/blue": false, "dept/red": false} {
+		if got := s.explain(fields{"role": "ci", "path": "old/" + path}); got.Allowed != want {
+			t.Errorf("%s: %+v", path, got)
+		}
+	}
+}

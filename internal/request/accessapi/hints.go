@@ -172,7 +172,7 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 			reason = fmt.Sprintf("it expands to %q", filled)
 		}
 	} else if e.holder.Kind == accessreport.Role {
-		reason = "no login by this role has the values that it needs"
+		reason = "no login by this role has the values that it needs, or another rule overrides it"
 	}
 	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
 		reason = "no auth method has the accessor " + accessor

@@ -81,20 +81,31 @@ func (h *holder) loginSets(bindings policy.Bindings) bool {
 	return true
 }
 
-// aliasWith returns the alias that a login by h needs for the bindings. It returns false if they contradict h's entity.
-func (h *holder) aliasWith(bindings policy.Bindings) (engine.Alias, bool) {
+// hasValues reports whether h has an entity with all of the bindings.
+func (h *holder) hasValues(bindings policy.Bindings) bool {
+	if h.caller == nil {
+		return false
+	}
+	for name, value := range bindings {
+		if actual, _ := policy.Expand("{{"+name+"}}", h.caller.Value); actual != value {
+			return false
+		}
+	}
+	return true
+}
+
+// subjectsWith returns who can log in by h and have the bindings, or false if nobody can.
+func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
 	own := h.aliasTemplate()
 	alias := engine.Alias{Name: bindings[own+"name"], Metadata: map[string]string{}}
 	for name, value := range bindings {
 		if key, ok := strings.CutPrefix(name, own+"metadata."); ok { // each login replaces the alias's metadata
 			alias.Metadata[key] = value
-		} else if h.caller != nil {
-			if actual, _ := policy.Expand("{{"+name+"}}", h.caller.Value); actual != value {
-				return alias, false
-			}
+		} else if h.caller != nil && !h.hasValues(policy.Bindings{name: value}) {
+			return nil, false
 		}
 	}
-	return alias, true
+	return h.subjects(alias)
 }
 
 // tokenGroups lets one row stand for all tokens with the same name, path, entity and policies. It maps each group to the index of its row.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mount"
@@ -60,10 +61,12 @@ func (s *scope) entitiesByAlias(ctx context.Context, m *mount.Mounted) (map[stri
 	})
 }
 
-// tokenRoleHolder rules out no identity, because a new token inherits the entity of its creator.
 func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {
 	h := s.newHolder(accessreport.Role, name, m.Entry.Path+"roles/"+name, r.AllowedPolicies)
 	h.chooses, h.mountAccessor = true, m.Entry.Accessor
+	h.role.Subjects = func(a engine.Alias) ([]string, bool) { // a child token inherits the entity of its creator
+		return nil, !r.Orphan || len(r.AllowedEntityAliases) > 0 && (a.Name == "" || r.AllowsAlias(a.Name))
+	}
 	switch {
 	case slices.Contains(r.AllowedPoliciesGlob, "*"):
 		h.anyPolicy, h.role.Wildcards = true, []string{"allowed_policies_glob"}

@@ -114,5 +114,5 @@ func appendTruncated(warnings []string, shown, total int) []string {
 	if shown == total {
 		return warnings
 	}
-	return append(warnings, fmt.Sprintf("Only %d of %d results are shown. Raise the limit to see more.", shown, total))
+	return append(warnings, fmt.Sprintf("The report was cut at its limit, and has %d of %d results.", shown, total))
 }

@@ -1,6 +1,7 @@
 package stale
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -93,6 +94,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 			return nil, err
 		}
 	}
+	out.truncate(int(limit))
 	resp := &engine.Response{Data: out}
 	if tooRecent != nil {
 		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough to report unread secrets in: %s", strings.Join(tooRecent, ", "))}
@@ -108,10 +110,21 @@ func (s *staleSecrets) add(mountPath string, status kv.Status, limit int) {
 	for _, f := range status.Findings {
 		s.Total++
 		s.Counts[string(f.Reason)]++
-		if s.Truncated = s.Total > limit; !s.Truncated {
+		if s.Counts[string(f.Reason)] <= limit {
 			s.Secrets = append(s.Secrets, staleSecret{mountPath + status.Name, mountPath, status.Name, f})
 		}
 	}
+}
+
+// truncate keeps the most urgent entries, so that many unread secrets cannot hide an expired one.
+func (s *staleSecrets) truncate(limit int) {
+	if s.Truncated = s.Total > limit; !s.Truncated {
+		return
+	}
+	urgency := []kv.Reason{kv.Expired, kv.CertificateExpired, kv.CertificateExpiring, kv.RotationDue, kv.InvalidSetting, kv.Unread}
+	slices.SortStableFunc(s.Secrets, func(a, b staleSecret) int { return slices.Index(urgency, a.Reason) - slices.Index(urgency, b.Reason) })
+	s.Secrets = s.Secrets[:limit]
+	slices.SortStableFunc(s.Secrets, func(a, b staleSecret) int { return cmp.Compare(a.Path, b.Path) })
 }
 
 // selectMounts returns the mounts to scan, and the rest of path. A mount that the caller cannot access looks like a missing one.

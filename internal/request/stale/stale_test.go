@@ -193,6 +193,7 @@ func TestRotationAndExpiry(t *testing.T) {
 		s.equal(s.findings(s.Root, `{"path":"secret/ab"}`), "[secret/ab expired 2000-01-03 secret/ab rotation_due 2000-01-03]")
 		page := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/kv/stale", `{"limit":2}`))
 		s.equal([]any{len(page["secrets"].([]any)), page["total"], page["truncated"]}, "[2 5 true]")
+		s.equal(s.findings(s.Root, `{"limit":2}`), "[secret/a/b expired 2000-01-03 secret/ab expired 2000-01-03]")
 		s.equal(s.read("secret/data/a/b")["data"], "map[tls.crt:v]")
 
 		s.equal(len(s.Must(s.Root, engine.Read, "sys/kv/stale", `{"path":"secret/data/a","unread_days":0}`).Warnings), "1")

@@ -71,6 +71,9 @@ export const anyPath = withFixture(async () => {
   await button(page, 'Check').click()
   await page.getByText('The path is not a pattern').waitFor()
   equal(await statuses(page, 'sys/access/who'), [200], 'reports')
+  await page.getByLabel('Path', { exact: true }).fill('reports/team/')
+  await button(page, 'Check').click()
+  await status(page, 'list on reports/metadata/team/').waitFor()
   await page.getByLabel('Path', { exact: true }).fill('reports/team/db')
   await page.getByLabel('Check for').selectOption('role')
   await page.getByLabel('Role', { exact: true }).fill('auth/ci/apps/role/shop')
@@ -109,11 +112,19 @@ export const preview = withFixture(async () => {
   equal(await link(reader, 'db').count(), 0, 'secrets that the list filter hides')
   await reader.close()
 
-  await page.route('**/dry-run/*', (route) => route.fulfill({ status: 503, json: { errors: ['busy'] } }))
+  await page.route('**/dry-run/*', (route) => route.fulfill({ status: 400, json: { errors: ['the report timed out'] } }))
   await button(page, 'Save').click()
   await page.getByText('The effect could not be checked').waitFor()
   await button(page, 'Save policy').click()
   await until('the policy is saved without a preview', async () => await storedPolicy() === rule('reports/*'))
+
+  // Leaving during the dry run discards the change, although it needs no confirmation.
+  await page.route('**/dry-run/*', async (route) => { await link(page, 'Policies').first().click(); await button(page, 'Leave').click(); await link(page, 'default').waitFor(); await route.continue() })
+  await retype(editor(page), rule('reports/*') + rule('sys/health'))
+  await Promise.all([page.waitForResponse('**/dry-run/*'), button(page, 'Save').click()])
+  await link(page, 'default').click()
+  await editor(page).waitFor()
+  equal(await storedPolicy(), rule('reports/*'), 'the policy after leaving')
 })
 
 export const attention = withFixture(async () => {
@@ -137,6 +148,9 @@ export const attention = withFixture(async () => {
   await inspect(page, 'report-stale')
   await link(page, 'reports/team/db').click()
   await page.getByText('No read recorded').waitFor()
+  await page.getByRole('tab', { name: 'Versions' }).click()
+  await button(page, 'More about this secret').click()
+  await page.getByRole('menuitem', { name: 'Delete this version' }).waitFor()
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
 })
 

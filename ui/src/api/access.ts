@@ -7,7 +7,7 @@ export const operations = ['read', 'list', 'scan', 'create', 'update', 'patch', 
 export type Operation = (typeof operations)[number]
 
 /** The request that a report is about. Without path_type, the server adds data/ or metadata/ where KV version 2 needs it. */
-export type AccessQuery = { path: string; capability: Operation; path_type?: 'kv' | 'api' }
+export type AccessQuery = { path: string; capability?: Operation; path_type?: 'kv' | 'api' }
 export type Subject = { role: string } | { accessor: string }
 
 /** A report scans all policies, tokens or secrets. So it runs once when its view opens, and again only on request. */
@@ -36,4 +36,4 @@ export const accessReview = (limit: number) =>
     queryFn: ({ signal }) => read('sys/access/review', { signal, query: { limit } }),
   })
 
-export const dryRunPolicy = (name: string, policy: string) => write(`sys/access/dry-run/${name}`, { policy })
+export const dryRunPolicy = (name: string, policy: string) => write(`sys/access/dry-run/${name}`, { policy, limit: 100 })

@@ -432,7 +432,7 @@ export interface components {
             /** @description Such as read, write, list or read metadata. */
             action: string;
             /**
-             * @description restricted: now only with certain parameters, response wrapping or a list filter. constraints: these become wider or narrower.
+             * @description restricted: now only with certain parameters, response wrapping or a list filter. constraints: the existing constraints change.
              * @enum {string}
              */
             change: "gains" | "loses" | "restricted" | "constraints";

@@ -10,7 +10,7 @@ import { WhoHasAccess } from './WhoHasAccess'
 type Target = 'everyone' | 'self' | 'role' | 'accessor'
 interface Input {
   path: string
-  capability: Operation
+  capability?: Operation
   exact: boolean
   target?: Target
   name: string
@@ -32,7 +32,7 @@ function useTargets() {
 export function CheckAccess() {
   const client = useQueryClient()
   const targets = useTargets()
-  const [input, setInput] = useState<Input>({ path: '', capability: 'read', exact: false, name: '' })
+  const [input, setInput] = useState<Input>({ path: '', exact: false, name: '' })
   const [submitted, setSubmitted] = useState<Input>()
   const edit = (change: Partial<Input>) => setInput({ ...input, ...change })
   const target = input.target ?? targets[0]?.value ?? 'self'
@@ -53,7 +53,7 @@ export function CheckAccess() {
           <div className="columns">
             <Select
               label="Capability"
-              value={input.capability}
+              value={input.capability ?? (input.path.trim().endsWith('/') ? 'list' : 'read')}
               options={operations.map((value) => ({ value, label: value }))}
               onChange={(value) => edit({ capability: value as Operation })}
             />

@@ -13,7 +13,7 @@ export function HolderName({ holder }: { holder: Holder }) {
     <div className="break">
       <Badge>{holder.kind}</Badge>{' '}
       <RecordLink path={holder.path} namespace={holder.namespace ?? ''} link={holderLink(holder, data?.auth ?? {})}>
-        {holder.name}
+        {holder.kind === 'token' && holder.name === 'token' ? '(no name)' : holder.name}
       </RecordLink>
       {details(holder).map((line) => (
         <div key={line} className="small muted">

@@ -63,7 +63,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
     if (old) {
       const { current, checked } = await reread(`sys/policies/acl/${old}`, { optional: true })
       const now = String(current.policy ?? base)
-      if (now !== base && !draft.overwrite) return setChanged(now)
+      if (now !== base && now !== draft.overwrite) return setChanged(now)
       await savePolicy(old, draft.text, checked)
     } else {
       await guard.create({ kind: 'policy', under: 'sys/policies/acl/', name: draft.name, nested: true }, (checked) =>
@@ -84,9 +84,9 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
       throw e
     })
   }
-  const draft = { name: name.trim(), text, overwrite: false }
+  const draft = { name: name.trim(), text }
   const preview = usePreview(draft.name, store, (step) => void act.run(() => markErrors(step)))
-  const save = (overwrite = false) => act.busy || preview.save({ ...draft, overwrite })
+  const save = (overwrite?: string) => act.busy || preview.save({ ...draft, overwrite })
   const dirty = text !== base
   const submit = (e: FormEvent) => {
     e.preventDefault()
@@ -124,7 +124,8 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
             problem={exists ? 'A policy with this name already exists.' : undefined}
           />
         )}
-        <div className="policy-editor">
+        {/* Creating leaves this page, which would lose text that is typed meanwhile. */}
+        <div className="policy-editor" inert={!old && act.busy}>
           {extensions ? (
             <Suspense fallback={<Loading what="Loading the editor" />}>
               <Editor
@@ -158,7 +159,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
               >
                 Discard my changes
               </Button>
-              <Button small look="danger" onPress={() => void save(true)}>
+              <Button small look="danger" onPress={() => void save(changed)}>
                 Overwrite theirs
               </Button>
             </p>

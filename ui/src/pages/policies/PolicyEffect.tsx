@@ -41,7 +41,7 @@ function describeChange({ change, action, secrets, total }: Change) {
   const more = total - secrets.length
   return (
     <p key={`${change} ${action}`}>
-      <Badge kind={badgeKinds[change]}>{change === 'constraints' ? 'other constraints' : change}</Badge> {action}: <code>{secrets.join(', ')}</code>
+      <Badge kind={badgeKinds[change]}>{change === 'constraints' ? 'constraints changed' : change}</Badge> {action}: <code>{secrets.join(', ')}</code>
       {more > 0 && ` and ${more.toLocaleString('en')} more`}
     </p>
   )

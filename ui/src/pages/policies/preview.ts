@@ -4,8 +4,8 @@ import { ApiError, isForbidden } from '../../api/errors'
 export interface Draft {
   name: string
   text: string
-  /** Replace a version that someone else saved meanwhile. */
-  overwrite: boolean
+  /** The text that someone else saved meanwhile, if the user chose to replace it. */
+  overwrite?: string
 }
 
 /** A dry run with its draft. Confirming saves this draft, even if the editor's text changed while the request was in flight. */
@@ -22,7 +22,7 @@ export async function loadPreview(draft: Draft): Promise<Preview> {
   try {
     return { draft, response: await dryRunPolicy(draft.name, draft.text) }
   } catch (error) {
-    if (error instanceof ApiError && error.status === 400) throw error
+    if (error instanceof ApiError && error.status === 400 && /failed to parse policy|policy is empty|policy name|cannot update/.test(error.message)) throw error
     return { draft, error }
   }
 }

@@ -1,5 +1,5 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useEffect, useRef, useState } from 'react'
 import { allows, capabilities, useMay } from '../../api/queries'
 import { PreviewDialog } from './PreviewDialog'
 import { type Draft, dryRunPath, loadPreview, needsConfirmation, type Preview } from './preview'
@@ -9,11 +9,19 @@ export function usePreview(name: string, store: (draft: Draft) => Promise<void>,
   const client = useQueryClient()
   const [preview, setPreview] = useState<Preview>()
   const allowed = useMay(name && dryRunPath(name), 'update', 'sudo')
+  const mounted = useRef(false)
+  useEffect(() => {
+    mounted.current = true
+    return () => {
+      mounted.current = false
+    }
+  }, [])
   const checkAndStore = async (draft: Draft) => {
     const path = dryRunPath(draft.name)
     // `allowed` may not have loaded yet for a name that was just typed.
     const granted = await client.fetchQuery(capabilities([path])).catch(() => undefined)
     const result = allows(granted?.[path], 'update', 'sudo') && (await loadPreview(draft))
+    if (!mounted.current) return // the user left without saving
     if (result && needsConfirmation(result)) setPreview(result)
     else await store(draft)
   }

@@ -63,6 +63,7 @@ function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }
   const dirty = Object.keys(changes).length > 0
   const bind = (name: keyof typeof values) => ({ value: values[name], onChange: (value: string) => setValues({ ...values, [name]: value.trim() }) })
   const save = async () => {
+    if (/^[1-9]\d*$/.test(values.rotate_after)) throw new Error('Add a unit to "Rotate after", as in 90d.')
     const { checked } = await reread(at.metadata(kv, path))
     await writeIn('kv-v2', kv.mount, `metadata/${path}`, changes, checked)
     await client.invalidateQueries({ queryKey: ['kv', kv.mount, 'metadata'] })

@@ -63,7 +63,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
     ...(mayAudit
       ? [{ label: 'Who read this?', icon: 'list' as const, run: () => void navigate({ href: `/audit?path=${encodeURIComponent(paths.data)}` }) }]
       : []),
-    ...(data?.data && kv.v2 && version === undefined && may(paths.data, 'delete')
+    ...((data ? data.data : meta) && kv.v2 && version === undefined && may(paths.data, 'delete')
       ? [{ label: 'Delete this version…', icon: 'trash' as const, run: () => setAsk('delete') }]
       : []),
     ...(kv.v2 && data && !data.destroyed && may(paths.destroy, 'update')

@@ -1,0 +1,80 @@
+package accessapi
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+// checkFutureLogins reports how the change affects logins by a role through templated rules, even if nobody has logged in that way.
+// Unchanged templated rules count too, because a changed rule can hide or uncover them.
+func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names []string) error {
+	templated, found := &policy.Policy{}, map[string]policy.Bindings{}
+	for _, p := range append(d.policies.pick(names), d.changed) {
+		for _, r := range p.Rules {
+			if !slices.Contains(r.Accessors(), role.mountAccessor) {
+				continue
+			}
+			solutions, err := d.solve(ctx, r)
+			if err != nil {
+				return err
+			}
+			templated.Rules = append(templated.Rules, r)
+			for key, bindings := range solutions {
+				if _, possible := role.subjectsWith(bindings); possible && role.loginSets(bindings) && !role.hasValues(bindings) {
+					found[key] = bindings
+				}
+			}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(found)) {
+		bindings := found[key]
+		before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return compileAssuming(ps, role, bindings) })
+		changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(bindings.Value).Rules))
+		if err != nil {
+			return err
+		}
+		if effect := (accessreport.Effect{Holder: role.Holder, If: bindings, Changes: changes}); len(changes) > 0 {
+			effect.Subjects, _ = role.subjectsWith(bindings)
+			d.add(effect)
+		}
+	}
+	return nil
+}
+
+// solve returns the distinct values with which a templated rule matches a secret that the change can affect.
+func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy.Bindings, error) {
+	found, known := d.solutions[r.Path]
+	if known {
+		return found, nil
+	}
+	found = map[string]policy.Bindings{}
+	d.solutions[r.Path] = found
+	for _, index := range d.indexes {
+		for _, a := range actionsOf(index.mounted) {
+			for _, target := range index.targets(a, prefixSet{r.Prefix()}) {
+				if err := ctx.Err(); err != nil {
+					return nil, err
+				}
+				if !d.prefixes.overlaps(target.Path) {
+					continue
+				}
+				solutions, complete := r.Solve(a.op, target.Path)
+				if !complete || d.solved > maxLimit {
+					d.out.Incomplete = true
+					return found, nil
+				}
+				for _, bindings := range solutions {
+					if key := fmt.Sprintf("%q", bindings); found[key] == nil {
+						found[key], d.solved = bindings, d.solved+1
+					}
+				}
+			}
+		}
+	}
+	return found, nil
+}
