@@ -112,8 +112,9 @@ func policyExplainCommand() *command {
 		name: "explain", synopsis: "Explain why a request is allowed or denied",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Shows the rule that decides a request, or the nearest miss, and points out common mistakes. It checks your own token,
-unless you name a role or another token. The exit code is 0 if the request is allowed, and 3 if it is denied.
+Shows the rule that decides a request, or the nearest miss, and points out common mistakes.
+It checks your own token, unless you name a role or another token.
+The exit code is 0 if the request is allowed, and 3 if it is denied.
 
     $ {cmd} secret/app
     $ {cmd} -role=my-role -capability=list secret/team`,
