@@ -11,3 +11,12 @@ func (a *ACL) Rules() (rules []Rule, root bool) {
 	}
 	return rules, false
 }
+
+// Denies reports whether the rule for path has the capability deny. It is for requests that need no capability.
+func (a *ACL) Denies(path string) bool {
+	if a == nil || a.root {
+		return false
+	}
+	c := a.find(path, false)
+	return c != nil && c.Capabilities&Deny != 0 || a.limit.Denies(path)
+}

@@ -18,6 +18,18 @@ type Target struct {
 // Open reports whether the request needs no grant.
 func (t Target) Open() bool { return t.Route != nil && (t.Route.Public || t.Route.Self) }
 
+// Routes below sys/ that need no grant, but that a rule with the capability deny closes.
+const (
+	OpenAPI = "internal/specs/openapi"
+	Search  = "internal/ui/search"
+	Usable  = "internal/ui/usable"
+)
+
+// Deniable reports whether the request is open, unless a rule denies it.
+func (t Target) Deniable() bool {
+	return t.Open() && t.Route.Self && (t.Route.Path == OpenAPI || t.Route.Path == Search || t.Route.Path == Usable)
+}
+
 // NeedsSudo reports whether the request also needs the capability sudo.
 func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
 

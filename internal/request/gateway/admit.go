@@ -185,7 +185,8 @@ func (v *visit) authorize() error {
 	}
 	v.CheckPolicies = func() error { return v.checkPolicies(v.engReq.Operation) }
 	for _, path := range []string{v.path, v.canonical()} {
-		if v.ACL.ForbidsParameters(v.engReq.Operation, v.Prefix+path, v.parameters) {
+		denied := call.Target{Route: v.route}.Deniable() && v.ACL.Denies(v.Prefix+path)
+		if denied || v.ACL.ForbidsParameters(v.engReq.Operation, v.Prefix+path, v.parameters) {
 			v.decided = true
 			return ErrForbidden
 		}

@@ -20,9 +20,9 @@ func (r specRoutes) routes() []engine.Route {
 		{Name: "generic_mount_paths", Type: engine.Bool, Help: "Put a parameter in the place of each mount's path."},
 		{Name: "context", Help: "Kept for compatibility."},
 	}
-	return []engine.Route{{Path: "internal/specs/openapi", Help: "The API of what is mounted here, as an OpenAPI document.", Fields: fields,
+	return []engine.Route{{Path: call.OpenAPI, Help: "The API of what is mounted here, as an OpenAPI document.", Fields: fields,
 		Answers: engine.Answers{engine.Read: engine.Bare{Data: map[string]any{}}, engine.Update: engine.Bare{Data: map[string]any{}}},
-		AnyNode: true, Read: call.Handle(r.openAPI), Write: call.Handle(r.openAPI)}}
+		Self:    true, AnyNode: true, Read: call.Handle(r.openAPI), Write: call.Handle(r.openAPI)}}
 }
 
 // openAPI describes the mounts in which the caller's policies grant something.

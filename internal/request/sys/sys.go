@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/accessapi"
 	"github.com/strongroom/strongroom/internal/request/browser"
 	"github.com/strongroom/strongroom/internal/request/consumer"
+	"github.com/strongroom/strongroom/internal/request/discovery"
 	"github.com/strongroom/strongroom/internal/request/loaded"
 	"github.com/strongroom/strongroom/internal/request/mfaapi"
 	"github.com/strongroom/strongroom/internal/request/stale"
@@ -95,6 +96,7 @@ func (c *Config) system() []engine.Route {
 		accessapi.Routes(unbase64),
 		capabilityRoutes(),
 		uiRoutes(),
+		discovery.Routes(),
 		counterRoutes(),
 		browserRoutes{c.Browser}.routes(),
 		sanitizedRoutes(c.Inspect.Config),

@@ -543,6 +543,48 @@ export interface components {
             rotation_window?: number;
             username: string;
         };
+        DiscoveryItem: {
+            /** @description The path that lists such records, below the mount. Empty for KV. */
+            collection: string;
+            /** @description Such as secret, folder, role, key or policy. */
+            kind: string;
+            /** @description Such as secret/ or auth/approle/. */
+            mount: string;
+            name: string;
+            /** @description The mount's type. */
+            type: string;
+        };
+        DiscoverySearchResults: {
+            /** @description Not all names were searched. A warning says why. */
+            incomplete: boolean;
+            /** @description The best matches first. */
+            results: components["schemas"]["DiscoveryItem"][];
+            /** @description Number of matches, including those beyond the limit. */
+            total: number;
+        };
+        DiscoveryUsableItem: {
+            /** @description What the token may do with it. */
+            actions: string[];
+            /** @description The path that lists such records, below the mount. Empty for KV. */
+            collection: string;
+            /** @description Such as secret, folder, role, key or policy. */
+            kind: string;
+            /** @description The name up to its first wildcard. */
+            literal: string;
+            /** @description Such as secret/ or auth/approle/. */
+            mount: string;
+            name: string;
+            /** @description The mount's type. */
+            type: string;
+            /** @description The name is a pattern, with + or a final *. */
+            wildcard: boolean;
+        };
+        DiscoveryUsableItems: {
+            /** @description Empty for a root token, which has no rules. */
+            items: components["schemas"]["DiscoveryUsableItem"][];
+            /** @description There are more than 5000 items. */
+            truncated: boolean;
+        };
         DryRun: {
             effects: components["schemas"]["Effect"][];
             /** @description The policy would be replaced, not created. */
@@ -2133,6 +2175,9 @@ export interface components {
             };
             "sys/internal/ui/resultant-acl": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysResultantACL"];
+            };
+            "sys/internal/ui/usable": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["DiscoveryUsableItems"];
             };
             "sys/key-status": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysKeyStatus"];
@@ -6734,6 +6779,15 @@ export interface components {
                     generic_mount_paths?: boolean;
                 };
             };
+            "sys/internal/ui/search": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["DiscoverySearchResults"];
+                };
+                takes: {
+                    limit?: number;
+                    query?: string;
+                };
+            };
             "sys/kubernetes/report": {
                 answers: components["schemas"]["Envelope"] & {
                     data: components["schemas"]["SysReported"];
@@ -7814,6 +7868,10 @@ export type DatabaseReloaded = components['schemas']['DatabaseReloaded'];
 export type DatabaseRole = components['schemas']['DatabaseRole'];
 export type DatabaseStaticCredentials = components['schemas']['DatabaseStaticCredentials'];
 export type DatabaseStaticRole = components['schemas']['DatabaseStaticRole'];
+export type DiscoveryItem = components['schemas']['DiscoveryItem'];
+export type DiscoverySearchResults = components['schemas']['DiscoverySearchResults'];
+export type DiscoveryUsableItem = components['schemas']['DiscoveryUsableItem'];
+export type DiscoveryUsableItems = components['schemas']['DiscoveryUsableItems'];
 export type DryRun = components['schemas']['DryRun'];
 export type Effect = components['schemas']['Effect'];
 export type Envelope = components['schemas']['Envelope'];

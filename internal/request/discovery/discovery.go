@@ -1,0 +1,48 @@
+// Package discovery tells a token which secrets, roles and keys it can use, and searches their names (ADR 41).
+// It reveals only names that the token's own rules contain, or that the token could list.
+package discovery
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// Item is a secret, a folder, or a named record such as a role.
+type Item struct {
+	Mount      string `json:"mount" help:"Such as secret/ or auth/approle/."`
+	Type       string `json:"type" help:"The mount's type."`
+	Collection string `json:"collection" help:"The path that lists such records, below the mount. Empty for KV."`
+	Kind       string `json:"kind" help:"Such as secret, folder, role, key or policy."`
+	Name       string `json:"name"`
+}
+
+// Routes returns the routes below sys/.
+func Routes() []engine.Route {
+	return []engine.Route{{
+		Path: call.Usable, Help: "The folders, secrets, roles and keys that the calling token's rules name.", Self: true, AnyNode: true,
+		Answers: engine.Answers{engine.Read: UsableItems{}}, Read: call.Handle(readUsable),
+	}, {
+		// A POST, so that a secret pasted into the search field reaches no URL and no access log.
+		Path: call.Search, Help: "Search the names of secrets, policies, roles and keys that the calling token can see.", Self: true, AnyNode: true,
+		Fields: []engine.Field{
+			{Name: "query", Help: "Words that must all occur in the path or the kind. Case is ignored."},
+			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results, up to 1000."},
+		},
+		Answers: engine.Answers{engine.Update: SearchResults{}}, Write: call.Handle(runSearch),
+	}}
+}
+
+// visibleMounts returns the mounts in which the caller's policies grant something, sorted by path.
+func visibleMounts(c *call.Call) (mounts []*mount.Mounted) {
+	all := c.Routing.All()
+	for _, path := range slices.Sorted(maps.Keys(all)) {
+		if c.ACL.AllowsUnder(c.Prefix + path) {
+			mounts = append(mounts, all[path])
+		}
+	}
+	return mounts
+}

@@ -1,0 +1,75 @@
+package discovery
+
+import (
+	"slices"
+	"strings"
+)
+
+// How well the last segment of a name matches the query, best first.
+const (
+	equalsWord = iota
+	startsWithWord
+	containsWord
+	matchesElsewhere
+	ranks
+)
+
+// ranking keeps the best matches of a query, in bounded memory.
+type ranking struct {
+	words  []string
+	limit  int
+	total  int
+	byRank [ranks][]Item
+}
+
+func newRanking(query string, limit int) *ranking {
+	return &ranking{words: strings.Fields(strings.ToLower(query)), limit: limit}
+}
+
+// collector returns the function that takes the names of s.
+func (r *ranking) collector(s source) func(name string) {
+	base := strings.ToLower(s.mount.Entry.Path)
+	if s.of.path != "" {
+		base += s.of.path + "/"
+	}
+	return func(name string) {
+		item := s.of.item(s.mount, name)
+		rank, ok := r.rank(base+strings.ToLower(name), item.Kind)
+		if !ok {
+			return
+		}
+		r.total++
+		if len(r.byRank[rank]) < r.limit {
+			item.Name = strings.Clone(name)
+			r.byRank[rank] = append(r.byRank[rank], item)
+		}
+	}
+}
+
+func (r *ranking) rank(path, kind string) (rank int, ok bool) {
+	rank = matchesElsewhere
+	for _, word := range r.words {
+		if !strings.Contains(path, word) && !strings.Contains(" "+kind+" ", " "+word+" ") {
+			return 0, false
+		}
+		switch name, wanted := lastSegment(path), lastSegment(word); {
+		case name == wanted:
+			rank = equalsWord
+		case strings.HasPrefix(name, wanted):
+			rank = min(rank, startsWithWord)
+		case strings.Contains(name, wanted):
+			rank = min(rank, containsWord)
+		}
+	}
+	return rank, true
+}
+
+func lastSegment(path string) string {
+	path = strings.TrimSuffix(path, "/")
+	return path[strings.LastIndexByte(path, '/')+1:]
+}
+
+func (r *ranking) best() []Item {
+	all := append([]Item{}, slices.Concat(r.byRank[:]...)...)
+	return all[:min(len(all), r.limit)]
+}

@@ -1,0 +1,109 @@
+package discovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+const (
+	defaultLimit  = 50
+	maxLimit      = 1000
+	maxQueryBytes = 1024
+	searchTimeout = 10 * time.Second
+)
+
+// SearchResults is the response of sys/internal/ui/search.
+type SearchResults struct {
+	Results    []Item `json:"results" help:"The best matches first."`
+	Total      int    `json:"total" help:"Number of matches, including those beyond the limit."`
+	Incomplete bool   `json:"incomplete" help:"Not all names were searched. A warning says why."`
+}
+
+// source is one collection of one mount, as the caller sees it.
+type source struct {
+	call  *call.Call
+	rules []policy.Rule
+	root  bool
+	mount *mount.Mounted
+	of    collection
+}
+
+func runSearch(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	query, limit := req.Data.String("query"), req.Data.Int("limit")
+	switch {
+	case strings.TrimSpace(query) == "":
+		return nil, engine.Invalidf("query is empty: give a part of a name")
+	case len(query) > maxQueryBytes:
+		return nil, engine.Invalidf("query is longer than %d bytes: give only a part of the name", maxQueryBytes)
+	case limit < 1 || limit > maxLimit:
+		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
+	}
+	limited, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	matches, resp := newRanking(query, int(limit)), &engine.Response{}
+	for _, s := range sources(c) {
+		err := s.visit(limited, matches.collector(s))
+		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+			resp.Warnings = []string{fmt.Sprintf("The search timed out in %s, so some names are missing. Open a folder and filter there.", s.mount.Entry.Path)}
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	resp.Data = SearchResults{Results: matches.best(), Total: matches.total, Incomplete: resp.Warnings != nil}
+	return resp, nil
+}
+
+// sources puts KV last, so that many secrets can neither crowd out a role nor use up the time.
+func sources(c *call.Call) []source {
+	var records, secrets []source
+	rules, root := c.ACL.Rules()
+	for _, m := range visibleMounts(c) {
+		for _, of := range collectionsOf(m) {
+			if s := (source{c, rules, root, m, of}); of.path == "" {
+				secrets = append(secrets, s)
+			} else {
+				records = append(records, s)
+			}
+		}
+	}
+	return append(records, secrets...)
+}
+
+// visit calls found once for each name that the caller may know. Hidden names are never compared with the query,
+// so the duration of a search says nothing about them.
+func (s source) visit(ctx context.Context, found func(name string)) error {
+	usable, err := usableItems(ctx, s.call, s.rules, s.mount, s.of)
+	if err != nil {
+		return err
+	}
+	inRules := map[string]bool{}
+	for _, item := range usable {
+		if !item.Wildcard && item.Name != "" {
+			inRules[item.Name] = true
+			found(item.Name)
+		}
+	}
+	listed := func(name string) {
+		if !inRules[name] {
+			found(name)
+		}
+	}
+	if lister, ok := s.mount.Engine.(engine.SecretLister); ok {
+		return s.visitSecrets(ctx, lister, listed)
+	}
+	return s.visitRecords(ctx, "", listed)
+}
+
+func (s source) request() *engine.Request {
+	return &engine.Request{Operation: engine.List, Mount: s.mount.Mount, Namespace: s.call.Namespace, Storage: s.call.Tx.View(s.mount.Prefix).Detach()}
+}

@@ -1,0 +1,110 @@
+package discovery
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+const maxUsable = 5000
+
+// UsableItem is an item that the token's rules name. It need not exist.
+type UsableItem struct {
+	Item
+	Wildcard bool     `json:"wildcard" help:"The name is a pattern, with + or a final *."`
+	Literal  string   `json:"literal" help:"The name up to its first wildcard."`
+	Actions  []string `json:"actions" help:"What the token may do with it."`
+}
+
+// UsableItems is the response of sys/internal/ui/usable.
+type UsableItems struct {
+	Items     []UsableItem `json:"items" help:"Empty for a root token, which has no rules."`
+	Truncated bool         `json:"truncated" help:"There are more than 5000 items."`
+}
+
+func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
+	out := UsableItems{Items: []UsableItem{}}
+	rules, _ := c.ACL.Rules()
+	for _, m := range visibleMounts(c) {
+		for _, of := range collectionsOf(m) {
+			items, err := usableItems(ctx, c, rules, m, of)
+			if err != nil {
+				return nil, err
+			}
+			if out.Items = append(out.Items, items...); len(out.Items) > maxUsable {
+				return &engine.Response{Data: UsableItems{out.Items[:maxUsable], true}}, nil
+			}
+		}
+	}
+	return &engine.Response{Data: out}, nil
+}
+
+// usableItems takes candidates from single rules, and checks each against the whole ACL: another rule may deny it.
+func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *mount.Mounted, of collection) (items []UsableItem, _ error) {
+	for _, name := range candidates(rules, c.Prefix+m.Entry.Path, of) {
+		item := UsableItem{Item: of.item(m, string(name)), Literal: name.literal()}
+		item.Wildcard = item.Literal != item.Name
+		for _, a := range of.actions {
+			path := m.Entry.Path + a.prefix + name.sample() + a.suffix
+			switch isFolder := item.Kind == "folder"; {
+			case a.op == engine.List && !isFolder && strings.HasSuffix(item.Name, "*"):
+				path += "/"
+			case (a.op == engine.List) != isFolder:
+				continue
+			}
+			target, err := c.Places.Target(ctx, &c.Place, a.op, path)
+			if err != nil {
+				return nil, err
+			}
+			if target.Grants(c.ACL, c.Prefix).Allowed {
+				item.Actions = append(item.Actions, a.name)
+			}
+		}
+		if len(item.Actions) > 0 {
+			items = append(items, item)
+		}
+	}
+	return items, ctx.Err()
+}
+
+// candidates returns the sorted names for which some rule grants an action. mountPath is as the rules spell it.
+func candidates(rules []policy.Rule, mountPath string, of collection) []pattern {
+	names := map[pattern]bool{}
+	for _, a := range of.actions {
+		for _, name := range granted(rules, a.op, mountPath+a.prefix) {
+			if !of.nested {
+				first, _, _ := strings.Cut(string(name), "/")
+				if name = pattern(first); name == "+" {
+					name = "*"
+				}
+			}
+			if name != "" || a.op == engine.List {
+				names[name] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+// granted returns the patterns below folder of the rules that grant op.
+func granted(rules []policy.Rule, op engine.Operation, folder string) (patterns []pattern) {
+	for i := range rules {
+		if !rules[i].Allows(op) {
+			continue
+		}
+		path := pattern(rules[i].Path)
+		if op.Lists() {
+			path = path.asFolder()
+		}
+		if rest, ok := path.below(folder); ok {
+			patterns = append(patterns, rest)
+		}
+	}
+	return patterns
+}
