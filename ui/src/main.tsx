@@ -1,9 +1,10 @@
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { RouterProvider } from '@tanstack/react-router'
-import { StrictMode } from 'react'
+import { lazy, StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { ApiError } from './api/errors'
 import { session } from './api/session'
+import { DenialDialogContext } from './kit/WhyDenied'
 import { forget } from './pages/secrets/recent'
 import { router } from './router'
 import { applyTheme } from './shell/theme'
@@ -39,7 +40,9 @@ session.subscribe(() => {
 createRoot(document.getElementById('root') as HTMLElement).render(
   <StrictMode>
     <QueryClientProvider client={client}>
-      <RouterProvider router={router} />
+      <DenialDialogContext value={lazy(() => import('./kit/DenialDialog'))}>
+        <RouterProvider router={router} />
+      </DenialDialogContext>
     </QueryClientProvider>
   </StrictMode>,
 )

@@ -1,3 +1,4 @@
+import './shell/initialUrl'
 import { createRootRoute, createRoute, createRouter, Link, lazyRouteComponent, Outlet, redirect } from '@tanstack/react-router'
 import { Loading, Problem } from './kit'
 import { Front } from './shell/Front'
@@ -6,9 +7,6 @@ import { Shell } from './shell/Shell'
 import { fromVault } from './shell/vaultLinks'
 
 // Every page of the UI, each loaded when it is first asked for. A mount's path may hold slashes: as $mount it is one segment, encoded.
-
-/** The address at which the browser came. The router writes queries anew, by which a long number in one becomes another. */
-export const arrived = new URL(location.href)
 
 const root = createRootRoute({ component: Outlet })
 

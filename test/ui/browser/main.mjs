@@ -26,12 +26,12 @@ import * as start from './start.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
 
-// What both parts begin with.
-const begin = [
+// The first steps of a part. They always run.
+const begin = process.env.PART === 'everybody' ? [['set up three nodes by the API', start.setUpByApi]] : [
   ['set up and unseal three nodes', start.setUp],
   ['enable an engine', secrets.enable],
 ]
-/** Each part has servers of its own, and runs beside the other. */
+/** Each part has servers of its own, and runs beside the others. */
 const parts = {
   secrets: [
     ['set up with shares for owners of PGP keys', founding.encrypted],
@@ -156,6 +156,9 @@ const parts = {
     ['reports: in a namespace', reports.inNamespace],
     ['a node is removed', operate.removal],
   ],
+  // This cluster starts with no mount and no audit device. Each step creates what it needs.
+  everybody: [
+  ],
 }
 
 process.on('SIGTERM', () => void browser.close().finally(() => process.exit(1)))
@@ -175,6 +178,6 @@ for (const [name, run] of [...begin, ...parts[process.env.PART]]) {
   if (complaints.length > 0) error += `\npages complained: ${complaints.join('\n')}`
   console.log(JSON.stringify({ name, error, notes, ms: Date.now() - began }))
   await closePages()
-  if (error && run === start.setUp) break
+  if (error && run === begin[0][1]) break
 }
 await browser.close()

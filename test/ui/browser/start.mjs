@@ -1,4 +1,4 @@
-import { api, both, check, enter, equal, keys, nodes, open } from './lib.mjs'
+import { api, both, check, enter, equal, keys, nodes, open, until } from './lib.mjs'
 
 /** Sets up the first node, keeps the shares, and unseals all three, each on its own page. */
 export async function setUp() {
@@ -116,4 +116,14 @@ export async function budget(note) {
   }
   note(`${(gzipped / 1024).toFixed(0)} KiB gzipped`)
   check(kib > 20 && gzipped > 20 * 1024 && gzipped < 400 * 1024, `the first page is ${gzipped} bytes gzipped, ${kib} KiB sent`)
+}
+
+/** Initializes and unseals the cluster without the browser. */
+export async function setUpByApi() {
+  const { keys_base64: shares, root_token: root } = await api('POST', 'sys/init', { secret_shares: 1, secret_threshold: 1 })
+  Object.assign(keys, { shares, root })
+  for (const node of nodes) {
+    await until(`${node} is unsealed`, () => api('POST', 'sys/unseal', { key: shares[0] }, '', node).then((status) => !status.sealed, () => false))
+    await until(`${node} serves requests`, () => api('GET', 'sys/mounts', undefined, root, node).catch(() => false))
+  }
 }

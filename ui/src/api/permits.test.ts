@@ -12,7 +12,7 @@ const matching = (pattern: RegExp) =>
     .sort()
 
 test('only the dialog and the name check issue permits', () => {
-  expect(matching(/\bas (Confirmed|Checked|never|any)\b|@ts-/g)).toEqual(['api/records.ts', 'kit/index.tsx'])
+  expect(matching(/\bas (Confirmed|Checked|never|any)\b|@ts-/g)).toEqual(['api/records.ts', 'kit/Confirm.tsx'])
 })
 
 test('only the client sends a DELETE', () => {

@@ -25,7 +25,7 @@ export const mounts = queryOptions({
 
 /** What is mounted has changed, and with it what the server says of its API, which forms are made of. */
 export async function mountsChanged(client: QueryClient) {
-  await Promise.all([['mounts'], ['openapi']].map((queryKey) => client.invalidateQueries({ queryKey })))
+  await Promise.all([['mounts'], ['openapi'], ['usable']].map((queryKey) => client.invalidateQueries({ queryKey })))
 }
 
 /** The types of engines and methods that this server has: built in, or registered as plugins. */

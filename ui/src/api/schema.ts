@@ -9,6 +9,8 @@ export interface Property {
   /** The label, if it is not the field's name. */
   title?: string
   description?: string
+  /** Replaces the generic example of a duration, or the placeholder of another field. */
+  example?: string
   default?: unknown
   items?: { type: string }
   enum?: string[]
@@ -73,3 +75,14 @@ export const useRequestsOf = (mount: string) =>
       })
     return found.length > 0 ? found : undefined
   }, [])
+
+/** Texts for a form, by field: a hint, or a label, hint and example. They replace the API's descriptions. */
+export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum'>>
+
+export function withHints(schema: Schema, hints: Hints = {}): Schema {
+  const properties = Object.entries(schema.properties).map(([name, p]) => {
+    const hint = hints[name]
+    return [name, { ...p, ...(typeof hint === 'string' ? { description: hint } : hint) }]
+  })
+  return { ...schema, properties: Object.fromEntries(properties) }
+}

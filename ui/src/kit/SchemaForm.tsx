@@ -2,11 +2,13 @@ import './parts.css'
 import { lazy, Suspense, use } from 'react'
 import type { Schema } from '../api/schema'
 import { Check, SecretField, Select, TextArea, TextField } from '.'
-import { isPem, isPrivateKey, isSecret, type Values, words } from './fields'
+import { isPem, isPrivateKey, isSecret, type Values } from './fields'
 import { SecretArea } from './SecretArea'
+import { words } from './text'
 import { Wrong } from './wrong'
 
-export { current, duration, initial, isSecret, toBody, type Values, words } from './fields'
+export { current, duration, initial, isSecret, toBody, type Values } from './fields'
+export { words } from './text'
 
 const PolicyField = lazy(() => import('./PolicyField'))
 
@@ -43,12 +45,20 @@ export function SchemaForm({
         const p = schema.properties[name]
         if (!p) return null
         const problem = wrong?.field === name ? wrong.message : undefined
-        const common = { label: p.title ?? words(name), hint: p.description, value: values[name] ?? '', onChange: set(name), required: required(name), problem }
+        const common = {
+          label: p.title ?? words(name),
+          hint: p.description,
+          value: values[name] ?? '',
+          onChange: set(name),
+          required: required(name),
+          problem,
+          placeholder: p.format === 'duration' ? undefined : p.example,
+        }
         if (p.type === 'boolean')
           return (
             <div key={name} className="field">
               <Check checked={values[name] === 'true'} onChange={(on) => set(name)(String(on))}>
-                {words(name)}
+                {common.label}
                 {p.description && (
                   <span className="muted small">
                     <br />
@@ -66,7 +76,7 @@ export function SchemaForm({
         if (isSecret(name)) return <SecretField key={name} {...common} />
         if (isPrivateKey(name)) return <SecretArea key={name} {...common} />
         if (p.enum) return <Select key={name} {...common} options={choices(p.enum, common.value, p.default)} />
-        if (isPem(name)) return <TextArea key={name} {...common} rows={3} code placeholder="-----BEGIN CERTIFICATE-----" />
+        if (isPem(name)) return <TextArea key={name} {...common} rows={3} code placeholder={p.example ?? '-----BEGIN CERTIFICATE-----'} />
         if (p.type === 'array' && /(^|_)policies$/.test(name))
           return (
             <Suspense key={name}>
@@ -80,7 +90,7 @@ export function SchemaForm({
             key={name}
             {...common}
             code={p.format === 'duration'}
-            hint={p.format === 'duration' ? `${p.description ?? ''} Such as 30m or 24h.` : p.description}
+            hint={p.format === 'duration' ? `${p.description ?? ''} Such as ${p.example ?? '30m or 24h'}.` : p.description}
           />
         )
       })}

@@ -4,7 +4,7 @@ import { writeFields } from '../api/client'
 import { isForbidden } from '../api/errors'
 import { allows, type Capability, capabilities } from '../api/queries'
 import { reread } from '../api/records'
-import { type Schema, useRequestSchema } from '../api/schema'
+import { type Hints, type Schema, useRequestSchema, withHints } from '../api/schema'
 import { Note, TextArea, TextField, toast, warn } from '.'
 import { ActForm, Facts, Loaded } from './parts'
 import { current, SchemaForm, type Values, words } from './SchemaForm'
@@ -64,7 +64,7 @@ export function Described({
     <>
       <Note>
         <p>
-          This form needs the API description of the server, which your token may not read. Ask for “read” on{' '}
+          This form needs the API description of the server, which a policy denies to your token. Ask for “read” on{' '}
           <code className="break">sys/internal/specs/openapi</code>, or use the command line:
         </p>
         <p>
@@ -104,7 +104,7 @@ export function Fold({
         .map((n) => (
           <TextArea
             key={n}
-            label={words(n)}
+            label={schema.properties[n]?.title ?? words(n)}
             hint={schema.properties[n]?.description}
             problem={wrong?.field === n ? wrong.message : undefined}
             required={schema.required?.includes(n)}
@@ -138,7 +138,8 @@ export interface FormLayout {
   tall?: (field: string) => boolean
   begin?: Record<string, unknown> // values that a new one begins with
   fixed?: Record<string, unknown> // what is sent with a new one besides
-  hints?: Record<string, string> // replace the server's descriptions of these fields
+  hints?: Hints
+  param?: string // the name's placeholder in the OpenAPI document, if it is not {name}
   nested?: boolean // the name may contain slashes
   onEdit?: (values: Values) => void
 }
@@ -170,11 +171,14 @@ export function Settings({
     </Allowed>
   )
   const form = (had: Record<string, unknown>) => (
-    <Described at={`/${under}{name}`} command={`vault write ${under}${name || 'NAME'} …`} below={name ? facts(had) : maybe}>
+    <Described at={`/${under}${of.param ?? '{name}'}`} command={`vault write ${under}${name || 'NAME'} …`} below={name ? facts(had) : maybe}>
       {(schema) => <Form {...of} schema={schema} had={had} />}
     </Described>
   )
   if (!name) return form({})
+  // A token that only uses the record, such as a role that issues certificates, has no settings to see.
+  if (data === undefined && isForbidden(error)) return null
+  if (data === undefined) return <Loaded of={found}>{facts}</Loaded>
   const limit = isForbidden(error) ? `not change this ${one}` : `read this ${one} but not change it`
   return (
     <Allowed path={under + name} what="update" to={limit} below={<Loaded of={found}>{facts}</Loaded>}>
@@ -202,8 +206,7 @@ function Form({
   schema: described,
   had,
 }: Of & { schema: Schema; had: Record<string, unknown> }) {
-  const properties = Object.fromEntries(Object.entries(described.properties).map(([f, p]) => [f, { ...p, description: hints?.[f] ?? p.description }]))
-  const schema = { properties, required: name ? described.required : needs }
+  const schema = { ...withHints(described, hints), required: name ? described.required : needs }
   const edits = useEdits()
   const [called, setCalled] = useState('')
   const to = name || called.trim()

@@ -1,7 +1,7 @@
 import type { Formed } from '../api/answers'
 import { parse } from '../api/json'
 import type { Schema } from '../api/schema'
-import { capital } from './text'
+import { words } from './text'
 import { FieldError } from './wrong'
 
 // What forms know of the fields that the server describes.
@@ -9,16 +9,6 @@ import { FieldError } from './wrong'
 /** What is typed, by field: text as the field takes it, lists a line each, objects as JSON, and "true" or "false". */
 export type Values = Record<string, string>
 
-/** A field's name, as its label. */
-export const words = (name: string) => {
-  const s = name
-    .replace(/^(user|group|bind|discover|upn|start)(dn|attr|filter|pass|domain|tls)$/, '$1_$2')
-    .replace(/_attr$/, '_attribute')
-    .replace(/_pass$/, '_password')
-    .replaceAll('_', ' ')
-    .replace(/\b(ttl|dn|upn|id|db|url|ip|ca|pem|cidr|jwt|jwks|oidc|ocsp|tls|dns|uri|san|hmac)(s?)\b/g, (_, w: string, s: string) => w.toUpperCase() + s)
-  return capital(s)
-}
 /** Seconds as one types them: 5400 is 1h30m. */
 export function duration(seconds: number): string {
   if (seconds <= 0 || !Number.isInteger(seconds)) return String(seconds)

@@ -1,11 +1,12 @@
 import './parts.css'
 import { Link, type LinkProps, useBlocker } from '@tanstack/react-router'
-import { Activity, type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
+import { Activity, type FormEvent, type ReactNode, useEffect, useRef } from 'react'
 import { Tabs as AriaTabs, Tab, TabList, TabPanel } from 'react-aria-components'
 import { isForbidden } from '../api/errors'
 import { Button, Confirm, CopyButton, Icon, Loading, Problem } from '.'
 import { type Guard, useGuard } from './guard'
 import { useAct } from './useAct'
+import { useLinkedTab } from './useLinkedTab'
 import { Wrong, wrongField } from './wrong'
 
 /** The way back up, above a page's heading. */
@@ -75,20 +76,19 @@ export interface TabOf {
 }
 
 /**
- * Parts of a page of which one is shown. What was not shown yet is not there; what was is kept as its reader left it, with all that was
- * typed, but asks the server nothing meanwhile. Until one is chosen it is the first, also when that comes
- * later than others, as what the reader may do becomes known. `at` and `onAt` are for pages that choose themselves.
+ * Tabs whose selection is in the URL, as `param`. `at` overrides it. Without a selection, the first tab shows, even if it appears late.
+ * A visited tab stays mounted with its input, but sends no requests while it is hidden.
  */
-export function Tabs({ label, tabs, at, onAt }: { label: string; tabs: (TabOf | false | undefined)[]; at?: string; onAt?: (id: string) => void }) {
+export function Tabs({ label, tabs, at, param }: { label: string; tabs: (TabOf | false | undefined)[]; at?: string; param?: string }) {
   const have = tabs.filter((t): t is TabOf => !!t)
-  const [own, setOwn] = useState<string>()
+  const [linked, select] = useLinkedTab(param)
   const seen = useRef(new Set<string>())
-  const chosen = at ?? own
+  const chosen = at ?? linked
   const shown = have.find((t) => t.id === chosen) ?? have[0]
   if (!shown) return null
   seen.current.add(shown.id)
   const choose = (id: string) => {
-    if (id !== chosen) (onAt ?? setOwn)(id) // also the one that is shown: otherwise a tab that comes later takes its place
+    if (id !== chosen) select(id) // also the one that is shown: otherwise a tab that comes later takes its place
   }
   return (
     <AriaTabs className="tabs" selectedKey={shown.id} onSelectionChange={(k) => choose(String(k))}>

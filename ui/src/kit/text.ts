@@ -1,1 +1,12 @@
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)
+
+/** A field's name, as its label. */
+export const words = (name: string) => {
+  const s = name
+    .replace(/^(user|group|bind|discover|upn|start)(dn|attr|filter|pass|domain|tls)$/, '$1_$2')
+    .replace(/_attr$/, '_attribute')
+    .replace(/_pass$/, '_password')
+    .replaceAll('_', ' ')
+    .replace(/\b(ttl|dn|upn|id|db|url|ip|ca|pem|cidr|jwt|jwks|oidc|ocsp|tls|dns|uri|san|hmac)(s?)\b/g, (_, w: string, s: string) => w.toUpperCase() + s)
+  return capital(s)
+}

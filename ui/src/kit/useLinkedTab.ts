@@ -1,10 +1,9 @@
-import { useSearch } from '@tanstack/react-router'
-import { useState } from 'react'
+import { useNavigate, useSearch } from '@tanstack/react-router'
 
-/** The selected tab: the one in the URL's `tab` parameter, until the user selects another. */
-export function useLinkedTab() {
-  const { tab } = useSearch({ strict: false }) as { tab?: unknown }
-  const linked = typeof tab === 'string' ? tab : undefined
-  const [selected, select] = useState<{ id: string; linked?: string }>()
-  return [selected && selected.linked === linked ? selected.id : linked, (id: string) => select({ id, linked })] as const
+/** The selected tab, which is a parameter of the URL. Hidden tabs keep their input, so selecting one never asks about unsaved changes. */
+export function useLinkedTab(param = 'tab') {
+  const linked = (useSearch({ strict: false }) as Record<string, unknown>)[param]
+  const navigate = useNavigate()
+  const select = (id: string) => void navigate({ to: '.', search: (old) => ({ ...old, [param]: id }), replace: true, ignoreBlocker: true, resetScroll: false })
+  return [typeof linked === 'string' ? linked : undefined, select] as const
 }

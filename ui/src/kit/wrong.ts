@@ -1,7 +1,6 @@
 import { createContext } from 'react'
 import { ApiError, explain } from '../api/errors'
-import { words } from './fields'
-import { capital } from './text'
+import { capital, words } from './text'
 
 /** What is wrong with one field of a form, which is shown there. */
 export class FieldError extends Error {

@@ -2,6 +2,7 @@ import { useState } from 'react'
 import { useMay } from '../../api/queries'
 import { PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
+import { useLinkedTab } from '../../kit/useLinkedTab'
 import { Devices } from './Devices'
 import { Hash } from './Hash'
 import { Headers } from './Headers'
@@ -15,14 +16,12 @@ export default function Audit() {
   const mayHeaders = useMay('sys/config/auditing/request-headers', 'read', 'sudo')
   const [holds, setHolds] = useState('')
   const [sought, seek] = useState(0) // a hash to look for begins a search of its own
-  const [tab, setTab] = useState<string>()
+  const [, setTab] = useLinkedTab()
   return (
     <div>
       <PageHead title="Audit" about="All requests and responses that the audit devices recorded. Secrets are stored as keyed hashes only." />
       <Tabs
         label="About auditing"
-        at={tab}
-        onAt={setTab}
         tabs={[
           maySearch && { id: 'log', label: 'Log', show: () => <Log key={sought} holds={holds} onHolds={setHolds} /> },
           mayList && { id: 'devices', label: 'Devices', show: () => <Devices /> },

@@ -1,7 +1,7 @@
-import { useState } from 'react'
 import { useMay } from '../../api/queries'
 import { PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
+import { useLinkedTab } from '../../kit/useLinkedTab'
 import { Snapshots } from '../snapshots/Snapshots'
 import { About } from './About'
 import { Browsers } from './Browsers'
@@ -13,7 +13,7 @@ export const ClusterSnapshots = () => <Cluster first="snapshots" />
 
 /** The servers themselves. */
 export default function Cluster({ first }: { first?: string } = {}) {
-  const [tab, setTab] = useState(first)
+  const [tab = first] = useLinkedTab()
   const mayNodes = useMay('sys/storage/raft/configuration', 'read')
   const maySnapshot = useMay('sys/storage/raft/snapshot', 'read')
   const mayPlan = useMay('sys/storage/raft/snapshot-auto/config', 'list', 'sudo')
@@ -25,7 +25,6 @@ export default function Cluster({ first }: { first?: string } = {}) {
       <Tabs
         label="About the cluster"
         at={tab}
-        onAt={setTab}
         tabs={[
           mayNodes && { id: 'nodes', label: 'Nodes', show: () => <Nodes /> },
           (maySnapshot || mayPlan) && { id: 'snapshots', label: 'Snapshots', show: () => <Snapshots mayTake={maySnapshot} mayPlan={mayPlan} /> },

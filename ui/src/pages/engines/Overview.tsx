@@ -5,7 +5,7 @@ import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { Empty, Icon, Loading, PageHead, Problem, Table } from '../../kit'
 import { Card, Trail } from '../../kit/parts'
-import { WhyDenied } from '../../kit/WhyDenied'
+import { Unlisted } from '../usable/Unlisted'
 import { type Collection, pageLink, recordNames } from './records'
 
 /** The page's address below the mount: "roles/reader" has the ID "roles" and the name "reader". */
@@ -48,10 +48,7 @@ function RecordList({ mount, of }: { mount: string; of: Collection }) {
     >
       {isForbidden(error) ? (
         <div className="card-body">
-          <Empty icon="lock" title={`Your token may not list the ${of.many.toLowerCase()}`}>
-            <p>You may still be able to use one by its name.</p>
-            <WhyDenied error={error} />
-          </Empty>
+          <Unlisted mount={mount} collection={of.id} one={of.one} />
         </div>
       ) : error ? (
         <div className="card-body">

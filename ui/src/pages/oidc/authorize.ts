@@ -1,5 +1,5 @@
 import { session } from '../../api/session'
-import { arrived } from '../../router'
+import { initialUrl } from '../../shell/initialUrl'
 
 /** What the server says of an application's request: where the browser goes on to, or why it stays. */
 export interface Outcome {
@@ -10,8 +10,8 @@ export interface Outcome {
 
 /** The provider that this page is of, and what the application asks of it. */
 export function asked() {
-  const query = new URLSearchParams(arrived.search)
-  const provider = decodeURIComponent(arrived.pathname.match(/\/provider\/([^/]+)\/authorize$/)?.[1] ?? '')
+  const query = new URLSearchParams(initialUrl.search)
+  const provider = decodeURIComponent(initialUrl.pathname.match(/\/provider\/([^/]+)\/authorize$/)?.[1] ?? '')
   const namespace = query.get('namespace') ?? ''
   query.delete('namespace')
   return { provider, namespace, query, prompts: (query.get('prompt') ?? '').split(' ') }

@@ -15,7 +15,7 @@ import { Tester } from './Tester'
 export default function Policies() {
   const mayPasswords = useMay('sys/policies/password', 'list')
   const mayReview = useMayReview()
-  const [tab, setTab] = useLinkedTab()
+  const [tab] = useLinkedTab()
   return (
     <div>
       <PageHead title="Policies" about="Policies define what a token may do. Everything else is denied.">
@@ -23,8 +23,6 @@ export default function Policies() {
       </PageHead>
       <Tabs
         label="About policies"
-        at={tab}
-        onAt={setTab}
         tabs={[
           { id: 'list', label: 'Policies', show: () => <List /> },
           { id: 'test', label: 'Test a token', show: () => <Tester /> },

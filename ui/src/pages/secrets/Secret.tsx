@@ -123,7 +123,6 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         <Tabs
           label="About this secret"
           at={tab}
-          onAt={setTab}
           tabs={[
             {
               id: 'data',

@@ -2,6 +2,7 @@ import { useState } from 'react'
 import { useMay } from '../../api/queries'
 import { PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
+import { useLinkedTab } from '../../kit/useLinkedTab'
 import { Accessors } from './Accessors'
 import { Create } from './Create'
 import { Leases } from './Leases'
@@ -12,15 +13,13 @@ export default function Tokens() {
   const mayList = useMay('auth/token/accessors', 'list', 'sudo')
   const mayLeases = useMay('sys/leases/lookup/auth', 'list', 'sudo')
   const mayCreate = useMay('auth/token/create', 'update')
-  const [tab, setTab] = useState<string>()
+  const [, setTab] = useLinkedTab()
   const [accessor, setAccessor] = useState('')
   return (
     <div>
       <PageHead title="Tokens and leases" about="Look up, create and revoke tokens and leases." />
       <Tabs
         label="About tokens"
-        at={tab}
-        onAt={setTab}
         tabs={[
           { id: 'lookup', label: 'Look up', show: () => <LookUp key={accessor} given={accessor} /> },
           mayList && {

@@ -39,6 +39,7 @@ export function Use({ mount, of }: { mount: string; of: Key }) {
     <div className="card pad">
       <Tabs
         label="What to do"
+        param="action"
         tabs={uses(of).map((what) => ({ id: what, label: tools[what].action, show: () => <Tool what={what} mount={mount} of={of} /> }))}
       />
     </div>

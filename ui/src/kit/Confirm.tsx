@@ -1,0 +1,59 @@
+import { type ReactNode, useState } from 'react'
+import type { Confirmed } from '../api/permits'
+import { Button, type Look } from './Button'
+import { Dialog } from './Dialog'
+import { TextField } from './inputs'
+import { Problem } from './Problem'
+
+/**
+ * Asks before something that is hard to undo, and passes `run` the permit for it. If `run` fails, the dialog stays open and shows the
+ * error. With `typed`, the user must type that word first.
+ */
+export function Confirm({
+  title,
+  children,
+  action,
+  run,
+  onClose,
+  typed,
+  look = 'danger',
+}: {
+  title: string
+  children: ReactNode
+  action: string
+  run: (confirmed: Confirmed) => Promise<unknown>
+  onClose: () => void
+  typed?: string
+  look?: Look
+}) {
+  const [busy, setBusy] = useState(false)
+  const [problem, setProblem] = useState<unknown>()
+  const [word, setWord] = useState('')
+  const go = async () => {
+    setBusy(true)
+    try {
+      await run({} as Confirmed)
+      onClose()
+    } catch (e) {
+      setProblem(e)
+      setBusy(false)
+    }
+  }
+  return (
+    <Dialog title={title} onClose={onClose} alert>
+      <div className="stack">
+        <div className="muted">{children}</div>
+        {typed && <TextField label={`Type ${typed} to confirm`} value={word} onChange={setWord} code autoFocus />}
+        {problem !== undefined && <Problem error={problem} />}
+      </div>
+      <div className="buttons">
+        <Button onPress={onClose} autoFocus={!typed}>
+          Cancel
+        </Button>
+        <Button look={look} busy={busy} isDisabled={typed !== undefined && word !== typed} onPress={go}>
+          {action}
+        </Button>
+      </div>
+    </Dialog>
+  )
+}

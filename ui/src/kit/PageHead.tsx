@@ -1,0 +1,21 @@
+import { type ReactNode, useEffect } from 'react'
+
+/** The heading of a page, with what leads back above it and what can be done beside it. */
+export function PageHead({ title, above, children, about }: { title: ReactNode; above?: ReactNode; children?: ReactNode; about?: ReactNode }) {
+  useEffect(() => {
+    if (typeof title === 'string') document.title = `${title} · Strongroom`
+    return () => {
+      document.title = 'Strongroom'
+    }
+  }, [title])
+  return (
+    <header className="page-head">
+      {above}
+      <div className="spread">
+        <h1>{title}</h1>
+        {children && <div className="row">{children}</div>}
+      </div>
+      {about && <p className="muted">{about}</p>}
+    </header>
+  )
+}

@@ -1,0 +1,36 @@
+import { queryOptions, useQuery } from '@tanstack/react-query'
+import type { LinkProps } from '@tanstack/react-router'
+import { read } from '../../api/client'
+import type { DiscoveryItem as Item, DiscoveryUsableItem as UsableItem } from '../../api/generated'
+
+export type { Item, UsableItem }
+
+/** The folders, secrets, roles and keys that the token's own rules name. */
+export const usable = queryOptions({
+  queryKey: ['usable'],
+  queryFn: async ({ signal }) => (await read('sys/internal/ui/usable', { signal })).data,
+})
+
+/** Those of one collection, such as "roles"; KV's collection is "". Undefined while they load, and empty if that fails. */
+export function useUsable(mount: string, collection: string) {
+  const { data, isPending } = useQuery(usable)
+  return isPending ? undefined : (data?.items ?? []).filter((item) => item.mount === mount && item.collection === collection)
+}
+
+/** The page of an item. For a pattern, it is the page that lists the matches or asks for a name. */
+export function itemLink(item: Omit<Item, 'kind'> & Partial<UsableItem>): LinkProps {
+  const { mount, collection, name, wildcard } = item
+  if (item.type === 'system') {
+    const isAcl = collection === 'policies/acl'
+    if (wildcard || (isAcl && name === 'root')) return { to: '/policies', search: isAcl ? {} : { tab: 'passwords' } }
+    return { to: isAcl ? '/policies/edit/$name' : '/policies/passwords/edit/$name', params: { name } }
+  }
+  if (mount.startsWith('auth/')) {
+    const method = mount.slice('auth/'.length, -1)
+    if (wildcard) return { to: '/auth/$mount', params: { mount: method }, search: { tab: collection } }
+    return { to: '/auth/$mount/$of/edit/$name', params: { mount: method, of: collection, name } }
+  }
+  if (wildcard || item.kind === 'folder')
+    return { to: '/secrets/$mount/list/$', params: { mount, _splat: collection ? '' : (item.literal ?? name).replace(/[^/]*$/, '') } }
+  return { to: '/secrets/$mount/show/$', params: { mount, _splat: collection && item.type !== 'transit' ? `${collection}/${name}` : name } }
+}
