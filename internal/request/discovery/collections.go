@@ -26,7 +26,7 @@ func get(name, prefix string) action  { return action{name, engine.Read, prefix,
 func post(name, prefix string) action { return action{name, engine.Update, prefix, ""} }
 
 func records(path, kind string, uses ...action) collection {
-	return collection{path: path, kind: kind, actions: append(uses, get("view", path+"/"), post("edit", path+"/"))}
+	return collection{path: path, kind: kind, actions: append(uses, get("view settings", path+"/"))}
 }
 
 func (c collection) item(m *mount.Mounted, name string) Item {
@@ -67,6 +67,8 @@ func engineCollections(mountType string) []collection {
 	switch mountType {
 	case "system":
 		return []collection{records("policies/acl", "policy"), records("policies/password", "password policy")}
+	case "identity":
+		return []collection{records("oidc/client", "OIDC client"), records("oidc/provider", "OIDC provider")}
 	case "database":
 		return []collection{records("roles", "role", get("get credentials", "creds/")),
 			records("static-roles", "static role", get("get credentials", "static-creds/"), rotate), records("config", "connection")}

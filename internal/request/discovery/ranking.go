@@ -34,7 +34,7 @@ func (r *ranking) collector(s source) func(name string) {
 	}
 	return func(name string) {
 		item := s.of.item(s.mount, name)
-		rank, ok := r.rank(base+strings.ToLower(name), item.Kind)
+		rank, ok := r.rank(base+strings.ToLower(name), strings.ToLower(item.Kind))
 		if !ok {
 			return
 		}
