@@ -1,14 +1,23 @@
 import './shell/initialUrl'
-import { createRootRoute, createRoute, createRouter, Link, lazyRouteComponent, Outlet, redirect } from '@tanstack/react-router'
+import { createRootRoute, createRoute, createRouter, Link, lazyRouteComponent, Outlet, redirect, retainSearchParams } from '@tanstack/react-router'
 import { Loading, Problem } from './kit'
 import { Front } from './shell/Front'
 import { Gate } from './shell/Gate'
+import { NamespaceScope } from './shell/NamespaceScope'
 import { Shell } from './shell/Shell'
+import { enterUrlNamespace, parseSearch, stringifySearch } from './shell/urlNamespace'
 import { fromVault } from './shell/vaultLinks'
 
 // Every page of the UI, each loaded when it is first asked for. A mount's path may hold slashes: as $mount it is one segment, encoded.
 
-const root = createRootRoute({ component: Outlet })
+enterUrlNamespace()
+
+// Every link keeps the namespace, unless it names one. Undefined is the root namespace.
+const root = createRootRoute({
+  component: Outlet,
+  validateSearch: (search): Record<string, string | undefined> => search as Record<string, string>,
+  search: { middlewares: [retainSearchParams<Record<string, string | undefined>>(['namespace'])] },
+})
 
 // A provider of identities sends its window here; it needs no session. Without a method it is Vault's address of the sign-in.
 const oidcCallback = createRoute({
@@ -35,7 +44,7 @@ const vault = createRoute({
   getParentRoute: () => root,
   path: '/vault/$',
   beforeLoad: () => {
-    throw redirect({ href: fromVault(location.pathname.replace(/^\/ui\/vault\//, '')) })
+    throw redirect({ href: fromVault(location.pathname.replace(/^\/ui\/vault\//, '')) + location.search })
   },
 })
 
@@ -44,7 +53,9 @@ const shell = createRoute({
   id: 'shell',
   component: () => (
     <Gate>
-      <Shell />
+      <NamespaceScope>
+        <Shell />
+      </NamespaceScope>
     </Gate>
   ),
 })
@@ -92,6 +103,8 @@ const pages = [
 
 export const router = createRouter({
   basepath: '/ui',
+  parseSearch,
+  stringifySearch,
   routeTree: root.addChildren([oidcCallback, authorize, passkey, vault, unwrap, shell.addChildren([home, ...pages])]),
   defaultPreload: 'intent',
   defaultPendingComponent: Loading,

@@ -1,6 +1,8 @@
 import { read, write } from './client'
 import { now } from './clock'
+import { isForbidden, isMissing } from './errors'
 import { type Prove, tokenOf } from './mfa'
+import { parentsOf } from './namespace'
 import { type Identity, session } from './session'
 
 /** Where one signs in: `namespace` is asked, `page` is the one that the pages are about then; `keep` has a reload find the token again. */
@@ -12,9 +14,15 @@ export interface Where {
 
 /** Looks a token up and makes it the session's. Throws ApiError when the server does not know it. */
 export async function adopt(token: string, where: Where) {
-  const who = await identify(token, where.namespace)
+  const who = await identifyFrom(token, where.namespace)
   session.setNamespace(where.page)
   session.signIn(who, where.keep)
+}
+
+/** A link may name a namespace below the token's own, where the token may not look itself up. */
+function identifyFrom(token: string, namespace: string): Promise<Identity> {
+  const [parent] = parentsOf(namespace)
+  return identify(token, namespace).catch((e) => (parent !== undefined && (isForbidden(e) || isMissing(e)) ? identifyFrom(token, parent) : Promise.reject(e)))
 }
 
 async function identify(token: string, namespace: string): Promise<Identity> {

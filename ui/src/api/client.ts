@@ -97,7 +97,9 @@ function operationOf(method: Method | 'DELETE', { query }: Options): Operation |
   return ({ GET: 'read', POST: 'update', PATCH: 'patch', DELETE: 'delete' } as const)[method]
 }
 
-async function sendSignedIn(method: Method | 'DELETE', path: string, options: Options): Promise<Response> {
+async function sendSignedIn(method: Method | 'DELETE', path: string, given: Options): Promise<Response> {
+  const signals = [given.signal, given.token === undefined ? session.signal() : undefined].filter((s) => s !== undefined)
+  const options = { ...given, signal: AbortSignal.any(signals) }
   for (;;) {
     const used = options.token ?? session.token()
     const response = await send(method, path, options)

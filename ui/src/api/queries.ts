@@ -2,6 +2,7 @@ import { type QueryClient, queryOptions, useQuery } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
 import { read, write } from './client'
 import type { SysGrantedHere } from './generated'
+import { isWithin, prefixFrom } from './namespace'
 import { session } from './session'
 
 export type { SysHaNode as HaNode, SysSealStatus as SealStatus, SysSeenMount as Mount, SysUiMounts as Mounts } from './generated'
@@ -51,13 +52,22 @@ const maxPaths = 1000
 
 let next: { paths: Set<string>; answer: Promise<Granted> } | undefined
 
+/** Asks in the token's own namespace, because the default policy grants this request only there. */
+async function readCapabilities(paths: string[]): Promise<Granted> {
+  const namespace = session.home()
+  if (!isWithin(session.namespace(), namespace)) return {}
+  const prefix = prefixFrom(namespace, session.namespace())
+  const data = (await write('sys/capabilities-self', { paths: paths.map((path) => prefix + path) }, { namespace })).data as Granted
+  return Object.fromEntries(paths.map((path) => [path, data[prefix + path] ?? []]))
+}
+
 /** Asks for the capabilities on `paths`. What all parts of a page ask as they appear is one request: the menu alone has ten questions. */
 async function granted(paths: string[]): Promise<Granted> {
   if (!next || next.paths.size + paths.length > maxPaths) {
     const asked = new Set<string>()
     const answer = Promise.resolve().then(async () => {
       next = undefined
-      return (await write('sys/capabilities-self', { paths: [...asked] })).data as Granted
+      return readCapabilities([...asked])
     })
     next = { paths: asked, answer }
   }

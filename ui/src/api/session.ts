@@ -1,3 +1,4 @@
+import { namespacePath } from './namespace'
 import { listen, mayShare, tell } from './tabs'
 
 // The session's token is in this module's memory, and in sessionStorage so that it survives a reload. Browsers write sessionStorage to
@@ -22,19 +23,20 @@ export interface Identity {
 export type State = { kind: 'out'; reason?: string } | { kind: 'in'; who: Identity } | { kind: 'locked'; who: Identity; reason: string }
 
 const storageKey = 'strongroom.session'
-const namespaceKey = 'strongroom.namespace'
+const homeKey = 'strongroom.home'
 
 class Session {
   private state: State = { kind: 'out' }
   private listeners = new Set<() => void>()
   private waiting: { since: string; go: () => void; stop: (e: Error) => void }[] = []
-  private space = sessionStorage.getItem(namespaceKey) ?? ''
+  private space = ''
+  private requests = new AbortController()
 
   constructor() {
     listen((m) => {
       const state = this.state
       if (state.kind !== 'in' || !this.isKept()) return
-      if (m.kind === 'ask') tell({ kind: 'have', token: state.who.token, namespace: this.space })
+      if (m.kind === 'ask') tell({ kind: 'have', token: state.who.token, namespace: state.who.home })
       if (m.kind === 'ended' && m.token === state.who.token) this.lock('You signed out in another tab.')
     })
   }
@@ -48,22 +50,32 @@ class Session {
   now = () => this.state
   token = () => (this.state.kind === 'in' ? this.state.who.token : '')
   namespace = () => this.space
+  home = () => (this.state.kind === 'out' ? '' : this.state.who.home)
 
   private change(to: State) {
     this.state = to
     for (const tell of this.listeners) tell()
   }
 
+  /** The signal of requests in the current namespace. */
+  signal = () => this.requests.signal
+
+  /** Fails all requests until the next `setNamespace`, so that an action of several requests cannot continue in another namespace. */
+  cancelRequests() {
+    this.requests.abort(new Error('The action stopped because you left its namespace.'))
+  }
+
+  /** Pages do not call this: they navigate to a URL with `namespace`. */
   setNamespace(path: string) {
-    this.space = path.replace(/^\/+|\/+$/g, '')
-    if (this.space) sessionStorage.setItem(namespaceKey, this.space)
-    else sessionStorage.removeItem(namespaceKey)
+    this.space = namespacePath(path)
+    if (this.requests.signal.aborted) this.requests = new AbortController()
     for (const tell of this.listeners) tell()
   }
 
   signIn(who: Identity, keep: boolean) {
     if (keep) sessionStorage.setItem(storageKey, who.token)
     else sessionStorage.removeItem(storageKey)
+    if (keep) sessionStorage.setItem(homeKey, who.home)
     if (keep) mayShare(true)
     this.change({ kind: 'in', who })
     for (const w of this.waiting.splice(0)) w.go()
@@ -80,6 +92,7 @@ class Session {
       tell({ kind: 'ended', token: this.state.who.token })
     }
     sessionStorage.removeItem(storageKey)
+    sessionStorage.removeItem(homeKey)
     this.change({ kind: 'out', reason })
     for (const w of this.waiting.splice(0)) w.stop(new Error('You signed out before this was finished.'))
   }
@@ -100,6 +113,8 @@ class Session {
 
   /** The token that a reload of this tab left behind. */
   kept = () => sessionStorage.getItem(storageKey)
+  /** The namespace of that token. The URL may name one that the token cannot enter. */
+  keptHome = () => sessionStorage.getItem(homeKey) ?? this.space
   isKept = () => sessionStorage.getItem(storageKey) !== null
 }
 

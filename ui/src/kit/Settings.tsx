@@ -5,6 +5,7 @@ import { isForbidden } from '../api/errors'
 import { allows, type Capability, capabilities } from '../api/queries'
 import { reread } from '../api/records'
 import { type Hints, type Schema, useRequestSchema, withHints } from '../api/schema'
+import { covers, usable } from '../api/usable'
 import { Note, TextArea, TextField, toast, warn } from '.'
 import { ActForm, Facts, Loaded } from './parts'
 import { current, SchemaForm, type Values, words } from './SchemaForm'
@@ -132,6 +133,7 @@ export function Fold({
 /** Which fields the form of a record shows, and how. */
 export interface FormLayout {
   above?: ReactNode // shown between the name and the fields
+  checkName?: (name: string) => ReactNode // a note about the name of a new record
   first: string[]
   needs?: string[] // of a new one
   skip: string[]
@@ -176,8 +178,7 @@ export function Settings({
     </Described>
   )
   if (!name) return form({})
-  // A token that only uses the record, such as a role that issues certificates, has no settings to see.
-  if (data === undefined && isForbidden(error)) return null
+  if (data === undefined && isForbidden(error)) return <Unreadable path={under + name} one={one} />
   if (data === undefined) return <Loaded of={found}>{facts}</Loaded>
   const limit = isForbidden(error) ? `not change this ${one}` : `read this ${one} but not change it`
   return (
@@ -185,6 +186,13 @@ export function Settings({
       <Loaded of={found}>{form}</Loaded>
     </Allowed>
   )
+}
+
+/** A token that only uses the record, such as a role that issues certificates, gets no note about its settings. */
+function Unreadable({ path, one }: { path: string; one: string }) {
+  const { data, isPending } = useQuery(usable)
+  if (isPending || data?.items.some((item) => covers(item, path))) return null
+  return <Lacks to={`not see this ${one}`} what="read" path={path} />
 }
 
 function Form({
@@ -199,6 +207,7 @@ function Form({
   begin,
   fixed,
   above,
+  checkName,
   nested,
   hints,
   onEdit,
@@ -245,6 +254,7 @@ function Form({
         {!name && may === false && (
           <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with every name`} what="create" path={to ? path : `${under}NAME`} />
         )}
+        {!name && checkName?.(to)}
         {above}
         <Fold {...form.props} onChange={change} first={first.filter((f) => known.includes(f))} skip={skip} tall={tall} />
       </ActForm>

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react'
 // Line icons on a grid of 16, drawn for this UI. They are decoration: what they mean stands in text beside them or in the label
 // of their button.
 const shapes = {
+  home: <path d="M2.5 7 8 2.2 13.5 7v6.5h-3.7v-4H6.2v4H2.5z" />,
   search: (
     <>
       <circle cx="7" cy="7" r="4.5" />

@@ -51,7 +51,7 @@ function described(id: string, hint: unknown, problem: unknown) {
 }
 
 // No browser is to remember, correct or send away what is typed here.
-const discreet = { autoCapitalize: 'none', autoComplete: 'off', autoCorrect: 'off', spellCheck: false } as const
+export const discreet = { autoCapitalize: 'none', autoComplete: 'off', autoCorrect: 'off', spellCheck: false } as const
 
 export function TextField({
   label,

@@ -72,9 +72,8 @@ function useRestored(ready: boolean) {
 export async function restore() {
   const own = session.kept()
   try {
-    const found = own ? { token: own, namespace: session.namespace() } : await ask()
-    if (found && session.now().kind === 'out')
-      await adopt(found.token, { namespace: found.namespace, page: own ? found.namespace : session.namespace() || found.namespace, keep: true })
+    const found = own ? { token: own, namespace: session.keptHome() } : await ask()
+    if (found && session.now().kind === 'out') await adopt(found.token, { namespace: found.namespace, page: session.namespace(), keep: true })
   } catch {
     if (own) session.signOut('Your session has ended: sign in again.')
   }

@@ -1,12 +1,15 @@
-import { useQueries, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link, Outlet, useNavigate, useRouterState } from '@tanstack/react-router'
 import { lazy, Suspense, useEffect, useRef, useState } from 'react'
 import { leave } from '../api/auth'
-import { allows, capabilities, sealStatus, useNamespace, useSession } from '../api/queries'
+import { sealStatus, useNamespace, useSession } from '../api/queries'
 import { Button, Icon, Mark, Menu } from '../kit'
 import { NamespacePicker } from './NamespacePicker'
-import { nav } from './nav'
+import { ReachableNamespace } from './NamespaceScope'
+import { nav, useNavEntries } from './nav'
+import { RootOnlyPages } from './RootOnlyPages'
 import { Shortcuts } from './Shortcuts'
+import { Search } from './search/Search'
 import { setTheme, useTheme } from './theme'
 import './shell.css'
 
@@ -45,6 +48,7 @@ export function Shell() {
           <Mark size={26} />
           <span>Strongroom</span>
         </Link>
+        <Search />
         <div className="grow" />
         <NamespacePicker />
         <ThemeButton />
@@ -56,7 +60,11 @@ export function Shell() {
         <ClusterName />
       </nav>
       <main id="main" ref={main} tabIndex={-1}>
-        <Outlet />
+        <ReachableNamespace>
+          <RootOnlyPages>
+            <Outlet />
+          </RootOnlyPages>
+        </ReachableNamespace>
       </main>
       <Shortcuts />
     </div>
@@ -64,11 +72,9 @@ export function Shell() {
 }
 
 function Navigation() {
-  const checked = nav.flatMap((s) => s.entries).filter((e) => e.path)
-  const answers = useQueries({ queries: checked.map((e) => capabilities([e.path ?? ''])) })
-  const offered = (e: (typeof checked)[number]) => !e.path || allows(answers[checked.indexOf(e)]?.data?.[e.path], e.needs ?? 'read')
+  const offered = useNavEntries()
   return nav.map(({ section, entries }) => {
-    const shown = entries.filter(offered)
+    const shown = entries.filter((e) => offered.includes(e))
     return (
       shown.length > 0 && (
         <div key={section} className="side-section">
@@ -131,7 +137,7 @@ function Account() {
         ]}
       >
         <Icon name="user" />
-        <span className="account-name">{who.name}</span>
+        <span className="account-name user-name">{who.name}</span>
       </Menu>
       {shown && state.kind === 'in' && (
         <Suspense>

@@ -1,9 +1,8 @@
 import { useNavigate } from '@tanstack/react-router'
-import { lazy, Suspense, useEffect, useRef, useState } from 'react'
+import { useEffect, useRef, useState } from 'react'
 import { Dialog } from '../kit'
-import { nav } from './nav'
-
-const Finder = lazy(() => import('./Finder'))
+import { navEntries, useNavEntries } from './nav'
+import { searchFieldId } from './search/Search'
 
 const typing = (e: KeyboardEvent) =>
   e.target instanceof HTMLElement &&
@@ -18,16 +17,18 @@ const first = (selector: string) => [...document.querySelectorAll<HTMLElement>(s
 export function Shortcuts() {
   const navigate = useNavigate()
   const [help, setHelp] = useState(false)
-  const [finding, find] = useState(false)
+  const offered = useNavEntries()
   const going = useRef(0)
   useEffect(() => {
     const press = (e: KeyboardEvent) => {
       if ((e.ctrlKey || e.metaKey) && e.key.toLowerCase() === 'k' && !document.querySelector('[role="dialog"], [role="alertdialog"]')) {
         e.preventDefault()
-        return find(true)
+        const field = document.getElementById(searchFieldId) as HTMLInputElement
+        field.focus()
+        return field.select()
       }
       if (e.ctrlKey || e.metaKey || e.altKey || typing(e) || document.querySelector('[role="dialog"], [role="alertdialog"]')) return
-      const entry = Date.now() - going.current < 1500 && nav.flatMap((s) => s.entries).find((n) => n.key === e.key)
+      const entry = Date.now() - going.current < 1500 && navEntries.find((n) => n.key === e.key)
       going.current = e.key === 'g' ? Date.now() : 0
       if (entry) void navigate({ to: entry.to })
       else if (e.key === '/') first('main [data-search]')?.focus()
@@ -39,12 +40,6 @@ export function Shortcuts() {
     document.addEventListener('keydown', press)
     return () => document.removeEventListener('keydown', press)
   }, [navigate])
-  if (finding)
-    return (
-      <Suspense>
-        <Finder onClose={() => find(false)} />
-      </Suspense>
-    )
   if (!help) return null
   return (
     <Dialog title="Keyboard shortcuts" onClose={() => setHelp(false)}>
@@ -52,7 +47,7 @@ export function Shortcuts() {
         <dt>
           <kbd>Ctrl</kbd> <kbd>K</kbd>
         </dt>
-        <dd>Find secrets, engines, policies and pages</dd>
+        <dd>Search secrets, policies, roles and pages</dd>
         <dt>
           <kbd>/</kbd>
         </dt>
@@ -61,16 +56,14 @@ export function Shortcuts() {
           <kbd>n</kbd>
         </dt>
         <dd>Create a new item on this page</dd>
-        {nav
-          .flatMap((s) => s.entries)
-          .map((e) => (
-            <div key={e.to} className="contents">
-              <dt>
-                <kbd>g</kbd> <kbd>{e.key}</kbd>
-              </dt>
-              <dd>Go to {e.label}</dd>
-            </div>
-          ))}
+        {offered.map((e) => (
+          <div key={e.to} className="contents">
+            <dt>
+              <kbd>g</kbd> <kbd>{e.key}</kbd>
+            </dt>
+            <dd>Go to {e.label}</dd>
+          </div>
+        ))}
         <dt>
           <kbd>?</kbd>
         </dt>

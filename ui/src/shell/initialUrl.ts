@@ -1,2 +1,2 @@
-/** The URL that the browser opened. The router rewrites the query, which rounds long numbers, so it loads this module first. */
+/** The URL that the browser opened. The router drops repeated parameters from the query, so it loads this module first. */
 export const initialUrl = new URL(location.href)

@@ -1,3 +1,5 @@
+import { useQuery } from '@tanstack/react-query'
+import { allows, capabilities, useNamespace } from '../api/queries'
 import type { IconName } from '../kit'
 
 export interface NavEntry {
@@ -9,15 +11,33 @@ export interface NavEntry {
   /** A path of the API: the entry is offered to those who may do `needs` there. Nothing: to everyone. */
   path?: string
   needs?: 'read' | 'list' | 'update' | 'sudo'
+  /** The page is about the whole cluster, so only the root namespace has it. */
+  rootOnly?: boolean
+  /** Tabs that the search finds, by ID. */
+  tabs?: Record<string, string>
 }
 
 /** What the side of every page lists. A page adds its line here. */
 export const nav: { section: string; entries: NavEntry[] }[] = [
-  { section: 'Secrets', entries: [{ label: 'Secrets', to: '/secrets', icon: 'key', key: 's' }] },
+  {
+    section: 'Use',
+    entries: [
+      { label: 'Start', to: '/', icon: 'home', key: 'h' },
+      { label: 'Secrets', to: '/secrets', icon: 'key', key: 's' },
+    ],
+  },
   {
     section: 'Access',
     entries: [
-      { label: 'Policies', to: '/policies', icon: 'shield', key: 'p', path: 'sys/policies/acl', needs: 'list' },
+      {
+        label: 'Policies',
+        to: '/policies',
+        icon: 'shield',
+        key: 'p',
+        path: 'sys/policies/acl',
+        needs: 'list',
+        tabs: { access: 'Check access', review: 'Review', passwords: 'Passwords' },
+      },
       { label: 'Auth methods', to: '/auth', icon: 'user', key: 'm', path: 'sys/auth', needs: 'read' },
       { label: 'Entities and groups', to: '/identity', icon: 'people', key: 'i', path: 'identity/entity/id', needs: 'list' },
       { label: 'Second factors', to: '/factors', icon: 'lock', key: 'f', path: 'identity/mfa/method', needs: 'list' },
@@ -28,11 +48,29 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
   {
     section: 'Operate',
     entries: [
-      { label: 'Cluster', to: '/cluster', icon: 'server', key: 'c', path: 'sys/storage/raft/configuration', needs: 'read' },
+      {
+        label: 'Cluster',
+        to: '/cluster',
+        icon: 'server',
+        key: 'c',
+        path: 'sys/storage/raft/configuration',
+        needs: 'read',
+        rootOnly: true,
+        tabs: { snapshots: 'Snapshots and backup', seal: 'Seal and keys', metrics: 'Metrics', browsers: 'CORS' },
+      },
       { label: 'Recover', to: '/recover', icon: 'undo', key: 'r', path: 'sys/storage/raft/snapshot-load', needs: 'list' },
       { label: 'Kubernetes', to: '/kubernetes', icon: 'wheel', key: 'k', path: 'sys/kubernetes/consumers', needs: 'read' },
-      { label: 'Quotas', to: '/quotas', icon: 'chart', key: 'q', path: 'sys/quotas/rate-limit', needs: 'list' },
-      { label: 'Audit', to: '/audit', icon: 'list', key: 'a', path: 'sys/internal/audit/search', needs: 'read' },
+      { label: 'Quotas', to: '/quotas', icon: 'chart', key: 'q', path: 'sys/quotas/rate-limit', needs: 'list', rootOnly: true },
+      { label: 'Audit', to: '/audit', icon: 'list', key: 'a', path: 'sys/internal/audit/search', needs: 'read', rootOnly: true, tabs: { devices: 'Devices' } },
     ],
   },
 ]
+
+export const navEntries = nav.flatMap((section) => section.entries)
+
+/** The entries that the token may use in the current namespace. */
+export function useNavEntries() {
+  const inRoot = useNamespace() === ''
+  const { data } = useQuery(capabilities(navEntries.flatMap((e) => e.path ?? [])))
+  return navEntries.filter((e) => (inRoot || !e.rootOnly) && (!e.path || allows(data?.[e.path], e.needs ?? 'read')))
+}

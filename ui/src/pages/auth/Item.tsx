@@ -2,6 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useParams } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, writeFields } from '../../api/client'
+import { isForbidden } from '../../api/errors'
 import { allows, capabilities } from '../../api/queries'
 import { type Schema, useRequestSchema } from '../../api/schema'
 import { Button, Confirm, Empty, Loading, Note, PageHead, Problem, TextField, toast, warn } from '../../kit'
@@ -27,6 +28,27 @@ const withLabels = (schema: Schema, labels: Record<string, string> = {}): Schema
   properties: Object.fromEntries(Object.entries(schema.properties).map(([field, p]) => [field, { ...p, title: labels[field] }])),
 })
 
+function MethodTrail({ at }: { at: string }) {
+  return (
+    <Trail
+      steps={[
+        { label: 'Auth methods', link: { to: '/auth' } },
+        { label: `${at}/`, link: { to: '/auth/$mount', params: { mount: at } } },
+      ]}
+    />
+  )
+}
+
+/** For a token that may not read the role. Its role ID and secret IDs have paths of their own. */
+function AppRoleCredentials({ at, name }: { at: string; name: string }) {
+  return (
+    <div>
+      <PageHead above={<MethodTrail at={at} />} title={name} about="You see only the credentials that your token may get." />
+      <AppRole at={at} role={name} />
+    </div>
+  )
+}
+
 function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
@@ -47,6 +69,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
         <p>{mount ? 'Check the address.' : 'It may have been disabled, or your policies give no access to it.'}</p>
       </Empty>
     )
+  if (name && now === undefined && isForbidden(found.error) && mount?.type === 'approle') return <AppRoleCredentials at={at} name={name} />
   if (!items || !schema || (name && now === undefined)) {
     const trouble = failed ?? described.error ?? found.error
     return trouble ? <Problem error={trouble} retry={() => void (described.error ? described : found).refetch()} /> : <Loading />
@@ -75,17 +98,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   }
   return (
     <div>
-      <PageHead
-        above={
-          <Trail
-            steps={[
-              { label: 'Auth methods', link: { to: '/auth' } },
-              { label: `${at}/`, link: { to: '/auth/$mount', params: { mount: at } } },
-            ]}
-          />
-        }
-        title={name ?? `Create a ${items.one}`}
-      >
+      <PageHead above={<MethodTrail at={at} />} title={name ?? `Create a ${items.one}`}>
         {name && allows(caps, 'delete') && (
           <Button icon="trash" onPress={() => setDeleting(true)}>
             Delete

@@ -5,7 +5,7 @@ import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { Badge, capital, Empty, Icon, Loading, Note, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
-import { WhyDenied } from '../../kit/WhyDenied'
+import { Unlisted } from '../usable/Unlisted'
 import { Config } from './Config'
 import { LoginTest } from './LoginTest'
 import { type Items, itemNames, kinds, useMethod } from './methods'
@@ -88,11 +88,9 @@ function List({ at, items }: { at: string; items: Items }) {
   )
   if (isForbidden(error))
     return (
-      <div className="card">
-        <Empty icon="lock" title={`Your token may not list the ${items.many}`}>
-          <p>You may still be able to open one by its name.</p>
-          <WhyDenied error={error} />
-        </Empty>
+      <div className="card pad stack">
+        <Unlisted mount={`auth/${at}/`} collection={items.path} one={items.one} />
+        {create && <div>{create}</div>}
       </div>
     )
   if (error) return <Problem error={error} retry={() => void refetch()} />

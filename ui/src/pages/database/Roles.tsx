@@ -8,24 +8,33 @@ import { Copyable, LeasedCredentials, StaticCredentials } from '../engines/Crede
 import { RecordPage, RotateButton } from '../engines/RecordPage'
 import { record, recordNames } from '../engines/records'
 import { connections, isStatements, roles, staticRoles, toFields } from './database'
+import { NotAllowed } from './NotAllowed'
 import { TypeSelect } from './TypeSelect'
 import { defaultType, hiddenFields, typeOf } from './types'
 
-/** The type of the connection that a role's form names; undefined if there is none, or the token may not read it. Pass `onEdit` to the form. */
-function useConnectionType(mount: string, collection: string, role: string) {
+/** The connection that a role's form names, as far as the token may read it, and the hints that let the form choose one. Pass `onEdit` to the form. */
+function useConnection(mount: string, collection: string, role: string) {
   const [typed, setTyped] = useState<string>()
   const { data: stored } = useQuery(record(mount, collection, role))
   const { data: names } = useQuery({ ...recordNames(mount, connections.id), enabled: useMay(`${mount}${connections.id}/`, 'list') })
-  const wanted = typed ?? stored?.db_name
+  const only = !role && names?.length === 1 ? names[0] : undefined
+  const wanted = typed ?? stored?.db_name ?? only
   const name = names?.find((n) => n === wanted) ?? ''
   const mayRead = useMay(name && `${mount}${connections.id}/${name}`, 'read')
   const { data: connection } = useQuery({ ...record(mount, connections.id, name), enabled: mayRead })
-  return { type: typeOf(connection?.plugin_name), onEdit: (values: Values) => setTyped(values.db_name) }
+  const description = names?.length === 0 ? 'There is none yet. Create a connection first.' : 'The database that has the users.'
+  return {
+    type: typeOf(connection?.plugin_name),
+    only,
+    hints: { db_name: { title: 'Connection', description, enum: names?.length ? names : undefined } },
+    check: (roleName: string) => connection && roleName && <NotAllowed mount={mount} name={name} connection={connection} role={roleName} />,
+    onEdit: (values: Values) => setTyped(values.db_name),
+  }
 }
 
 /** A role, or without a name the form that creates one, with example statements for the type of its connection. */
 export function Role({ mount, name }: { mount: string; name: string }) {
-  const { type, onEdit } = useConnectionType(mount, roles.id, name)
+  const { type, only, hints, check, onEdit } = useConnection(mount, roles.id, name)
   const [chosen, choose] = useState(defaultType)
   const mayGenerate = useMay(name && `${mount}creds/${name}`, 'read')
   const example = type ?? chosen
@@ -37,17 +46,19 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       toFields={toFields}
       form={{
         above: !name && (
-          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. It follows the connection in “DB name”." />
+          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. It follows the chosen connection." />
         ),
         first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
         needs: ['db_name', 'creation_statements'],
         skip: hiddenFields(name ? type : example),
         tall: isStatements,
-        hints: example.roleHints,
-        begin: { creation_statements: example.creation, default_ttl: '1h', max_ttl: '24h' },
+        hints: { ...example.roleHints, ...hints },
+        checkName: check,
+        begin: { db_name: only, creation_statements: example.creation, default_ttl: '1h', max_ttl: '24h' },
         onEdit,
       }}
     >
+      {check(name)}
       {mayGenerate && (
         <LeasedCredentials
           about="Creates a database user for you. It is deleted when its lease expires."
@@ -65,7 +76,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
 
 /** A static role, or without a name the form that creates one. */
 export function StaticRole({ mount, name }: { mount: string; name: string }) {
-  const { type, onEdit } = useConnectionType(mount, staticRoles.id, name)
+  const { type, only, hints, check, onEdit } = useConnection(mount, staticRoles.id, name)
   return (
     <RecordPage
       mount={mount}
@@ -77,7 +88,9 @@ export function StaticRole({ mount, name }: { mount: string; name: string }) {
         needs: ['db_name', 'username'],
         skip: hiddenFields(type),
         tall: isStatements,
-        begin: { rotation_period: '24h' },
+        hints,
+        checkName: check,
+        begin: { db_name: only, rotation_period: '24h' },
         onEdit,
       }}
       actions={
@@ -86,6 +99,7 @@ export function StaticRole({ mount, name }: { mount: string; name: string }) {
         </RotateButton>
       }
     >
+      {check(name)}
       <StaticCredentials mount={mount} path={`static-creds/${name}`} read={(signal) => readIn('database', mount, `static-creds/${name}`, { signal })} />
     </RecordPage>
   )

@@ -41,3 +41,9 @@ export function toFields(data: Fields): Fields {
   for (const [name, value] of Object.entries(all)) if (isStatements(name) && Array.isArray(value)) all[name] = joinStatements(value.map(String))
   return all
 }
+
+export const allowedRoles = (connection: Fields) => (Array.isArray(connection.allowed_roles) ? connection.allowed_roles.map(String) : [])
+
+const globToRegExp = (glob: string) => new RegExp(`^${glob.replace(/[\\^$.+?()[\]{}|]/g, '\\$&').replace(/\*+/g, '.*')}$`)
+
+export const allowsRole = (connection: Fields, role: string) => allowedRoles(connection).some((glob) => globToRegExp(glob).test(role))

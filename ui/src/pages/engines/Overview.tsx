@@ -6,6 +6,7 @@ import { useMay } from '../../api/queries'
 import { Empty, Icon, Loading, PageHead, Problem, Table } from '../../kit'
 import { Card, Trail } from '../../kit/parts'
 import { Unlisted } from '../usable/Unlisted'
+import { useUsable } from '../usable/usable'
 import { type Collection, pageLink, recordNames } from './records'
 
 /** The page's address below the mount: "roles/reader" has the ID "roles" and the name "reader". */
@@ -23,16 +24,19 @@ export function Overview({ mount, about, collections, children }: { mount: strin
       <div className="stack">
         {children}
         {collections.map((c) => (
-          <RecordList key={c.id} mount={mount} of={c} />
+          <RecordList key={c.id} mount={mount} of={c} optional={c.id !== 'roles' && collections.length > 1} />
         ))}
       </div>
     </div>
   )
 }
 
-function RecordList({ mount, of }: { mount: string; of: Collection }) {
+/** An `optional` list is hidden if the token has no rule for its records. */
+function RecordList({ mount, of, optional }: { mount: string; of: Collection; optional: boolean }) {
   const { data, error, refetch } = useQuery(recordNames(mount, of.id))
   const mayCreate = useMay(`${mount}${of.id}/new`, 'create')
+  const usable = useUsable(mount, of.id)
+  if (optional && isForbidden(error) && !mayCreate && !usable?.length) return null
   return (
     <Card
       title={of.many}

@@ -6,7 +6,7 @@ import { Hidden } from '../../kit/Hidden'
 import { SchemaForm, toBody, type Values } from '../../kit/SchemaForm'
 import { Copyable, LeasedCredentials } from '../engines/Credentials'
 
-// Not from the OpenAPI document: a token that may only generate credentials cannot read it.
+// Not from the OpenAPI document: a policy may deny that, and its hints are not written for a form.
 const schema: Schema = {
   properties: {
     kubernetes_namespace: { type: 'string', description: 'Namespace of the service account. Optional if the role allows only one.' },

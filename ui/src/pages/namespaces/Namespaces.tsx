@@ -1,4 +1,5 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 import { read, remove, write } from '../../api/client'
 import { isMissing } from '../../api/errors'
@@ -31,10 +32,8 @@ export default function Namespaces() {
   const mayCreate = useMay('sys/namespaces/new', 'create')
   const mayDelete = useMay('sys/namespaces/any', 'delete')
   const changed = () => client.invalidateQueries({ queryKey: ['namespaces'] })
-  const enter = (to: string) => {
-    session.setNamespace(to)
-    void client.invalidateQueries()
-  }
+  const navigate = useNavigate()
+  const enter = (to: string) => void navigate({ to: '/namespaces', search: { namespace: to || undefined } })
   return (
     <div>
       <PageHead
@@ -49,7 +48,7 @@ export default function Namespaces() {
           )
         }
       >
-        {here && (
+        {here !== session.home() && (
           <Button icon="left" onPress={() => enter(here.split('/').slice(0, -1).join('/'))}>
             Up
           </Button>

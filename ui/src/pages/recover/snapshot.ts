@@ -50,8 +50,8 @@ export function useMaySeeSnapshot() {
   return mayList && mayRead
 }
 
-/** The secret that the user came to recover. The router parses query values as JSON, so a path such as 42 may be a number. */
+/** The secret that the user came to recover. */
 export function useWanted(): { mount: string; path: string } | undefined {
-  const { mount, path } = useSearch({ strict: false }) as { mount?: unknown; path?: unknown }
-  return mount && path !== undefined ? { mount: String(mount), path: String(path) } : undefined
+  const { mount, path } = useSearch({ strict: false })
+  return mount && path !== undefined ? { mount, path } : undefined
 }

@@ -10,7 +10,6 @@ import { BucketFields } from './BucketFields'
 import { bodyOf, checkedFields, type Draft, draftOf } from './draft'
 import { KeepOutside } from './KeepOutside'
 import { auto, inBucket, type Plan } from './plans'
-import { RootOnly } from './RootOnly'
 
 const back = { to: '/cluster/snapshots' } as const
 
@@ -24,9 +23,7 @@ export default function Bucket() {
         title={name ?? 'Back up to a bucket'}
         about="Snapshots in a bucket survive the loss of this cluster. The secrets in them are encrypted."
       />
-      <RootOnly>
-        <MayWrite path={`${auto}/config/${name ?? draftOf('').name}`}>{name ? <Stored key={name} name={name} /> : <Form />}</MayWrite>
-      </RootOnly>
+      <MayWrite path={`${auto}/config/${name ?? draftOf('').name}`}>{name ? <Stored key={name} name={name} /> : <Form />}</MayWrite>
     </div>
   )
 }

@@ -7,7 +7,6 @@ import { useMay } from '../../api/queries'
 import { Button, Check, Confirm, Problem, toast } from '../../kit'
 import { bytes, Card } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
-import { RootOnly } from './RootOnly'
 import { Schedules } from './Schedules'
 
 const path = 'sys/storage/raft/snapshot'
@@ -16,13 +15,11 @@ const path = 'sys/storage/raft/snapshot'
 export function Snapshots({ mayTake, mayPlan }: { mayTake: boolean; mayPlan: boolean }) {
   const mayRestore = useMay(path, 'update')
   return (
-    <RootOnly>
-      <div className="stack">
-        {mayPlan && <Schedules />}
-        {mayTake && <Take />}
-        {mayRestore && <Restore />}
-      </div>
-    </RootOnly>
+    <div className="stack">
+      {mayPlan && <Schedules />}
+      {mayTake && <Take />}
+      {mayRestore && <Restore />}
+    </div>
   )
 }
 

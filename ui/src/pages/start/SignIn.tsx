@@ -4,6 +4,7 @@ import { type FormEvent, useRef, useState } from 'react'
 import { adopt, signIn } from '../../api/auth'
 import { ApiError } from '../../api/errors'
 import type { Needs, Prove } from '../../api/mfa'
+import { parentsOf } from '../../api/namespace'
 import { useNamespace } from '../../api/queries'
 import { type Identity, session } from '../../api/session'
 import { Button, Check, Note, Problem, SecretField, Select, TextArea, TextField } from '../../kit'
@@ -21,6 +22,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const page = useNamespace()
   const [namespace, setNamespace] = useState(locked ? locked.home : page) // where to sign in: a page that waits keeps its own
   const [typed, setTyped] = useState(namespace)
+  const [parent = ''] = parentsOf(namespace)
   const { data: offered, isPending } = useQuery({ ...shown(namespace), retry: false })
   const [last, lastKind] = (localStorage.getItem(lastMethod) ?? '').split(' ')
   const [chosen, choose] = useState(() => new URLSearchParams(location.search).get('with')?.replace(/\/+$/, '') ?? last)
@@ -57,7 +59,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
     e.preventDefault()
     setBusy(true)
     setProblem(undefined)
-    const where = { namespace: trim(typed), keep, page: locked ? page : trim(typed) }
+    const where = { namespace: trim(typed), keep, page: locked || page ? page : trim(typed) }
     const at = anywhere ? trim(mount ?? way.mount) : way.mount
     stop.current = new AbortController()
     try {
@@ -101,7 +103,17 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         <h1 id="sign-in">{locked ? 'Sign in again' : 'Sign in'}</h1>
         {namespace && (
           <p className="muted break">
-            in the namespace <b>{namespace}</b>
+            in the namespace <b>{namespace}</b>.{' '}
+            <button
+              type="button"
+              className="link"
+              onClick={() => {
+                setTyped(parent)
+                setNamespace(parent)
+              }}
+            >
+              My account is in {parent || 'root'}
+            </button>
           </p>
         )}
         {reason && (

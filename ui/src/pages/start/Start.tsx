@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, type LinkProps } from '@tanstack/react-router'
 import { read } from '../../api/client'
-import { haStatus, mounts, useMay, useSession } from '../../api/queries'
+import { haStatus, mounts, useMay, useNamespace, useSession } from '../../api/queries'
 import { Badge, Icon, PageHead } from '../../kit'
 import { Card } from '../../kit/parts'
 import { When } from '../../kit/When'
@@ -11,23 +11,26 @@ import { recent } from '../secrets/recent'
 import { BackupWarning } from '../snapshots/BackupWarning'
 import { StaleSecrets } from '../stale/StaleSecrets'
 import { useMayListStale } from '../stale/stale'
+import { YourAccess } from '../usable/YourAccess'
 import { expiring } from './expiring'
 
-/** Where one begins: what a new cluster still needs, what was looked at last, and what needs attention. */
+/** The home page: next steps for a new cluster, what the token can use, recent secrets, and what needs attention. */
 export default function Start() {
+  const inRoot = useNamespace() === ''
   const mayReview = useMayReview()
   const mayListStale = useMayListStale()
   return (
     <div>
-      <PageHead title="Start" about="Next steps, recent secrets, and what needs attention." />
+      <PageHead title="Start" about="What you can use, and what needs attention." />
       <div className="stack">
         <BackupWarning />
-        <SealSummary />
-        <Steps />
+        {inRoot && <SealSummary />}
+        {inRoot && <Steps />}
+        <YourAccess />
         <Recently />
         {mayReview && <Review top={3} />}
         {mayListStale && <StaleSecrets title="Stale secrets" top={3} />}
-        <Health />
+        {inRoot && <Health />}
         <Certificates />
       </div>
     </div>
@@ -52,7 +55,7 @@ function Steps() {
   if (!data || !maySee || devices === undefined || state.kind !== 'in') return null
   const types = (of: typeof data.secret) => Object.values(of).map((m) => m.type)
   const steps: Step[] = [
-    { done: devices > 0, label: 'Record requests in an audit log', link: { to: '/audit' } },
+    { done: devices > 0, label: 'Record requests in an audit log', link: { to: '/audit', search: { tab: 'devices' } } },
     {
       done: types(data.secret).some((t) => !['system', 'identity', 'cubbyhole'].includes(t)),
       label: 'Enable a secrets engine',

@@ -1,17 +1,11 @@
-import { queryOptions, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
-import { read } from '../../api/client'
 import type { DiscoveryItem as Item, DiscoveryUsableItem as UsableItem } from '../../api/generated'
+import { usable } from '../../api/usable'
 
 export type { Item, UsableItem }
 
-/** The folders, secrets, roles and keys that the token's own rules name. */
-export const usable = queryOptions({
-  queryKey: ['usable'],
-  queryFn: async ({ signal }) => (await read('sys/internal/ui/usable', { signal })).data,
-})
-
-/** Those of one collection, such as "roles"; KV's collection is "". Undefined while they load, and empty if that fails. */
+/** The usable items of one collection, such as "roles"; KV's collection is "". Undefined while they load, and empty if that fails. */
 export function useUsable(mount: string, collection: string) {
   const { data, isPending } = useQuery(usable)
   return isPending ? undefined : (data?.items ?? []).filter((item) => item.mount === mount && item.collection === collection)
