@@ -87,9 +87,8 @@ type Route struct {
 	Public  bool    // served without a token, such as a login
 	Sudo    bool    // the caller's policy must grant sudo besides
 	Self    bool    // any live token may ask; the handler judges what it may see. With Public, one may ask without: what is sent is still checked
-	// Login names who tries to log in, in the one form that the method knows them
-	// by, so that failures (BadLogin) count against them; "" counts for nobody.
-	// Only Public routes have it.
+	// Login returns the normalized name of the user whose credential the request checks, so that failures (BadLogin)
+	// count toward their lockout. "" counts for nobody. Only Public and Self routes have it.
 	Login func(req *Request) string
 	// Role names the role of a login where that is not its parameter "role", for
 	// quotas; "" if there is none.
@@ -155,6 +154,7 @@ type SecretRead struct {
 type Caller struct {
 	DisplayName string
 	EntityID    string
+	Alias       string // the entity's name in this auth method; empty if it has none, and in secrets engines
 	Metadata    map[string]string
 	Policies    []string // of the token; only for ClientID
 	// Fill replaces the templates of policies in a text, such as {{identity.entity.name}}; false if one stands for nothing, or for

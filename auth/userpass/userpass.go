@@ -42,7 +42,7 @@ func New(env engine.Env) *Method {
 // Routes implements engine.Engine.
 func (m *Method) Routes() []engine.Route {
 	name := []engine.Field{{Name: "username", Type: engine.Name, Help: "Name of the user."}}
-	return []engine.Route{
+	return append([]engine.Route{
 		{Path: "users", Help: "List the users.", List: m.users.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "users/{username}", Help: "Who may log in, and what token they get.",
@@ -65,5 +65,5 @@ func (m *Method) Routes() []engine.Route {
 			Write:  m.login,
 			Login:  func(req *engine.Request) string { return req.Data.String("username") },
 		},
-	}
+	}, m.selfRoutes()...)
 }

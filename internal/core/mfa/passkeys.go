@@ -15,8 +15,8 @@ import (
 // Passkeys is a method of passkeys as it is stored.
 type Passkeys struct {
 	passkey.Site
-	Name      string `json:"name,omitempty" param:"method_name" help:"Name by which logins may call the method."`
-	SelfEnrol bool   `json:"enable_self_enrollment" default:"true" help:"Let people without a passkey make theirs while they log in."`
+	Name      string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
+	SelfEnrol bool   `json:"enable_self_enrollment" default:"true" help:"Let users create their first passkey when they log in."`
 }
 
 // Settle fills in what was left out, and refuses settings with which browsers have no passkeys.

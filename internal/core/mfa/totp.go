@@ -20,16 +20,16 @@ import (
 
 // Method is a method of codes as it is stored: how the codes are that people's apps make.
 type Method struct {
-	Name        string `json:"name,omitempty" param:"method_name" help:"Name by which logins may call the method."`
+	Name        string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
 	Issuer      string `json:"issuer" help:"Name of this server in people's apps."`
-	Period      int64  `json:"period" param:",seconds" default:"30" help:"Time that a code lives." answer:"Seconds."`
-	KeySize     int64  `json:"key_size" default:"20" help:"Bytes of each person's secret."`
-	QRSize      int64  `json:"qr_size" default:"200" help:"Pixels of the QR code's sides; 0: none."`
-	Algorithm   string `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash: not all apps know another than SHA1."`
+	Period      int64  `json:"period" param:",seconds" default:"30" help:"How long a code is valid." answer:"Seconds."`
+	KeySize     int64  `json:"key_size" default:"20" help:"Size of each user's secret, in bytes."`
+	QRSize      int64  `json:"qr_size" default:"200" help:"Width of the QR code, in pixels. 0 turns it off."`
+	Algorithm   string `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash algorithm. Some apps support only SHA1."`
 	Digits      int64  `json:"digits" default:"6" help:"Digits of a code: 6 or 8."`
-	Skew        int64  `json:"skew" default:"1" help:"Codes before and after the current one that are taken: 0 or 1."`
+	Skew        int64  `json:"skew" default:"1" help:"1 also accepts the previous and the next code. 0 does not."`
 	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Wrong codes in a row after which a person has to wait for 15 minutes."`
-	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let people without a secret make theirs while they log in."`
+	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own app when they log in, and replace it later."`
 }
 
 // Check refuses settings that make no codes, or weak ones.
@@ -147,7 +147,12 @@ func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 		}
 		out.Barcode = base64.StdEncoding.EncodeToString(b.Bytes())
 	}
-	return &secret{Text: key.Secret(), Algorithm: m.TOTP.Algorithm, Digits: m.TOTP.Digits, Period: m.TOTP.Period, Skew: m.TOTP.Skew}, out, nil
+	return m.TOTP.secret(key.Secret()), out, nil
+}
+
+// secret returns the record of a base32 secret, with the method's current settings.
+func (m *Method) secret(text string) *secret {
+	return &secret{Text: text, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
 }
 
 // match is the number of the period that code is of; 0: it is of none that counts now.

@@ -2,6 +2,7 @@ package call
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/policy"
@@ -25,9 +26,16 @@ const (
 	Usable  = "internal/ui/usable"
 )
 
-// Deniable reports whether the request is open, unless a rule denies it.
+// Deniable reports whether the request is open, unless a rule denies it. That applies to the routes above, and to those
+// outside sys/ with which users manage their own credentials. OIDC's authorize checks the policies itself.
 func (t Target) Deniable() bool {
-	return t.Open() && t.Route.Self && (t.Route.Path == OpenAPI || t.Route.Path == Search || t.Route.Path == Usable)
+	if t.Route == nil || !t.Route.Self {
+		return false
+	}
+	if strings.HasPrefix(t.Path, "sys/") {
+		return t.Route.Path == OpenAPI || t.Route.Path == Search || t.Route.Path == Usable
+	}
+	return t.Route.Path != OIDCAuthorize
 }
 
 // NeedsSudo reports whether the request also needs the capability sudo.

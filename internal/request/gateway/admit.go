@@ -185,7 +185,7 @@ func (v *visit) authorize() error {
 	}
 	v.CheckPolicies = func() error { return v.checkPolicies(v.engReq.Operation) }
 	for _, path := range []string{v.path, v.canonical()} {
-		denied := call.Target{Route: v.route}.Deniable() && v.ACL.Denies(v.Prefix+path)
+		denied := call.Target{Path: v.path, Route: v.route}.Deniable() && v.ACL.Denies(v.Prefix+path)
 		if denied || v.ACL.ForbidsParameters(v.engReq.Operation, v.Prefix+path, v.parameters) {
 			v.decided = true
 			return ErrForbidden

@@ -41,8 +41,8 @@ func (l *logins) attempt(ctx context.Context, v *visit) (*engine.Response, error
 		if l.guard.Failed(name, config) {
 			l.logger.Warn("a user is locked out after too many failed logins", "mount", v.Mount.Entry.Path, "request_id", v.req.ID)
 		}
-	case err == nil && resp != nil && resp.Grant != nil && !l.guard.Passed(name, config):
-		return nil, engine.ErrDenied
+	case err == nil && (v.route.Self || resp != nil && resp.Grant != nil) && !l.guard.Passed(name, config):
+		return nil, engine.ErrDenied // concurrent guesses have locked the user meanwhile
 	}
 	return resp, err
 }

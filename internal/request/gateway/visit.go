@@ -94,6 +94,10 @@ func (v *visit) caller() engine.Caller {
 	if v.Identity != nil {
 		c.EntityID = v.Identity.Entity.ID
 		c.Fill = func(text string) (string, bool) { return policy.Expand(text, v.Identity.Value) }
+		if v.Mount != nil && v.Mount.Entry.Auth() {
+			alias, _ := v.Identity.Entity.In(v.Mount.Entry.Accessor)
+			c.Alias = alias.Name
+		}
 	}
 	return c
 }

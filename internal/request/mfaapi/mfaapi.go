@@ -25,7 +25,7 @@ func New(guard *mfa.Guard) *API { return &API{guard} }
 
 // Routes are relative to identity/.
 func (a *API) Routes() []engine.Route {
-	return slices.Concat(a.methodRoutes(), otherRoutes(), a.secretRoutes(), a.passkeyRoutes(), a.ownRoutes(), a.enforcementRoutes())
+	return slices.Concat(a.methodRoutes(), otherRoutes(), a.secretRoutes(), a.passkeyRoutes(), a.ownRoutes(), a.authenticatorRoutes(), a.enforcementRoutes())
 }
 
 func methodField() engine.Field { return engine.Field{Name: "method_id", Help: "ID of the method."} }

@@ -22,8 +22,8 @@ func (a *API) secretRoutes() []engine.Route {
 }
 
 func (a *API) generateOwn(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	if c.Identity == nil || c.Home.Here != c.Here {
-		return nil, engine.Invalidf("no entity of this namespace is associated with the request's token: log in here with an auth method")
+	if !hasEntityHere(c) {
+		return nil, errNoEntityHere
 	}
 	p := c.Person(c.Identity.Entity)
 	return generate(ctx, c, req, p, func(ctx context.Context, m mfa.Known) (*mfa.Enrolment, error) {

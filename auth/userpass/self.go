@@ -1,0 +1,77 @@
+package userpass
+
+import (
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/engine"
+)
+
+type ownUser struct {
+	Username string `json:"username"`
+}
+
+// selfRoutes let users change their own password. That takes both their token and the current password:
+// the token may be stolen, and the password alone must not get around a second factor.
+func (m *Method) selfRoutes() []engine.Route {
+	return []engine.Route{
+		{Path: "self", Help: "The user that the calling token belongs to.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
+		{
+			Path: "self/password", Help: "Change the calling user's password.", Self: true, Answers: engine.Answers{engine.Update: engine.Nothing{}},
+			Fields: []engine.Field{
+				{Name: "current_password", Help: "The current password. Wrong ones count toward the user's lockout."},
+				{Name: "password", Help: "The new password, of at most 72 bytes."},
+			},
+			Write: m.changeOwnPassword, Login: callerName,
+		},
+	}
+}
+
+// callerName comes from the token's entity. Token metadata proves nothing: the token's creator chooses it.
+func callerName(req *engine.Request) string { return strings.ToLower(req.Caller.Alias) }
+
+func (m *Method) loadCaller(ctx context.Context, req *engine.Request) (u *user, err error) {
+	if name := callerName(req); name != "" {
+		u, err = m.users.Load(ctx, req, name)
+	}
+	if u == nil && err == nil {
+		err = engine.Errorf(engine.Denied, "this token belongs to no user of %s: log in there first", req.Mount.Path)
+	}
+	return u, err
+}
+
+func (m *Method) readSelf(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	if _, err := m.loadCaller(ctx, req); err != nil {
+		return nil, err
+	}
+	return &engine.Response{Data: ownUser{callerName(req)}}, nil
+}
+
+func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	u, err := m.loadCaller(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	current, next := req.Data.String("current_password"), req.Data.String("password")
+	switch {
+	case !u.Token.Admits(req.Remote.Addr()):
+		return nil, engine.ErrDenied
+	case current == "":
+		return nil, engine.Invalidf("current_password is required")
+	case next == "":
+		return nil, engine.Invalidf("password is required: give the new one")
+	}
+	correct, err := m.check(ctx, string(u.Hash), current)
+	if err != nil {
+		return nil, err
+	}
+	if !correct {
+		return nil, engine.BadLogin("current_password is wrong")
+	}
+	changed := *u // the loaded record is shared
+	if _, err := m.setPassword(ctx, &changed, &password{Text: auth.Secret(next)}); err != nil {
+		return nil, err
+	}
+	return nil, m.users.Put(req, callerName(req), &changed)
+}

@@ -1,0 +1,87 @@
+package mfaapi
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mfa"
+	"github.com/strongroom/strongroom/internal/request/call"
+)
+
+// ownAuthenticator is a TOTP method as the calling person sees it.
+type ownAuthenticator struct {
+	Issuer    string `json:"issuer"`
+	Name      string `json:"name"`
+	Enrolled  bool   `json:"enrolled" help:"The caller has a secret for this method."`
+	SelfEnrol bool   `json:"enable_self_enrollment" help:"The caller may set up or replace the secret."`
+}
+
+func (a *API) authenticatorRoutes() []engine.Route {
+	return []engine.Route{{
+		Path: "mfa/authenticators", Help: "The TOTP methods that the caller has set up, or may set up.", Self: true, AnyNode: true,
+		Answers: engine.Answers{engine.List: engine.Named[ownAuthenticator]{}}, List: call.Handle(listAuthenticators),
+	}, {
+		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. Without secret, it returns a new one and stores nothing.", Self: true,
+		Fields: []engine.Field{
+			methodField(),
+			{Name: "secret", Help: "The secret in the URL that the first request returned."},
+			{Name: "code", Help: "A code of that secret."},
+			{Name: "current_code", Help: "A code of the app to replace. When adding an app, a code of one that the caller has."},
+			{Name: "current_method_id", Help: "When adding an app: the method of current_code."},
+		},
+		Answers: engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}, Write: call.Handle(a.setUpAuthenticator),
+	}}
+}
+
+var errNoEntityHere = engine.Invalidf("no entity of this namespace is associated with the request's token: log in here with an auth method")
+
+// hasEntityHere is false in a namespace below the token's own. The caller's factors are not those of that namespace.
+func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
+
+func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
+	if !hasEntityHere(c) {
+		return nil, engine.ErrNotFound
+	}
+	methods, err := mfa.Methods(ctx, c.Tx, c.Line()...)
+	if err != nil {
+		return nil, err
+	}
+	out := engine.Named[ownAuthenticator]{Info: map[string]ownAuthenticator{}}
+	for _, m := range methods {
+		if m.Type() != mfa.TOTP {
+			continue
+		}
+		enrolled, err := c.Person(c.Identity.Entity).Has(ctx, m)
+		if err != nil {
+			return nil, err
+		}
+		if enrolled || m.SelfEnrol {
+			out.Keys = append(out.Keys, m.ID)
+			out.Info[m.ID] = ownAuthenticator{m.TOTP.Issuer, m.Name, enrolled, m.SelfEnrol}
+		}
+	}
+	if len(out.Keys) == 0 {
+		return nil, engine.ErrNotFound
+	}
+	return &engine.Response{Data: out}, nil
+}
+
+func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	if !hasEntityHere(c) {
+		return nil, errNoEntityHere
+	}
+	m, err := visible(ctx, c, req.Data.String("method_id"), mfa.TOTP)
+	if err != nil {
+		return nil, err
+	}
+	p, d := c.Person(c.Identity.Entity), req.Data
+	if d.Has("secret") || d.Has("code") {
+		setup := mfa.Setup{Secret: d.String("secret"), Code: d.String("code"), CurrentMethod: d.String("current_method_id"), CurrentCode: d.String("current_code")}
+		return nil, a.guard.SetUpAuthenticator(ctx, p, *m, setup)
+	}
+	enrolment, err := p.ProposeSecret(*m)
+	if err != nil {
+		return nil, err
+	}
+	return &engine.Response{Data: enrolment}, nil
+}

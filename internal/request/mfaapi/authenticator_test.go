@@ -1,0 +1,116 @@
+package mfaapi_test
+
+import (
+	"fmt"
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+)
+
+const authenticators = "identity/mfa/authenticators/"
+
+// signIn returns a token of ada, and waits until her app shows an unused code.
+func (p *person) signIn() string {
+	p.t.Helper()
+	resp, err := p.validate(p.begin(), p.method, p.code(0))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	time.Sleep(30 * time.Second)
+	return resp.Auth.ClientToken
+}
+
+// newApp returns ada with a proposed secret for method.
+func (p *person) newApp(token, method string) *person {
+	p.t.Helper()
+	u, err := url.Parse(activetest.Data(p.t, p.s.Must(token, engine.Update, authenticators+method, `{}`))["url"].(string))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	app := *p
+	app.method, app.secret = method, u.Query().Get("secret")
+	return &app
+}
+
+func (p *person) setup(currentMethod, currentCode string) string {
+	return fmt.Sprintf(`{"secret":%q,"code":%q,"current_method_id":%q,"current_code":%q}`, p.secret, p.code(0), currentMethod, currentCode)
+}
+
+func (p *person) allowSelfEnrolment(allow bool) {
+	p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/"+p.method, fmt.Sprintf(`{"enable_self_enrollment":%t}`, allow))
+}
+
+func TestReplaceAuthenticator(t *testing.T) {
+	inBubble(t, func(t *testing.T, old *person) {
+		s, token, path := old.s, old.signIn(), authenticators+old.method
+		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, `{}`)
+		old.allowSelfEnrolment(true)
+		app := old.newApp(token, old.method)
+		old.signIn() // a proposal changes nothing
+
+		s.Fails(engine.Invalid, "current_code is required", token, engine.Update, path, app.setup("", ""))
+		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
+		s.Fails(engine.Invalid, "code is invalid", token, engine.Update, path, fmt.Sprintf(`{"secret":%q,"code":"1","current_code":%q}`, app.secret, old.code(0)))
+		s.Fails(engine.Invalid, "not one of this method", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
+		s.Fails(engine.Invalid, "in use already", token, engine.Update, path, old.setup("", old.code(0)))
+		old.allowSelfEnrolment(false)
+		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, app.setup("", old.code(0)))
+		old.allowSelfEnrolment(true)
+
+		s.Must(token, engine.Update, path, app.setup("", old.code(0)))
+		app.refuses("used already", app.begin(), app.method, app.code(0))
+		time.Sleep(time.Minute)
+		old.refuses("invalid", old.begin(), old.method, old.code(0))
+		app.signIn()
+	})
+}
+
+func TestATokenAloneAddsNoAuthenticator(t *testing.T) {
+	inBubble(t, func(t *testing.T, p *person) {
+		s, token := p.s, p.signIn()
+		p.allowSelfEnrolment(true)
+		second := p.newApp(token, p.create("identity/mfa/method/totp", `{"issuer":"second","enable_self_enrollment":true}`, "method_id"))
+		s.Fails(engine.Denied, "has a second factor already", token, engine.Update, authenticators+second.method, second.setup("", ""))
+		s.Must(token, engine.Update, authenticators+second.method, second.setup(p.method, p.code(0)))
+		time.Sleep(time.Minute)
+
+		// The second app does not replace the first, and guesses are limited.
+		app := p.newApp(token, p.method)
+		for range 4 {
+			s.Fails(engine.Denied, "invalid", token, engine.Update, authenticators+p.method, app.setup(second.method, second.code(0)))
+		}
+		s.Fails(engine.Denied, "too many", token, engine.Update, authenticators+p.method, app.setup("", "1"))
+		s.Fails(engine.Denied, "too many", token, engine.Update, authenticators+p.method, app.setup("", p.code(0)))
+	})
+}
+
+func TestFirstAuthenticator(t *testing.T) {
+	inBubble(t, func(t *testing.T, p *person) {
+		s, token := p.s, p.signIn()
+		enrolled := func() any {
+			return activetest.Data(t, s.Must(token, engine.List, authenticators, ""))["key_info"].(map[string]any)[p.method].(map[string]any)["enrolled"]
+		}
+		if enrolled() != true {
+			t.Error("the list lacks her app")
+		}
+		p.reset()
+		s.Fails(engine.NotFound, "", token, engine.List, authenticators, "") // she has no app, and may not set one up
+		p.allowSelfEnrolment(true)
+		if enrolled() != false {
+			t.Error("the list shows a deleted app")
+		}
+		s.Fails(engine.Invalid, "no entity", s.Root, engine.Update, authenticators+p.method, `{}`)
+		app := p.newApp(token, p.method)
+
+		s.Must(s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/*" { capabilities = ["deny"] }`)+`}`)
+		s.Fails(engine.Denied, "permission denied", token, engine.Update, authenticators+p.method, app.setup("", ""))
+		s.Must(s.Root, engine.Delete, "sys/policy/p", "")
+
+		s.Must(token, engine.Update, authenticators+p.method, app.setup("", ""))
+		time.Sleep(time.Minute)
+		app.signIn()
+	})
+}
