@@ -254,13 +254,7 @@ func (b *bench) servers(ctx context.Context, s setting) ([]row, error) {
 		}
 	}
 	if b.entry == 0 && slices.ContainsFunc(all, isWrite) {
-		if err := t.writeOne(ctx, all); err != nil { // the last entry is to be a write of KV
-			return nil, err
-		}
-		if err := t.Stop(); err != nil {
-			return nil, err
-		}
-		if b.entry, err = entrySize(t.Nodes[0].Data); err != nil {
+		if b.entry, err = t.stopAndMeasureWrite(ctx, all); err != nil {
 			return nil, err
 		}
 	}

@@ -247,8 +247,8 @@ func rawRaft(dir string, nodes int, l rawLoad) (rawResult, error) {
 	return res, err
 }
 
-// entrySize is the length in bytes of the last entry in the log of a server that has stopped.
-func entrySize(dataDir string) (int, error) {
+// entrySize is the length in bytes of an entry in the log of a stopped server.
+func entrySize(dataDir string, index uint64) (int, error) {
 	meta := &metadb.BoltMetaDB{}
 	defer meta.Close() // closing the log does not release its lock
 	w, err := wal.Open(filepath.Join(dataDir, "raft", "raft"), wal.WithMetaStore(meta))
@@ -256,18 +256,7 @@ func entrySize(dataDir string) (int, error) {
 		return 0, err
 	}
 	defer w.Close()
-	last, err := w.LastIndex()
-	if err != nil {
-		return 0, err
-	}
-	for ; last > 0; last-- {
-		var l raft.Log
-		if err := w.GetLog(last, &l); err != nil {
-			return 0, err
-		}
-		if l.Type == raft.LogCommand {
-			return len(l.Data), nil
-		}
-	}
-	return 0, errors.New("the log holds no entry")
+	var entry raft.Log
+	err = w.GetLog(index, &entry)
+	return len(entry.Data), err
 }

@@ -347,11 +347,31 @@ func (t *target) entries(ctx context.Context) (int64, error) {
 	return leader.Index, json.NewDecoder(resp.Body).Decode(&leader)
 }
 
-// writeOne sends one KV write.
-func (t *target) writeOne(ctx context.Context, all []workload) error {
+// stopAndMeasureWrite returns the bytes of a KV write in Raft's log. It finds the entry by its index,
+// because the server writes entries of its own, such as the last reads at shutdown.
+func (t *target) stopAndMeasureWrite(ctx context.Context, all []workload) (int, error) {
 	i := slices.IndexFunc(all, isWrite)
-	_, err := t.answers(ctx, all[i:i+1])
-	return err
+	for range 10 {
+		before, err := t.entries(ctx)
+		if err != nil {
+			return 0, err
+		}
+		if _, err := t.answers(ctx, all[i:i+1]); err != nil {
+			return 0, err
+		}
+		after, err := t.entries(ctx)
+		if err != nil {
+			return 0, err
+		}
+		if after != before+1 {
+			continue
+		}
+		if err := t.Stop(); err != nil {
+			return 0, err
+		}
+		return entrySize(t.Nodes[0].Data, uint64(after))
+	}
+	return 0, errors.New("the server keeps writing other entries, so that of a KV write cannot be found")
 }
 
 // answers are what the server says to each workload, for the limit to say the same.

@@ -59,10 +59,7 @@ func (b *bench) measureWrites(ctx context.Context) ([]written, []layer, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := targets[0].Stop(); err != nil {
-		return nil, nil, err
-	}
-	entry, err := entrySize(targets[0].Nodes[0].Data)
+	entry, err := targets[0].stopAndMeasureWrite(ctx, workloads(b.review, targets[0]))
 	if err != nil {
 		return nil, nil, err
 	}
