@@ -23,16 +23,16 @@ import (
 // The tag "old" of the field that holds them lists the former names, without token_, that the method takes.
 type Token struct {
 	Policies        []string `json:"policies" param:"token_policies" old:"policies" help:"Policies of the token."`
-	TTL             int64    `json:"ttl" param:"token_ttl,seconds" old:"ttl" help:"Time that the token lives at first; 0: the mount's default."`
-	MaxTTL          int64    `json:"max_ttl" param:"token_max_ttl,seconds" old:"max_ttl" help:"Time that the token lives at most; 0: the mount's maximum."`
-	ExplicitMaxTTL  int64    `json:"explicit_max_ttl" param:"token_explicit_max_ttl,seconds" help:"Hard limit of the token's life, periodic or not; 0: none."`
-	Period          int64    `json:"period" param:"token_period,seconds" old:"period" help:"Makes the token periodic: it lives so long after each renewal, without a maximum."`
+	TTL             int64    `json:"ttl" param:"token_ttl,seconds" old:"ttl" help:"Initial lifetime. 0 uses the mount's default."`
+	MaxTTL          int64    `json:"max_ttl" param:"token_max_ttl,seconds" old:"max_ttl" help:"Maximum lifetime, including renewals. 0 uses the mount's maximum."`
+	ExplicitMaxTTL  int64    `json:"explicit_max_ttl" param:"token_explicit_max_ttl,seconds" help:"Hard limit on the token's lifetime, even for a periodic token. 0 sets no limit."`
+	Period          int64    `json:"period" param:"token_period,seconds" old:"period" help:"Makes the token periodic: each renewal resets its lifetime to this, with no maximum."`
 	NoDefaultPolicy bool     `json:"no_default_policy" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
-	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Times that the token can be used; 0: no limit." answer:"0: no limit."`
-	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks from which one may log in and use the token; none: all."`
+	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Number of requests that the token allows. 0 is unlimited." answer:"0: no limit."`
+	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may log in and use the token, in CIDR notation. Empty allows all."`
 	Type            string   `json:"type" param:"token_type" enum:"default,service,batch,default-service,default-batch" help:"\"service\", \"batch\", or \"default\" for the mount's."`
 
-	AliasMetadata map[string]string `json:"alias_metadata,omitempty" help:"The custom_metadata of each alias that a first login creates, for templated policies. Existing aliases keep theirs."`
+	AliasMetadata map[string]string `json:"alias_metadata,omitempty" help:"Custom metadata for the alias that a first login creates. Templated policies can use it. Existing aliases do not change."`
 
 	Legacy param.OldNames `json:"legacy,omitempty"`
 }

@@ -22,11 +22,11 @@ const (
 // role says who may log in and what they get, as it is stored.
 type role struct {
 	UID             string     `json:"uid" param:"-"` // another with each creation, so that no secret id outlives its role
-	RoleID          string     `json:"role_id" param:",writeonly" help:"The role's id; a random one by default."`
-	BindSecretID    bool       `json:"bind_secret_id" default:"true" help:"Whether a login needs a secret id."`
-	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks from which one may log in; none: all."`
-	SecretIDNumUses int64      `json:"secret_id_num_uses" help:"Times that a secret id can be used; 0: no limit."`
-	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Time that a secret id lives; 0: until it is destroyed." answer:"Seconds; 0: no end."`
+	RoleID          string     `json:"role_id" param:",writeonly" help:"The role ID. The default is a random one."`
+	BindSecretID    bool       `json:"bind_secret_id" default:"true" help:"Require a secret ID to log in."`
+	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks that may log in, in CIDR notation. Empty allows all."`
+	SecretIDNumUses int64      `json:"secret_id_num_uses" help:"Number of logins that one secret ID allows. 0 is unlimited."`
+	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, it never expires." answer:"Seconds; 0: no end."`
 	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility, as there is no replication; set at creation only."`
 	Token           auth.Token `json:"token" old:"policies,period"`
 	// OldKey is that of the hashes by which the server that the role was imported from knew its secret ids.

@@ -70,9 +70,9 @@ func (*Method) Recoveries() map[string]engine.Recovery {
 
 // config is the method's configuration as it is stored.
 type config struct {
-	DisableBinding bool  `json:"disable_binding" help:"Renew a token for whoever has it, whatever certificate they show."`
+	DisableBinding bool  `json:"disable_binding" help:"Allow renewing a token without the certificate that it was issued for."`
 	AliasMetadata  bool  `json:"enable_identity_alias_metadata" help:"Without effect: the certificate's metadata is always stored with the caller's alias."`
-	OCSPCache      int64 `json:"ocsp_cache_size,omitempty" help:"How many answers of OCSP servers are kept; 0: 100."`
+	OCSPCache      int64 `json:"ocsp_cache_size,omitempty" help:"Number of OCSP responses to cache. 0 means 100."`
 	RoleCache      int64 `json:"-" param:"role_cache_size,writeonly" help:"Kept for compatibility."`
 }
 

@@ -31,12 +31,12 @@ const (
 // ocspRule says how a role asks OCSP servers whether a certificate has been revoked.
 type ocspRule struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
-	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"PEM." help:"Further authorities that may sign OCSP answers, PEM."`
+	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"PEM." help:"More CAs that may sign OCSP responses, in PEM."`
 	Servers  []string `json:"ocsp_servers_override,omitempty" help:"URLs of OCSP servers, instead of those that the certificate names."`
-	FailOpen bool     `json:"ocsp_fail_open,omitempty" help:"Let the client log in if no server knows the certificate, or none answers."`
+	FailOpen bool     `json:"ocsp_fail_open,omitempty" help:"Allow the login if no OCSP server responds or knows the certificate."`
 	QueryAll bool     `json:"ocsp_query_all_servers,omitempty" help:"Ask all servers; each must say that the certificate is good."`
-	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"How old answers may be; 0: as old as they say themselves."`
-	Retries  int64    `json:"ocsp_max_retries,omitempty" default:"4" help:"How often a server is asked again that does not answer; 4 for new roles."`
+	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, only its own expiry applies."`
+	Retries  int64    `json:"ocsp_max_retries,omitempty" default:"4" help:"Number of retries for a server that does not respond. The default is 4."`
 
 	signers []*x509.Certificate // of CAs
 }

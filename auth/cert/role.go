@@ -22,17 +22,17 @@ const (
 
 // role says whose certificates may log in, as it is stored. All lists of what is allowed hold patterns; an empty one allows any.
 type role struct {
-	Certificate        string   `json:"certificate" answer:"PEM." help:"PEM certificates: authorities that sign client certificates, or client certificates themselves."`
-	DisplayName        string   `json:"display_name" help:"Name of the tokens; by default the role's."`
-	Names              []string `json:"allowed_names" help:"Common names, DNS names or email addresses that may log in; * stands for any text. Old: use the others."`
-	CommonNames        []string `json:"allowed_common_names" help:"Common names that may log in; * stands for any text."`
+	Certificate        string   `json:"certificate" answer:"PEM." help:"The CA that signs the client certificates, or the client certificates themselves, in PEM."`
+	DisplayName        string   `json:"display_name" help:"Display name of the tokens. The default is the role's name."`
+	Names              []string `json:"allowed_names" help:"Deprecated: common names, DNS names or email addresses that may log in. * is a wildcard."`
+	CommonNames        []string `json:"allowed_common_names" help:"Common names that may log in. * is a wildcard."`
 	DNSNames           []string `json:"allowed_dns_sans" help:"DNS names, one of which the certificate must have."`
 	Emails             []string `json:"allowed_email_sans" help:"Email addresses, one of which the certificate must have."`
 	URIs               []string `json:"allowed_uri_sans" help:"URIs, one of which the certificate must have."`
 	Units              []string `json:"allowed_organizational_units" help:"Organizational units, one of which the certificate must have."`
 	Organizations      []string `json:"allowed_organizations,omitempty" api:"null" help:"Organizations, one of which the certificate must have."`
 	RequiredExtensions []string `json:"required_extensions" help:"Extensions that the certificate must have, all of them: oid:pattern, or hex:oid:pattern."`
-	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"Extensions whose text becomes metadata of the token, by OID."`
+	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"OIDs of the extensions to copy into the token's metadata."`
 	ocspRule
 	Token auth.Token `json:"token" old:"policies,ttl,max_ttl,period,bound_cidrs"`
 

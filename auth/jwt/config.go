@@ -34,15 +34,15 @@ type jwks struct {
 // config says who signs tokens, as it is stored.
 type config struct {
 	DiscoveryURL string      `json:"oidc_discovery_url,omitempty" param:",trim" help:"URL of an OIDC provider, without .well-known."`
-	DiscoveryCA  string      `json:"oidc_discovery_ca_pem,omitempty" help:"PEM certificates that the provider's is checked by; by default the system's."`
-	ClientID     string      `json:"oidc_client_id,omitempty" help:"This server's name at the provider."`
-	ClientSecret auth.Secret `json:"oidc_client_secret,omitempty" param:",writeonly" help:"This server's secret at the provider."`
+	DiscoveryCA  string      `json:"oidc_discovery_ca_pem,omitempty" help:"CA of the provider, in PEM. The default is the system's CAs."`
+	ClientID     string      `json:"oidc_client_id,omitempty" help:"Client ID that the provider gave you."`
+	ClientSecret auth.Secret `json:"oidc_client_secret,omitempty" param:",writeonly" help:"Client secret that the provider gave you."`
 	JWKS         []jwks      `json:"jwks,omitempty" param:"-"`  // of jwks_url, or of jwks_pairs
 	Pairs        bool        `json:"pairs,omitempty" param:"-"` // they were given as jwks_pairs
-	PublicKeys   []string    `json:"jwt_validation_pubkeys,omitempty" help:"The signers' public keys, PEM."`
+	PublicKeys   []string    `json:"jwt_validation_pubkeys,omitempty" help:"The issuer's public keys, in PEM."`
 	Issuer       string      `json:"bound_issuer,omitempty" help:"The issuer that tokens must have."`
-	Algorithms   []string    `json:"jwt_supported_algs,omitempty" help:"Signature algorithms; by default all for jwt roles, RS256 for oidc roles."`
-	DefaultRole  string      `json:"default_role,omitempty" param:",lower" help:"The role of logins that name none."`
+	Algorithms   []string    `json:"jwt_supported_algs,omitempty" help:"Allowed signature algorithms. The default is all for JWT roles, and RS256 for OIDC roles."`
+	DefaultRole  string      `json:"default_role,omitempty" param:",lower" help:"Role for logins that do not name one."`
 
 	Published          published          `json:"-"` // JWKS as the API has it
 	Response           response           `json:"response,omitzero"`
@@ -53,15 +53,15 @@ type config struct {
 
 // published are the parameters that say where keys are published: one place, or several.
 type published struct {
-	URL   string  `param:"jwks_url,trim" help:"URL where the signers' keys are published."`
-	CA    string  `param:"jwks_ca_pem" help:"PEM certificates that the signers' server is checked by; by default the system's."`
-	Pairs keySets `param:"jwks_pairs,any" help:"Several of them: a list of objects with jwks_url and jwks_ca_pem."`
+	URL   string  `param:"jwks_url,trim" help:"URL of the issuer's public keys (JWKS)."`
+	CA    string  `param:"jwks_ca_pem" help:"CA of the JWKS server, in PEM. The default is the system's CAs."`
+	Pairs keySets `param:"jwks_pairs,any" help:"Several JWKS servers: a list of objects with jwks_url and jwks_ca_pem."`
 }
 
 // response says how the provider answers.
 type response struct {
-	Mode  string   `json:"mode,omitempty" param:"oidc_response_mode" enum:",query,form_post" help:"\"query\" (default): the browser brings the answer in the URL, or \"form_post\": as a form."`
-	Types []string `json:"types,omitempty" param:"oidc_response_types" help:"\"code\" (default), or \"id_token\", with form_post alone."`
+	Mode  string   `json:"mode,omitempty" param:"oidc_response_mode" enum:",query,form_post" help:"How the provider returns its response: query (the default) or form_post."`
+	Types []string `json:"types,omitempty" param:"oidc_response_types" help:"code (the default) or id_token. id_token needs the response mode form_post."`
 }
 
 func (r *response) check() error {

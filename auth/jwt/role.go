@@ -20,22 +20,22 @@ const (
 // role says whose tokens may log in, as it is stored.
 type role struct {
 	Type         string            `json:"role_type" enum:"jwt,oidc" help:"\"oidc\" (default) for logins by browser, or \"jwt\"."`
-	Audiences    []string          `json:"bound_audiences" help:"Audiences, one of which the token must be for."`
+	Audiences    []string          `json:"bound_audiences" help:"The token must have one of these audiences."`
 	Subject      string            `json:"bound_subject" help:"The subject that the token must have."`
-	Claims       boundClaims       `json:"bound_claims" param:",object" help:"Claims, or JSON pointers to them, and the value or values that each may have."`
-	ClaimsGlob   globbed           `json:"bound_claims_glob" param:"bound_claims_type" enum:"string,glob" help:"\"string\" (default), or \"glob\" where * stands for any text."`
+	Claims       boundClaims       `json:"bound_claims" param:",object" help:"Required claims, each with its allowed values. A name may be a JSON pointer."`
+	ClaimsGlob   globbed           `json:"bound_claims_glob" param:"bound_claims_type" enum:"string,glob" help:"How bound claims match: string (the default) is exact, and glob allows * as a wildcard."`
 	UserClaim    string            `json:"user_claim" help:"The claim that names the user."`
-	UserPointer  bool              `json:"user_claim_json_pointer" help:"user_claim is a JSON pointer."`
+	UserPointer  bool              `json:"user_claim_json_pointer" help:"Read the user claim as a JSON pointer."`
 	GroupsClaim  string            `json:"groups_claim" help:"The claim, or a JSON pointer to it, that lists the user's groups."`
-	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims, or JSON pointers to them, and the metadata of the token that each becomes."`
-	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Difference of clocks that is forgiven; 0: 60s, -1: none. jwt roles only."`
-	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"Life of tokens without an expiry; 0: 150s, -1: none. jwt roles only."`
-	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"Life before the issue of tokens without a beginning; 0: 150s, -1: none. jwt roles only."`
+	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims to copy into the token's metadata, each with its metadata key. A name may be a JSON pointer."`
+	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 none."`
+	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"How long a JWT without an expiry is valid, for JWT roles. 0 means 150s, and -1 none."`
+	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"How early a JWT without a start time is valid, for JWT roles. 0 means 150s, and -1 none."`
 	Scopes       []string          `json:"oidc_scopes" help:"Scopes to ask for besides openid."`
-	RedirectURIs []string          `json:"allowed_redirect_uris" help:"Where the provider may send the browser back."`
-	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"\"client\" (default): the browser comes back to who logs in, or \"direct\": to this server, which is then polled. With direct, whoever can have a user open a link can log in as that user."`
+	RedirectURIs []string          `json:"allowed_redirect_uris" help:"Callback URLs that the provider may redirect to."`
+	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"With client (the default), the browser returns to the client. With direct, it returns to this server: anyone who gets a user to open a link can then log in as that user."`
 	PollInterval int64             `json:"poll_interval,omitempty" param:",seconds,omitempty" answer:"Seconds, in direct mode." help:"How long to wait between polls in direct mode; 5s by default."`
-	MaxAge       int64             `json:"max_age" param:",seconds" help:"Longest time since the user was last asked for their password at the provider."` // 0: any
+	MaxAge       int64             `json:"max_age" param:",seconds" help:"Maximum time since the user last authenticated at the provider."` // 0: any
 	Verbose      bool              `json:"verbose_oidc_logging" help:"Log which claims were received. Their values, and tokens, are never logged."`
 	Token        auth.Token        `json:"token"`
 }

@@ -24,16 +24,16 @@ const (
 
 // config is the method's configuration as it is stored.
 type config struct {
-	Host             string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server; in a pod, its own cluster's by default."`
-	CACert           string      `json:"kubernetes_ca_cert" help:"PEM certificates that the API server's is checked by; by default the pod's ca.crt, else the system's."`
-	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that may create TokenReviews; by default the pod's own, else the caller's. One of the pod's own account that expires counts as the pod's own."`
-	PEMKeys          []string    `json:"pem_keys" help:"PEM public keys or certificates, one of which must have signed the caller's token; none: only the API server judges."`
+	Host             string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. In a pod, the default is the pod's own cluster."`
+	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the pod's ca.crt, or else the system's CAs."`
+	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that may create TokenReviews. The default is the pod's token, or else the caller's. The pod's token also replaces an expiring token of the same service account."`
+	PEMKeys          []string    `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks it."`
 	Issuer           string      `json:"issuer" help:"Issuer that tokens must have if disable_iss_validation is false; deprecated."`
 	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Do not check the token's issuer; deprecated, the API server checks it."`
 	DisableLocal     bool        `json:"disable_local_ca_jwt" help:"Do not use the pod's own ca.crt and token."`
 	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"Keep annotations of the service account as alias metadata."`
 	// Local is shown where it is set: clients that compare what they wrote know nothing of it.
-	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Believe the signature of the cluster's keys (pem_keys, or those its API server publishes) without a TokenReview a login: for an API server that is busy or far. A deleted service account is refused only once its token has ended."`
+	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Verify tokens with the cluster's public keys, without a TokenReview. This spares a busy or distant API server, but a deleted service account can log in until its token expires."`
 
 	ReviewerSet bool               `json:"-" param:"token_reviewer_jwt_set,readonly"` // whether there is a ReviewerJWT
 	keys        []crypto.PublicKey // of PEMKeys

@@ -21,11 +21,11 @@ const (
 
 // role says which service accounts may log in, as it is stored.
 type role struct {
-	Names       []string   `json:"bound_service_account_names" help:"Service accounts that may log in; * stands for any text."`
-	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Namespaces whose service accounts may log in; * stands for any text."`
+	Names       []string   `json:"bound_service_account_names" help:"Service accounts that may log in. * is a wildcard."`
+	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Kubernetes namespaces whose service accounts may log in. * is a wildcard."`
 	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Its namespaces may log in too. The reviewer's token needs the verb get on namespaces."`
-	Audience    string     `json:"audience" param:",omitempty" help:"Audience that the token must have been made for."` // "": the API server's own
-	AliasSource string     `json:"alias_name_source" enum:"serviceaccount_uid,serviceaccount_name" default:"serviceaccount_uid" help:"What names the caller's identity: serviceaccount_uid (default) or serviceaccount_name."`
+	Audience    string     `json:"audience" param:",omitempty" help:"Audience that the token must have."` // "": the API server's own
+	AliasSource string     `json:"alias_name_source" enum:"serviceaccount_uid,serviceaccount_name" default:"serviceaccount_uid" help:"Source of the entity alias's name: serviceaccount_uid (the default) or serviceaccount_name."`
 	Token       auth.Token `json:"token"`
 }
 

@@ -27,9 +27,9 @@ type config struct {
 	people
 	membership
 	Dereference   string     `json:"dereference_aliases" default:"never" param:",trim" enum:"never,finding,searching,always" help:"never (the default), finding, searching or always."`
-	MaxPageSize   int64      `json:"max_page_size" help:"Fetch groups in pages of so many; 0 or less: at once."`
-	UsernameAlias bool       `json:"username_as_alias" help:"Know users by the name they log in with, though userattr is another."`
-	CaseSensitive bool       `json:"case_sensitive_names" help:"Tell Ada from ada in groups/ and users/."`
+	MaxPageSize   int64      `json:"max_page_size" help:"Page size of the group search. 0 or less turns paging off."`
+	UsernameAlias bool       `json:"username_as_alias" help:"Name the entity alias after the login name, not after the user attribute."`
+	CaseSensitive bool       `json:"case_sensitive_names" help:"Treat the names of users and groups as case-sensitive."`
 	DenyNullBind  bool       `json:"deny_null_bind" default:"true" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
 	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap: config/rotate-root uses LDAP's password change operation."`
 	Rotation      rotation   `json:"-"`
@@ -39,23 +39,23 @@ type config struct {
 // people is how a user is found.
 type people struct {
 	BindDN   string      `json:"binddn" param:",trim" help:"DN of the account that searches for users and their groups."`
-	BindPass auth.Secret `json:"bindpass" param:",writeonly" help:"Its password; it is not shown again."`
+	BindPass auth.Secret `json:"bindpass" param:",writeonly" help:"Password of the bind account. It is never returned."`
 	// NextPass is what rotate-root is changing BindPass to: until that is over, either
 	// may be right.
 	NextPass       auth.Secret `json:"next_bindpass,omitempty" param:"-"`
-	UserDN         string      `json:"userdn" param:",trim" help:"DN below which users are, such as ou=people,dc=example,dc=com."`
-	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute that is the name users log in with: uid, sAMAccountName; cn by default. Users must not be able to change it."`
+	UserDN         string      `json:"userdn" param:",trim" help:"Base DN of the user search, such as ou=people,dc=example,dc=com."`
+	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute with the login name, such as uid or sAMAccountName. The default is cn. Users must not be able to change it."`
 	UserFilter     string      `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user, by {{.UserAttr}} and {{.Username}}; by default ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
-	UPNDomain      string      `json:"upndomain" param:",trim" help:"Domain of Active Directory that is put behind names: users are known by userPrincipalName."`
-	SAMAccountName bool        `json:"enable_samaccountname_login" help:"With upndomain, take sAMAccountName as well as userPrincipalName."`
+	UPNDomain      string      `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames, to form the userPrincipalName."`
+	SAMAccountName bool        `json:"enable_samaccountname_login" help:"With a UPN domain, accept sAMAccountName as well as userPrincipalName."`
 	DiscoverDN     bool        `json:"discoverdn" help:"Search for users without logging in to the directory."`
 }
 
 // membership is how a user's groups are found.
 type membership struct {
-	GroupDN        string `json:"groupdn" param:",trim" help:"DN below which groups are; none: policies are given by user alone."`
+	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, the directory's groups are not used."`
 	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups, by {{.UserDN}} and {{.Username}}; by default memberUid, member and uniqueMember."`
-	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute that is a group's name; of a DN, as memberOf has it, its cn counts. cn by default."`
+	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the value is a DN, as in memberOf, its cn is used."`
 	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups without logging in to the directory."`
 	TokenGroups    bool   `json:"use_token_groups" help:"Take groups from Active Directory's tokenGroups, nested ones too. Off by default."`
 }

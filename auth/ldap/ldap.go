@@ -65,7 +65,7 @@ func (m *Method) Routes() []engine.Route {
 		{Path: "users", Help: "List the users who have policies or groups of their own.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "users/{username...}", Help: "Policies and groups that a user has besides those of the directory.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups that the user is in besides those of the directory."}},
+			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups of the user, in addition to those in the directory."}},
 			Exists: users.exists, Read: users.read, Write: users.write, Delete: users.delete,
 		},
 		{

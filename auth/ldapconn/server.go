@@ -22,15 +22,15 @@ import (
 
 // Server holds the parameters that say how to reach the directory.
 type Server struct {
-	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"The directory's URL, ldaps:// or ldap://; of several, separated by commas, the first that answers is asked. ldap://127.0.0.1 by default."`
-	StartTLS       bool        `json:"starttls" help:"Turn to TLS on a connection to ldap://."`
-	InsecureTLS    bool        `json:"insecure_tls" help:"Do not check the directory's certificate: whoever is in between reads all passwords."`
-	Certificate    string      `json:"certificate" help:"PEM certificates that the directory's is checked by; by default the system's."`
-	ClientCert     string      `json:"client_tls_cert" help:"PEM certificate that the directory is shown."`
-	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Its PEM key; it is not shown again."`
+	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"URL of the directory: ldaps:// or ldap://. Separate several by commas, to try them in order. The default is ldap://127.0.0.1."`
+	StartTLS       bool        `json:"starttls" help:"Upgrade an ldap:// connection to TLS."`
+	InsecureTLS    bool        `json:"insecure_tls" help:"Do not verify the directory's certificate. An attacker on the network can then read all passwords."`
+	Certificate    string      `json:"certificate" help:"CA of the directory, in PEM. The default is the system's CAs."`
+	ClientCert     string      `json:"client_tls_cert" help:"Client certificate for the directory, in PEM."`
+	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Key of the client certificate, in PEM. It is never returned."`
 	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
 	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
-	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"Seconds." help:"Time to reach a server before the next one of url is tried; 30s by default."`
+	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"Seconds." help:"Timeout for connecting to one server, before the next is tried. The default is 30s."`
 	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"Seconds." help:"Time limit for all requests of one login or rotation; 90s by default."`
 }
 

@@ -32,7 +32,7 @@ type user struct {
 // password is what sets a user's password: one of the two.
 type password struct {
 	Text auth.Secret `param:"password" help:"The password, of at most 72 bytes."`
-	Hash auth.Secret `param:"password_hash" help:"The bcrypt hash of the password, instead of the password; of cost 10, as this server's own."`
+	Hash auth.Secret `param:"password_hash" help:"A bcrypt hash to set instead of the password. Use cost 10, as this server does."`
 }
 
 func (p password) given() bool { return p != password{} }

@@ -58,7 +58,7 @@ func commonFields() []engine.Field {
 		{Name: "plugin_name", Help: "Kind of the database: " + pluginNames(kinds()) + ", or a registered plugin."},
 		{Name: "plugin_version", Help: "Version of a registered plugin."},
 		{Name: "username", Help: "Database user that creates the other users."},
-		{Name: "password", Help: "Its password; it is never shown."},
+		{Name: "password", Help: "Password of that user. It is never returned."},
 		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Connect before the settings are stored."},
 		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},
 		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user, with {{username}} and {{password}}."},

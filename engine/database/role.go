@@ -29,13 +29,13 @@ type role struct {
 func roleRoutes(b *backend) []engine.Route {
 	named := name("Name of the role.")
 	fields := append([]engine.Field{named,
-		{Name: "db_name", Help: "Connection in which users are made."},
-		{Name: "creation_statements", Type: engine.Any, Help: "Statements that make a user, with {{name}}, {{password}} and {{expiration}}."},
-		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that take a user away, with {{name}}; without any, its privileges are revoked and it is dropped."},
-		{Name: "rollback_statements", Type: engine.Any, Help: "Statements that clear up when a user could not be made, with {{name}}."},
-		{Name: "renew_statements", Type: engine.Any, Help: "Statements that have a user live longer, with {{name}} and {{expiration}}."},
-		{Name: "default_ttl", Type: engine.Duration, Help: "Life of a user; 0: the mount's."},
-		{Name: "max_ttl", Type: engine.Duration, Help: "Longest life of a user, with renewals; 0: the mount's."},
+		{Name: "db_name", Help: "Connection that creates the users."},
+		{Name: "creation_statements", Type: engine.Any, Help: "Statements that create a user, with {{name}}, {{password}} and {{expiration}}."},
+		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that delete a user, with {{name}}. By default, its privileges are revoked and it is dropped."},
+		{Name: "rollback_statements", Type: engine.Any, Help: "Statements that clean up after a failed creation, with {{name}}."},
+		{Name: "renew_statements", Type: engine.Any, Help: "Statements that extend a user's lifetime, with {{name}} and {{expiration}}."},
+		{Name: "default_ttl", Type: engine.Duration, Help: "Initial lifetime of a user. 0 uses the mount's default."},
+		{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of a user, including renewals. 0 uses the mount's maximum."},
 	}, credentialFields()...)
 	return []engine.Route{
 		{Path: "roles", Help: "The names of all roles.", Fields: listFields(), Answers: lists(), List: list(rolePrefix)},

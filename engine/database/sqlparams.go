@@ -18,11 +18,11 @@ type poolLimits struct {
 
 func sqlFields() []engine.Field {
 	return []engine.Field{
-		{Name: "connection_url", Help: "Where the database is, with {{username}} and {{password}} in their places."},
-		{Name: "max_open_connections", Type: engine.Int, Help: "Most connections at a time; 0: 4, under 0: unlimited."},
-		{Name: "max_idle_connections", Type: engine.Int, Help: "Most unused connections; 0: as many as are open, under 0: none."},
-		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Longest life of a connection; 0: no limit."},
-		{Name: "disable_escaping", Type: engine.Bool, Help: "Username and password are given as they stand in a URL."},
+		{Name: "connection_url", Help: "Connection string, with {{username}} and {{password}} as placeholders."},
+		{Name: "max_open_connections", Type: engine.Int, Help: "Maximum number of open connections. 0 means 4, and -1 is unlimited."},
+		{Name: "max_idle_connections", Type: engine.Int, Help: "Maximum number of idle connections. 0 uses the maximum of open connections, and -1 keeps none."},
+		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Maximum lifetime of a connection. 0 is unlimited."},
+		{Name: "disable_escaping", Type: engine.Bool, Help: "Do not URL-escape the username and password."},
 		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "password, or scram-sha-256 to send passwords hashed."},
 		{Name: "tls_ca", Help: "CA of the database's certificate, in PEM."},
 		{Name: "tls_certificate", Help: "Client certificate, in PEM."},

@@ -43,10 +43,10 @@ func (b *backend) staticRoutes() []engine.Route {
 	named := name("Name of the static role.")
 	fields := append([]engine.Field{named,
 		{Name: "db_name", Help: "Connection in which the user is."},
-		{Name: "username", Help: "User whose password is kept and changed."},
+		{Name: "username", Help: "Existing database user whose password is rotated."},
 		{Name: "rotation_period", Type: engine.Duration, Help: "Time between changes of the password: 5 seconds or more."},
-		{Name: "rotation_schedule", Help: "Times of the changes instead: minute, hour, day of the month, month and day of the week. In UTC, unless it starts with CRON_TZ=ZONE."},
-		{Name: "rotation_window", Type: engine.Duration, Help: "Time after one of rotation_schedule in which the change may be: an hour or more; 0: no limit."},
+		{Name: "rotation_schedule", Help: "A cron schedule to use instead of the period, such as 0 3 * * SAT. It is in UTC, unless it starts with CRON_TZ=ZONE."},
+		{Name: "rotation_window", Type: engine.Duration, Help: "How late a scheduled rotation may still run: an hour or more. 0 is unlimited."},
 		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password, with {{name}} and {{password}}."},
 	}, credentialFields()...)
 	return []engine.Route{

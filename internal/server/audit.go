@@ -3,6 +3,9 @@ package server
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -90,6 +93,19 @@ func (a Audit) folders() []string {
 		return a.Folders
 	}
 	return []string{"/var/log/vault", "/var/log/strongroom", "/vault/audit", "/vault/logs"}
+}
+
+// suggestedFile is an audit log that the API may enable. It prefers a directory that exists: the server's user can seldom create one.
+func (a Audit) suggestedFile() string {
+	directories := a.folders()
+	if len(directories) == 0 {
+		return ""
+	}
+	existing := slices.IndexFunc(directories, func(dir string) bool {
+		_, err := os.Stat(dir)
+		return err == nil
+	})
+	return filepath.Join(directories[max(existing, 0)], "audit.log")
 }
 
 // openAudit opens the declared devices. No file device writes where programs,

@@ -78,7 +78,7 @@ func (c *Config) differs(next *Config) []string {
 	old["telemetry"], now["telemetry"] = c.Telemetry, next.Telemetry
 	old["seals"], now["seals"] = true, sameSeals(c.Seals, next.Seals)
 	maps.DeleteFunc(old, func(name string, value any) bool {
-		return name == "audit" || name == "log_level" || fmt.Sprint(value) == fmt.Sprint(now[name]) // which prints maps in the order of their keys
+		return name == "audit" || name == "suggested_audit_file" || name == "log_level" || fmt.Sprint(value) == fmt.Sprint(now[name]) // which prints maps in the order of their keys
 	})
 	return slices.Sorted(maps.Keys(old))
 }

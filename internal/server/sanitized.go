@@ -29,7 +29,8 @@ func (c *Config) Sanitized() map[string]any {
 		"api_addr": c.APIAddr, "cluster_addr": c.ClusterAddr, "cluster_name": c.ClusterName, "enable_ui": c.UI, "log_level": c.Log.Level, "log_format": c.Log.Format, "log_file": c.Log.File,
 		"pid_file": c.PIDFile, "disable_mlock": c.DisableMlock, "default_lease_ttl": int64(c.DefaultLeaseTTL.Seconds()), "max_lease_ttl": int64(c.MaxLeaseTTL.Seconds()),
 		"plugin_directory": c.Audit.plugins, "unsafe_allow_api_audit_creation": c.Audit.AllowAPI, "allow_audit_log_prefixing": c.Audit.AllowPrefix,
-		"listeners": listeners, "seals": seals, "audit": audits, "user_lockout": lockouts, "disable_user_lockout": c.Lockout.Off, "declared_requests": c.Declared.Len(),
+		"suggested_audit_file": c.Audit.suggestedFile(),
+		"listeners":            listeners, "seals": seals, "audit": audits, "user_lockout": lockouts, "disable_user_lockout": c.Lockout.Off, "declared_requests": c.Declared.Len(),
 		"storage": map[string]any{"type": c.Storage.Type, "redirect_addr": c.APIAddr, "cluster_addr": c.ClusterAddr, "disable_clustering": c.Storage.Type != "raft", "node_id": c.Storage.NodeID, "path": c.Storage.Path},
 	}
 	if c.Registration != nil {

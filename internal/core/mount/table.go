@@ -46,13 +46,13 @@ type Entry struct {
 // Config is what tuning changes. Durations are in seconds; 0 means the
 // server's own.
 type Config struct {
-	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" zero:"system" help:"Lease time when none is asked; 0 or system is the server's."`
-	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" zero:"system" help:"Longest lease time; 0 or system is the server's."`
+	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" zero:"system" help:"Default lifetime of leases and tokens. 0 uses the server's."`
+	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" zero:"system" help:"Maximum lifetime of leases and tokens. 0 uses the server's."`
 	ForceNoCache              bool     `json:"force_no_cache" help:"Kept for compatibility."`
-	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"unauth or hidden."` // or ""
+	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"unauth shows the mount on the sign-in page. hidden does not."` // or ""
 	TokenType                 string   `json:"token_type,omitempty" help:"Type of the tokens an auth method issues."`
-	AuditNonHMACRequestKeys   []string `json:"audit_non_hmac_request_keys,omitempty" help:"Request keys that audit shows in plain."`
-	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that audit shows in plain."`
+	AuditNonHMACRequestKeys   []string `json:"audit_non_hmac_request_keys,omitempty" help:"Request keys that the audit log does not hash."`
+	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that the audit log does not hash."`
 	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty" help:"Request headers given to the engine."`
 	AllowedResponseHeaders    []string `json:"allowed_response_headers,omitempty" help:"Response headers the engine may set."`
 	TrimTrailingSlashes       bool     `json:"trim_request_trailing_slashes,omitempty" help:"Ignore a trailing slash in write requests."`

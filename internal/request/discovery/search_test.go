@@ -86,7 +86,7 @@ func TestSearchShowsWhatListsShow(t *testing.T) {
 	random, compared := rand.New(rand.NewPCG(45, 0)), 0
 	for range 500 {
 		rules := randomRules(random)
-		token := s.token(rules...)
+		token := s.token(append(rules, "sys/internal/ui/* read update")...) // a deny on +/* would close these
 		want := s.listable(token)
 		for _, item := range s.usable(token, "") {
 			if !item.Wildcard && item.Name != "" {

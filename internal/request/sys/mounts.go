@@ -106,7 +106,7 @@ type mountTuning struct {
 type mountInput struct {
 	Path          string            `param:"path" help:"Where the engine is mounted."`
 	Type          string            `param:"type" help:"Type of the engine, such as kv-v2 or kubernetes."`
-	Description   string            `param:"description" help:"What it is for, in the operator's words."`
+	Description   string            `param:"description" help:"What this mount is for."`
 	Tuning        json.RawMessage   `param:"config,object" help:"Tuning, as the tune path takes it."`
 	Options       map[string]string `param:"options" help:"Options of the engine, such as version for kv."`
 	Local         bool              `param:"local" help:"Kept for compatibility; there is no replication."`

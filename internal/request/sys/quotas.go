@@ -69,31 +69,31 @@ type leaseCount struct {
 
 // quotaConfigInput has the parameters that hold for all rate limits.
 type quotaConfigInput struct {
-	ExemptPaths     []string `param:"rate_limit_exempt_paths" help:"Paths that no rate limit holds for; a last * stands for any rest."`
+	ExemptPaths     []string `param:"rate_limit_exempt_paths" help:"Paths that are exempt from rate limits. A final * is a wildcard."`
 	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Record requests that a rate limit refuses."`
-	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Show clients what is left, in X-Ratelimit-* headers."`
+	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Tell clients their remaining requests, in X-Ratelimit-* headers."`
 }
 
 // ruleInput has the parameters that all quotas share; nil means not given.
 type ruleInput struct {
-	Path        *string `param:"path" help:"What it limits: \"\" for the root namespace, another (\"team-a/\"), a mount (\"secret/\", \"team-a/secret/\"), a path on one, or what begins with one (\"secret/data/*\")."`
-	Role        *string `param:"role" help:"Limit only logins by this role of the auth method at path."`
-	Inheritable *bool   `param:"inheritable" help:"Limit the namespaces below too; only where path is a namespace."`
+	Path        *string `param:"path" help:"A namespace (team-a/), a mount (secret/), a path, or a prefix (secret/data/*). Empty means the root namespace."`
+	Role        *string `param:"role" help:"If the path is an auth method, limit only the logins of this role."`
+	Inheritable *bool   `param:"inheritable" help:"If the path is a namespace, also limit the namespaces below it."`
 }
 
 type rateLimitInput struct {
 	ruleInput
-	Rate          *string        `param:"rate" help:"Requests an interval; more than 0."`
-	Interval      *time.Duration `param:"interval" help:"A second by default."`
-	BlockInterval *time.Duration `param:"block_interval" help:"Refuse whoever was over the rate for so long."`
+	Rate          *string        `param:"rate" help:"Number of requests allowed in each interval."`
+	Interval      *time.Duration `param:"interval" help:"Time window of the rate. The default is one second."`
+	BlockInterval *time.Duration `param:"block_interval" help:"How long to block a client that exceeds the rate."`
 	GroupBy       *string        `param:"group_by" enum:"ip,none,entity_then_ip,entity_then_none" help:"Whose requests count together: ip, none, entity_then_ip or entity_then_none."`
-	SecondaryRate *string        `param:"secondary_rate" help:"The rate of callers without an entity, where group_by begins with entity."`
+	SecondaryRate *string        `param:"secondary_rate" help:"If requests are counted per entity: the rate for callers without one."`
 	Type          string         `param:"type" help:"rate-limit."`
 }
 
 type leaseCountInput struct {
 	ruleInput
-	MaxLeases *int64 `param:"max_leases" help:"More than 0."`
+	MaxLeases *int64 `param:"max_leases" help:"Maximum number of leases and tokens."`
 	Type      string `param:"type" help:"lease-count."`
 }
 

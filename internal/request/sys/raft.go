@@ -133,12 +133,12 @@ func (r raftRoutes) autopilotState(ctx context.Context, _ *engine.Request) (*eng
 
 // autopilotInput has the parameters of the autopilot.
 type autopilotInput struct {
-	CleanupDeadServers             bool          `param:"cleanup_dead_servers" help:"Remove members that are silent for dead_server_last_contact_threshold."`
-	LastContactThreshold           time.Duration `param:"last_contact_threshold" help:"How long ago a healthy member heard its leader at most."`
-	DeadServerLastContactThreshold time.Duration `param:"dead_server_last_contact_threshold" help:"How long a member is silent before it is dead; at least 1m."`
-	MaxTrailingLogs                int64         `param:"max_trailing_logs" help:"How many entries a healthy member may lack."`
-	MinQuorum                      int64         `param:"min_quorum" help:"How many voters cleanup leaves at least; at least 3 with cleanup_dead_servers."`
-	ServerStabilizationTime        time.Duration `param:"server_stabilization_time" help:"How long a new member is healthy before it gets a vote."`
+	CleanupDeadServers             bool          `param:"cleanup_dead_servers" help:"Remove nodes that are unreachable for longer than the dead server threshold."`
+	LastContactThreshold           time.Duration `param:"last_contact_threshold" help:"A node is unhealthy after this long without contact with the leader."`
+	DeadServerLastContactThreshold time.Duration `param:"dead_server_last_contact_threshold" help:"How long a node is unreachable before it counts as dead. At least 1m."`
+	MaxTrailingLogs                int64         `param:"max_trailing_logs" help:"A node is unhealthy if it is more log entries behind than this."`
+	MinQuorum                      int64         `param:"min_quorum" help:"Cleanup never leaves fewer voters than this. It needs at least 3."`
+	ServerStabilizationTime        time.Duration `param:"server_stabilization_time" help:"How long a new node must be healthy before it becomes a voter."`
 	DisableUpgradeMigration        bool          `param:"disable_upgrade_migration" help:"Kept, and without effect: upgrades are not migrated."`
 	DROperationToken               string        `param:"dr_operation_token" help:"Taken and ignored: it is for Enterprise's DR secondaries."`
 }

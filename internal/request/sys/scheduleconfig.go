@@ -19,7 +19,7 @@ type snapshotPlan struct {
 	Interval      time.Duration `param:"interval" help:"Time between two snapshots."`
 	OnChange      time.Duration `param:"on_change" help:"Also take a snapshot this long after a change of secrets, keys, policies, roles or mounts. 0 turns it off."`
 	PathPrefix    string        `param:"path_prefix" help:"For local, an absolute directory on the nodes. For aws-s3, the prefix in the bucket."`
-	FilePrefix    string        `param:"file_prefix" help:"What the names of the snapshots start with; vault-snapshot if not given."`
+	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
 	Retain        int64         `param:"retain" help:"How many of the newest snapshots to keep; 1 if not given. With on_change, also the last snapshot of that many intervals."`
 	Thinning      schedule.Thinning
 	LocalMaxSpace int64 `param:"local_max_space" help:"Bytes that all snapshots of a local schedule may use on a node; 0 is no limit."`

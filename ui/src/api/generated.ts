@@ -402,6 +402,9 @@ export interface components {
             token_type: "default" | "service" | "batch" | "default-service" | "default-batch";
             ttl?: number;
         };
+        AuthUserpassOwnUser: {
+            username: string;
+        };
         AutopilotServer: {
             address: string;
             healthy: boolean;
@@ -975,6 +978,14 @@ export interface components {
         MfaapiMethodMade: {
             method_id: string;
         };
+        MfaapiOwnAuthenticator: {
+            /** @description The caller may set up or replace the secret. */
+            enable_self_enrollment: boolean;
+            /** @description The caller has a secret for this method. */
+            enrolled: boolean;
+            issuer: string;
+            name: string;
+        };
         MfaapiOwnKey: {
             /** @description Unix time. */
             created: number;
@@ -991,6 +1002,12 @@ export interface components {
         NamedMfaapiMethodInfo: {
             key_info: {
                 [key: string]: components["schemas"]["MfaapiMethodInfo"];
+            };
+            keys: string[];
+        };
+        NamedMfaapiOwnAuthenticator: {
+            key_info: {
+                [key: string]: components["schemas"]["MfaapiOwnAuthenticator"];
             };
             keys: string[];
         };
@@ -1655,6 +1672,9 @@ export interface components {
             "auth/token/roles/{role_name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysTokenRole"];
             };
+            "auth/userpass/self": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["AuthUserpassOwnUser"];
+            };
             "auth/userpass/users": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["Keys"];
             };
@@ -1731,6 +1751,9 @@ export interface components {
             };
             "identity/group/name/{name}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysGroupInfo"];
+            };
+            "identity/mfa/authenticators": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["NamedMfaapiOwnAuthenticator"];
             };
             "identity/mfa/login-enforcement": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["NamedMfaapiEnforcementInfo"];
@@ -3254,6 +3277,8 @@ export interface components {
             seals: components["schemas"]["SysSanitizedSeal"][];
             service_registration?: components["schemas"]["SysSanitizedRegistration"];
             storage: components["schemas"]["SysSanitizedStorage"];
+            /** @description A file_path in audit_directories. Empty if the API may create no file. */
+            suggested_audit_file: string;
             unsafe_allow_api_audit_creation: boolean;
             user_lockout: {
                 [key: string]: components["schemas"]["SysSanitizedLockouts"];
@@ -4559,6 +4584,13 @@ export interface components {
                     password?: string;
                 };
             };
+            "auth/userpass/self/password": {
+                answers: null;
+                takes: {
+                    current_password?: string;
+                    password?: string;
+                };
+            };
             "auth/userpass/users/{username}": {
                 answers: null;
                 takes: {
@@ -4900,6 +4932,17 @@ export interface components {
                     alias_name?: string;
                     id?: string;
                     name?: string;
+                };
+            };
+            "identity/mfa/authenticators/{method_id}": {
+                answers: (components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["MfaEnrolment"];
+                }) | null;
+                takes: {
+                    code?: string;
+                    current_code?: string;
+                    current_method_id?: string;
+                    secret?: string;
                 };
             };
             "identity/mfa/login-enforcement/{name}": {
@@ -7855,6 +7898,7 @@ export type AuthLdapConfigInfo = components['schemas']['AuthLdapConfigInfo'];
 export type AuthLdapGroupInfo = components['schemas']['AuthLdapGroupInfo'];
 export type AuthLdapUserInfo = components['schemas']['AuthLdapUserInfo'];
 export type AuthShows = components['schemas']['AuthShows'];
+export type AuthUserpassOwnUser = components['schemas']['AuthUserpassOwnUser'];
 export type AutopilotServer = components['schemas']['AutopilotServer'];
 export type AutopilotState = components['schemas']['AutopilotState'];
 export type Change = components['schemas']['Change'];
@@ -7906,9 +7950,11 @@ export type MfaEnrolment = components['schemas']['MfaEnrolment'];
 export type MfaapiEnforcementInfo = components['schemas']['MfaapiEnforcementInfo'];
 export type MfaapiMethodInfo = components['schemas']['MfaapiMethodInfo'];
 export type MfaapiMethodMade = components['schemas']['MfaapiMethodMade'];
+export type MfaapiOwnAuthenticator = components['schemas']['MfaapiOwnAuthenticator'];
 export type MfaapiOwnKey = components['schemas']['MfaapiOwnKey'];
 export type NamedMfaapiEnforcementInfo = components['schemas']['NamedMfaapiEnforcementInfo'];
 export type NamedMfaapiMethodInfo = components['schemas']['NamedMfaapiMethodInfo'];
+export type NamedMfaapiOwnAuthenticator = components['schemas']['NamedMfaapiOwnAuthenticator'];
 export type NamedMfaapiOwnKey = components['schemas']['NamedMfaapiOwnKey'];
 export type NamedOidcapiListedClient = components['schemas']['NamedOidcapiListedClient'];
 export type NamedOidcapiProvider = components['schemas']['NamedOidcapiProvider'];
