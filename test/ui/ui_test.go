@@ -44,7 +44,7 @@ type step struct {
 	MS    int
 }
 
-// TestUI runs the steps in three parts, each on servers of its own: a page waits more than it works.
+// TestUI runs the steps in four parts, each on servers of its own: a page waits more than it works.
 func TestUI(t *testing.T) {
 	root, err := cluster.Root()
 	if err != nil {
@@ -64,7 +64,7 @@ func TestUI(t *testing.T) {
 		one := cluster.NewWith(t, cluster.Options{Config: "ui = true\n" + config, Env: []string{"VAULT_RAFT_NODE_ID=" + name}})
 		env = append(env, name+"="+one.Nodes[0].Addr)
 	}
-	for _, part := range []string{"secrets", "administration", "everybody"} {
+	for _, part := range []string{"secrets", "administration", "everybody", "walk"} {
 		t.Run(part, func(t *testing.T) {
 			t.Parallel()
 			browse(t, filepath.Join(root, "test", "ui", "browser", "main.mjs"), tools.node, append(slices.Clip(env), "PART="+part), s3.Good.Environ())
@@ -77,7 +77,7 @@ func browse(t *testing.T, program, node string, env, serverEnv []string) {
 	// One file for all three: each node appends whole lines, and the page on any of them then finds what any of them was asked.
 	audit := fmt.Sprintf("audit \"file\" \"main\" {\n  file_path = %q\n}", filepath.Join(t.TempDir(), "audit.log"))
 	if slices.Contains(env, "PART=everybody") { // it tests the first day
-		audit = ""
+		audit = fmt.Sprintf("audit_directories = [%q, %q]", filepath.Join(t.TempDir(), "not", "there"), t.TempDir())
 	}
 	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, Config: "ui = true\n" + audit, Env: append(serverEnv, "GOMAXPROCS=1")}) // the browser has use for the other core
 	ctx := t.Context()
@@ -111,7 +111,7 @@ func browse(t *testing.T, program, node string, env, serverEnv []string) {
 	}
 	described := checkAnswers(t, answers)
 	t.Logf("%d steps; %d answers were held against the OpenAPI document", steps, described)
-	if os.Getenv("STRONGROOM_UI_ONLY") == "" && (steps < 10 || described < 200) {
+	if os.Getenv("STRONGROOM_UI_ONLY") == "" && (steps < 4 || described < 200) {
 		t.Error("these are too few")
 	}
 }

@@ -87,7 +87,8 @@ const pages = [
   page('/identity/entity/$id', () => import('./pages/identity/One').then((m) => ({ default: m.EntityPage }))),
   page('/identity/group/$id', () => import('./pages/identity/One').then((m) => ({ default: m.GroupPage }))),
   page('/factors', () => import('./pages/factors/Factors')),
-  page('/passkeys', () => import('./pages/factors/Mine')),
+  page('/account', () => import('./pages/account/Account')),
+  page('/passkeys', () => import('./pages/account/Account')), // its URL in earlier releases
   page('/namespaces', () => import('./pages/namespaces/Namespaces')),
   page('/quotas', () => import('./pages/quotas/Quotas')),
   page('/cluster', () => import('./pages/cluster/Cluster')),

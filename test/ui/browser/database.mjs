@@ -29,7 +29,8 @@ export async function day() {
 
   await page.getByRole('link', { name: 'database/' }).click()
   await page.getByRole('link', { name: 'Create role', exact: true }).click()
-  await fill(page, { Name: 'reader', 'DB name': 'shop' })
+  await fill(page, { Name: 'reader' })
+  await page.getByRole('option', { name: 'shop', selected: true }).waitFor({ state: 'attached' }) // the only connection
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('button', { name: 'Get credentials' }).click()
   const user = await page.locator('code').filter({ hasText: /^v-(root|token)-reader-/ }).innerText()
@@ -51,7 +52,7 @@ export async function day() {
 
   await page.getByRole('link', { name: 'database/' }).click()
   await page.getByRole('link', { name: 'Create static role' }).click()
-  await fill(page, { Name: 'billing', 'DB name': 'shop', Username: 'billing' })
+  await fill(page, { Name: 'billing', Username: 'billing' })
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('button', { name: 'Get credentials' }).click()
   const first = await hidden(page)
@@ -89,14 +90,14 @@ export async function narrow() {
   await page.getByText('CREATE ROLE').waitFor()
   equal(await page.getByRole('button', { name: 'Save' }).count(), 0, 'offers to save')
   await both(page, 'database-narrow')
-  // A form that is opened by its address says what to do without a description to make it of, and what lacks.
-  const without = await enter(auth.client_token, at + 'show/config')
+  // If a policy denies the API's description, a form names the command instead.
+  await api('POST', 'sys/policies/acl/no-description', { policy: 'path "sys/internal/specs/openapi" { capabilities = ["deny"] }' })
+  const denied = await api('POST', 'auth/token/create', { policies: ['borrower', 'no-description'], ttl: '1h' })
+  const without = await enter(denied.auth.client_token, at + 'show/config')
   await without.getByText('vault write database/config/NAME …').waitFor()
   await without.getByText('may not create a connection with every name').waitFor()
   await both(without, 'database-undescribed')
-  await api('POST', 'sys/policies/acl/described', { policy: 'path "sys/internal/specs/openapi" { capabilities = ["read"] }' })
-  const more = await api('POST', 'auth/token/create', { policies: ['borrower', 'described'], ttl: '1h' })
-  const form = await enter(more.auth.client_token, at + 'show/config')
+  const form = await enter(auth.client_token, at + 'show/config')
   await form.getByText('may not create a connection with every name').waitFor()
   await form.getByLabel('Name', { exact: true }).fill('shop')
   await form.getByText('This requires “create” at database/config/shop').waitFor()

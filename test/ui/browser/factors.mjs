@@ -19,12 +19,12 @@ async function password(page, name) {
   await page.getByRole('button', { name: 'Sign in', exact: true }).click()
 }
 
-/** What an authenticator app shows now (RFC 6238). */
-function code(url) {
+/** The code that an authenticator app shows (RFC 6238), `periods` of 30 seconds from now. */
+export function code(url, periods = 0) {
   const bits = [...new URL(url).searchParams.get('secret')].map((c) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(c).toString(2).padStart(5, '0')).join('')
   const secret = Buffer.from(bits.match(/.{8}/g).map((b) => Number.parseInt(b, 2)))
   const step = Buffer.alloc(8)
-  step.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000)))
+  step.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000) + periods))
   const sum = createHmac('sha1', secret).update(step).digest()
   return String((sum.readUInt32BE(sum[19] & 15) & 0x7fffffff) % 1_000_000).padStart(6, '0')
 }
@@ -50,7 +50,6 @@ export async function secondFactor() {
   await api('POST', 'identity/mfa/method/totp/admin-destroy', { method_id, entity_id: entity })
   const anew = await open(nodes[1] + '/ui/secrets')
   await password(anew, 'grace')
-  await anew.getByRole('button', { name: 'Set up my authenticator app' }).click()
   await anew.getByRole('img', { name: 'QR code for your authenticator app' }).waitFor()
   await both(anew, 'self-enrolment')
   await anew.getByRole('button', { name: 'Copy the secret instead' }).click()
@@ -112,7 +111,7 @@ export async function passkeys() {
 /** Whoever is signed in adds a passkey of another device, and deletes it; the last one stays. */
 async function another(page, device, first, options) {
   await page.locator('.account-name').last().click()
-  await page.getByRole('menuitem', { name: 'Your passkeys' }).click()
+  await page.getByRole('menuitem', { name: 'Password and second factors' }).click()
   await page.getByRole('button', { name: 'Add a passkey' }).click()
   await both(page, 'add-a-passkey')
   await page.getByRole('button', { name: 'Use my passkey' }).click()

@@ -230,10 +230,10 @@ export async function axe(page, name, rules = {}) {
   equal(found, [], `axe on ${name}`)
 }
 
-/** Has axe look at the page in both themes, and takes its picture. */
-export async function both(page, name) {
+/** Runs axe on the page in both themes, checks that it fits the window, and takes its picture. `rules: false` skips axe. */
+export async function both(page, name, { fullPage = false, rules = true } = {}) {
   await page.bringToFront() // Chromium may draw no frames of a page that is behind another
-  for (const theme of ['light', 'dark']) {
+  for (const theme of rules || shots ? ['light', 'dark'] : ['light']) {
     await page.evaluate(async (t) => {
       document.documentElement.dataset.theme = t
       const settled = async () => {
@@ -242,8 +242,8 @@ export async function both(page, name) {
       }
       await Promise.race([settled(), new Promise((r) => setTimeout(r, 3000))])
     }, theme)
-    await axe(page, `${name}, ${theme}`, theme === 'dark' ? colourRules : {})
-    if (shots) await page.screenshot({ path: join(shots, `${name}-${theme}.png`) })
+    if (rules) await axe(page, `${name}, ${theme}`, theme === 'dark' ? colourRules : {})
+    if (shots) await page.screenshot({ path: join(shots, `${name}-${theme}.png`), fullPage })
   }
   const { wide, sideways } = await page.evaluate(() => {
     const root = document.documentElement

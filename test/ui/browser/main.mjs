@@ -1,6 +1,7 @@
 // Runs the steps in order, and says of each on a line of JSON how it went. One that fails does not end the others, but for the first.
 import { browser, closePages, endAnswers, seen, takeComplaints } from './lib.mjs'
 import * as access from './access.mjs'
+import * as account from './account.mjs'
 import * as backup from './backup.mjs'
 import * as database from './database.mjs'
 import * as destroy from './destroy.mjs'
@@ -8,11 +9,15 @@ import * as dotenv from './dotenv.mjs'
 import * as edits from './edits.mjs'
 import * as factors from './factors.mjs'
 import * as engines from './engines.mjs'
+import * as firstDay from './firstDay.mjs'
 import * as founding from './founding.mjs'
 import * as hard from './hard.mjs'
 import * as kubernetes from './kubernetes.mjs'
+import * as links from './links.mjs'
+import * as lists from './lists.mjs'
 import * as methods from './methods.mjs'
 import * as operate from './operate.mjs'
+import * as ordinary from './ordinary.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as pki from './pki.mjs'
 import * as recover from './recover.mjs'
@@ -25,9 +30,10 @@ import * as services from './services.mjs'
 import * as start from './start.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
+import * as walk from './walk.mjs'
 
 // The first steps of a part. They always run.
-const begin = process.env.PART === 'everybody' ? [['set up three nodes by the API', start.setUpByApi]] : [
+const begin = ['everybody', 'walk'].includes(process.env.PART) ? [['set up three nodes by the API', start.setUpByApi]] : [
   ['set up and unseal three nodes', start.setUp],
   ['enable an engine', secrets.enable],
 ]
@@ -61,7 +67,7 @@ const parts = {
     ['replacing a TOTP key asks first', destroy.totpKey],
     ['links of the other UI', untouched.links],
     ['forms of a new method', untouched.described],
-    ['copy, move and find', untouched.moved],
+    ['copy and move', untouched.moved],
     ['move a folder', untouched.folder],
     ['the start page', untouched.started],
     ['values and policies to choose from', untouched.offered],
@@ -158,6 +164,21 @@ const parts = {
   ],
   // This cluster starts with no mount and no audit device. Each step creates what it needs.
   everybody: [
+    ['first day: every link works', firstDay.links],
+    ['first day: a database role', firstDay.databaseRole],
+    ['first day: hints and focus', firstDay.hints],
+    ['few rights: each by clicking', ordinary.everyRight],
+    ['account: password', account.password],
+    ['account: authenticator app', account.authenticator],
+    ['search: from the header', search.header],
+    ['links: namespace and tab', links.shared],
+    ['lists: details and selection', lists.selection],
+  ],
+  // Every page, by following links.
+  walk: [
+    ['walk: as root', walk.asRoot],
+    ['walk: with few rights', walk.withFewRights],
+    ['walk: in a namespace', walk.inNamespace],
   ],
 }
 

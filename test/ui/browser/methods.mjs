@@ -145,13 +145,13 @@ export async function offered() {
   await page.keyboard.press('Escape')
   await page.getByRole('link', { name: 'Secrets', exact: true }).click()
   await page.getByRole('link', { name: 'Enable engine' }).click()
-  equal(await types(page.getByLabel('Type')), secret.filter((t) => t !== 'cubbyhole'), 'engines to enable') // which is there always, once
+  equal(await types(page.getByLabel('Type', { exact: true })), secret.filter((t) => t !== 'cubbyhole'), 'engines to enable') // which is there always, once
 
   // Who may not see the catalog may still say what to enable.
   await api('POST', 'sys/policies/acl/mounts-only', { policy: 'path "sys/mounts/*" { capabilities = ["create", "update", "sudo"] }\npath "sys/auth/*" { capabilities = ["create", "update", "sudo"] }\npath "sys/auth" { capabilities = ["read"] }' })
   const { auth: narrow } = await api('POST', 'auth/token/create', { policies: ['mounts-only'], ttl: '1h' })
   const blind = await enter(narrow.client_token, '/secrets/enable')
-  await blind.getByLabel('Type').fill('transit')
+  await blind.getByLabel('Type', { exact: true }).fill('transit')
   await blind.getByLabel('Path', { exact: true }).fill('blind')
   await blind.getByRole('button', { name: 'Enable' }).click()
   await until('it is enabled', async () => !!(await api('GET', 'sys/mounts')).data['blind/'])

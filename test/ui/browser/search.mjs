@@ -1,6 +1,7 @@
-// Looking for a secret in all folders below, and two editors of an engine that keeps no versions.
+// The search in the header and in a folder, and two editors of an engine that keeps no versions.
 import { api, both, check, enter, equal, keys } from './lib.mjs'
 import { save } from './secrets.mjs'
+import { inWorld, openAsAda } from './world.mjs'
 
 export async function below(note) {
   await api('POST', 'sys/mounts/deep', { type: 'kv', options: { version: '1' } })
@@ -52,3 +53,36 @@ export async function plainEditors() {
   await dialog.waitFor({ state: 'detached' })
   equal((await api('GET', 'plain/race')).data, { mine: '1', theirs: '2' }, 'after it')
 }
+
+const results = (page) => page.getByRole('listbox', { name: 'Results' }).getByRole('option').evaluateAll((all) => all.map((o) => o.firstElementChild.textContent))
+
+/** Ctrl+K, typing, the arrows and Enter are enough. A phone has the field too. */
+export const header = inWorld(async () => {
+  const page = await enter(keys.root, '/')
+  const search = async (text, expected) => {
+    await page.keyboard.press('Control+k')
+    await page.keyboard.type(text)
+    await page.getByText(`${expected.length} found`).waitFor()
+    equal(await results(page), expected, `the results for ${text}`)
+  }
+  await search('stripe', ['secret/teams/payments/stripe', 'secret/teams/search/stripe-mirror'])
+  await page.keyboard.press('ArrowDown')
+  await page.keyboard.press('ArrowDown')
+  await both(page, 'search')
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'stripe-mirror', level: 1 }).waitFor()
+  for (const [text, result, heading] of [['payments policy', 'payments', 'payments'], ['reader', 'database/roles/reader', 'reader'], ['quotas', 'Quotas', 'Quotas']]) {
+    await search(text, [result])
+    await page.keyboard.press('Enter')
+    await page.getByRole('heading', { name: heading, level: 1 }).waitFor()
+  }
+
+  const phone = await openAsAda()
+  await phone.setViewportSize({ width: 360, height: 720 })
+  await phone.getByRole('combobox', { name: 'Global search' }).click()
+  await phone.keyboard.type('stripe')
+  await phone.getByText('1 found').waitFor()
+  await both(phone, 'small-search')
+  await phone.getByRole('option', { name: 'secret/teams/payments/stripe' }).click()
+  await phone.getByRole('heading', { name: 'stripe', level: 1 }).waitFor()
+})

@@ -70,7 +70,7 @@ async function database(service, { type, connection, fields, example }) {
 
   await click(page, 'link', `${mount}/`)
   await click(page, 'link', 'Create role')
-  await fill(page, { Name: 'reader', 'DB name': 'shop' })
+  await fill(page, { Name: 'reader' })
   await until('the example fits the connection', async () => (await field(page, 'Creation statements').inputValue()).includes(example))
   await both(page, `${service}-new-role`)
   await click(page, 'button', 'Create')

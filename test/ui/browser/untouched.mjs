@@ -173,14 +173,6 @@ export async function moved() {
   const kept = await ask('move/lost', 'Move')
   await kept.getByText('Version 2 of move/renamed prod is deleted and would be lost').waitFor()
   await kept.getByRole('button', { name: 'Cancel' }).click()
-  await page.keyboard.press('Control+k')
-  const finder = page.getByRole('dialog', { name: 'Find' })
-  await finder.getByRole('searchbox').fill('prod move')
-  await finder.getByRole('link', { name: /secret\/move\/renamed prod/ }).waitFor()
-  await both(page, 'finder')
-  await finder.getByRole('searchbox').fill('audit page')
-  await finder.getByRole('link', { name: /Audit/ }).click()
-  await page.getByRole('heading', { name: 'Audit', level: 1 }).waitFor()
 }
 
 /** A folder is renamed with all that is in it; what would be lost or overwritten stops it before anything is written. */

@@ -23,11 +23,13 @@ export async function enrol(needs: Needs, namespace: string, method: string): Pr
 /** Sends codes, by the ID of their method. */
 export async function validate(needs: Needs, namespace: string, codes: Record<string, string>): Promise<string> {
   const payload = Object.fromEntries(Object.entries(codes).map(([id, code]) => [id, [code]]))
-  try {
-    const { auth } = await write('sys/mfa/validate', { mfa_request_id: needs.mfa_request_id, mfa_payload: payload }, { token: '', namespace })
-    if (auth) return auth.client_token
-  } catch (e) {
-    throw e instanceof ApiError && e.status === 403 ? new Error(e.message.replace(/^login MFA: /, '')) : e
-  }
+  const body = { mfa_request_id: needs.mfa_request_id, mfa_payload: payload }
+  const { auth } = await write('sys/mfa/validate', body, { token: '', namespace }).catch(withoutMfaPrefix)
+  if (auth) return auth.client_token
   throw new Error('The server accepted the code but gave no token.')
+}
+
+/** Rethrows an error. A refused code is a 403 whose text gives the reason, so it must not read as a denial by policy. */
+export function withoutMfaPrefix(e: unknown): never {
+  throw e instanceof ApiError && e.status === 403 && !e.message.includes('permission denied') ? new Error(e.message.replace(/^login MFA: /, '')) : e
 }

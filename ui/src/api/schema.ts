@@ -77,7 +77,7 @@ export const useRequestsOf = (mount: string) =>
   }, [])
 
 /** Texts for a form, by field: a hint, or a label, hint and example. They replace the API's descriptions. */
-export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum'>>
+export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum' | 'default'>>
 
 export function withHints(schema: Schema, hints: Hints = {}): Schema {
   const properties = Object.entries(schema.properties).map(([name, p]) => {

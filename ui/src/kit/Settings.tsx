@@ -2,13 +2,14 @@ import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, use, useState } from 'react'
 import { writeFields } from '../api/client'
 import { isForbidden } from '../api/errors'
-import { allows, type Capability, capabilities } from '../api/queries'
+import { allows, type Capability, capabilities, useNamespace } from '../api/queries'
 import { reread } from '../api/records'
 import { type Hints, type Schema, useRequestSchema, withHints } from '../api/schema'
 import { covers, usable } from '../api/usable'
-import { Note, TextArea, TextField, toast, warn } from '.'
+import { counted, Note, TextArea, TextField, toast, warn } from '.'
 import { ActForm, Facts, Loaded } from './parts'
 import { current, SchemaForm, type Values, words } from './SchemaForm'
+import { vaultCommand } from './shell'
 import { useEdits } from './useEdits'
 import { Wrong } from './wrong'
 
@@ -58,6 +59,7 @@ export function Described({
   children: (schema: Schema) => ReactNode
 }) {
   const found = useRequestSchema(at)
+  const namespace = useNamespace()
   const undescribed = isForbidden(found.error) || (!!found.data && Object.keys(found.data.properties).length === 0)
   if (!undescribed) return <Loaded of={found}>{children}</Loaded>
   if (instead) return <>{children(instead)}</>
@@ -69,7 +71,7 @@ export function Described({
           <code className="break">sys/internal/specs/openapi</code>, or use the command line:
         </p>
         <p>
-          <code className="break">{command}</code>
+          <code className="break">{command.replace(/^vault write/, () => vaultCommand('write', namespace))}</code>
         </p>
       </Note>
       {below}
@@ -122,7 +124,7 @@ export function Fold({
       {some(first)}
       {rest.length > 0 && (
         <details className="fold" open={!!wrong && rest.includes(wrong.field)}>
-          <summary>{rest.length} more settings</summary>
+          <summary>{counted(rest.length, 'more setting')}</summary>
           <div className="stack">{some(rest)}</div>
         </details>
       )}

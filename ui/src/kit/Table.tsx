@@ -1,4 +1,4 @@
-import type { ReactNode } from 'react'
+import type { KeyboardEvent, ReactNode } from 'react'
 
 export interface Column<T> {
   head: string
@@ -38,4 +38,9 @@ export function Table<T>({ label, rows, columns, id, empty }: { label: string; r
       </table>
     </div>
   )
+}
+
+/** For the filter above a table: Enter opens the first row. */
+export function openFirstRow(e: KeyboardEvent<HTMLElement>) {
+  if (e.key === 'Enter') e.currentTarget.closest('[role="tabpanel"], main')?.querySelector<HTMLElement>('tbody a')?.click()
 }

@@ -10,3 +10,6 @@ export const words = (name: string) => {
     .replace(/\b(ttl|dn|upn|id|db|url|ip|ca|pem|cidr|jwt|jwks|oidc|ocsp|tls|dns|uri|san|hmac)(s?)\b/g, (_, w: string, s: string) => w.toUpperCase() + s)
   return capital(s)
 }
+
+/** A number with its noun: "1 entity", "2,000 entities". */
+export const counted = (n: number, one: string, many = `${one}s`) => `${n.toLocaleString('en')} ${n === 1 ? one : many}`

@@ -131,8 +131,8 @@ function Account() {
         label="Your session"
         look="quiet"
         entries={[
+          { label: 'Password and second factors', icon: 'key', run: () => void navigate({ to: '/account' }) },
           { label: 'Session details…', icon: 'info', run: () => show(true) },
-          { label: 'Your passkeys', icon: 'key', run: () => void navigate({ to: '/passkeys' }) },
           { label: 'Sign out', icon: 'out', run: () => void leave(who) },
         ]}
       >

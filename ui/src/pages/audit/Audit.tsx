@@ -1,8 +1,11 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { useMay } from '../../api/queries'
-import { PageHead } from '../../kit'
+import { Empty, Loading, PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { useLinkedTab } from '../../kit/useLinkedTab'
+import { devices } from './audit'
 import { Devices } from './Devices'
 import { Hash } from './Hash'
 import { Headers } from './Headers'
@@ -14,6 +17,8 @@ export default function Audit() {
   const mayList = useMay('sys/audit', 'read', 'sudo')
   const maySearch = useMay('sys/internal/audit/search', 'read', 'sudo')
   const mayHeaders = useMay('sys/config/auditing/request-headers', 'read', 'sudo')
+  const { data: enabled, isLoading } = useQuery({ ...devices, enabled: mayList })
+  const hasNoFile = enabled?.every((d) => d.type !== 'file')
   const [holds, setHolds] = useState('')
   const [sought, seek] = useState(0) // a hash to look for begins a search of its own
   const [, setTab] = useLinkedTab()
@@ -23,7 +28,11 @@ export default function Audit() {
       <Tabs
         label="About auditing"
         tabs={[
-          maySearch && { id: 'log', label: 'Log', show: () => <Log key={sought} holds={holds} onHolds={setHolds} /> },
+          maySearch && {
+            id: 'log',
+            label: 'Log',
+            show: () => (isLoading ? <Loading /> : hasNoFile ? <NoLog /> : <Log key={sought} holds={holds} onHolds={setHolds} />),
+          },
           mayList && { id: 'devices', label: 'Devices', show: () => <Devices /> },
           mayHeaders && { id: 'headers', label: 'Headers', show: () => <Headers /> },
           {
@@ -45,6 +54,19 @@ export default function Audit() {
           },
         ]}
       />
+    </div>
+  )
+}
+
+function NoLog() {
+  return (
+    <div className="card">
+      <Empty icon="list" title="No audit log yet">
+        <p>This page searches the file of an audit device.</p>
+        <Link className="button primary" to="/audit" search={{ tab: 'devices' }}>
+          Go to devices
+        </Link>
+      </Empty>
     </div>
   )
 }

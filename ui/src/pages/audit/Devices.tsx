@@ -82,21 +82,23 @@ export function Devices() {
 }
 
 const first = {
-  file: { option: 'file_path', hint: 'A file on each node, such as /var/log/strongroom/audit.log, or stdout.' },
-  socket: { option: 'address', hint: 'Such as 10.0.0.5:9090.' },
-  syslog: { option: 'facility', hint: 'Such as AUTH.' },
-  http: { option: 'uri', hint: 'Such as https://collector.example/audit.' },
+  file: { option: 'file_path', label: 'File', hint: 'Each node writes its own file. Make sure that it is rotated: a full disk blocks all requests.' },
+  socket: { option: 'address', label: 'Address', hint: 'Such as 10.0.0.5:9090.' },
+  syslog: { option: 'facility', label: 'Facility', hint: 'Such as AUTH.' },
+  http: { option: 'uri', label: 'URL', hint: 'Such as https://collector.example/audit.' },
 }
 
 function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promise<void> }) {
-  const { data: allowed } = useQuery({
-    queryKey: ['audit', 'allowed'],
-    retry: false, // who may not read the configuration is told by the refusal
-    queryFn: async () => (await read('sys/config/state/sanitized')).data.unsafe_allow_api_audit_creation,
+  const { data: config } = useQuery({
+    queryKey: ['audit', 'config'],
+    retry: false, // without the configuration, the server's error says what is allowed
+    queryFn: async () => (await read('sys/config/state/sanitized')).data,
   })
+  const allowed = config?.unsafe_allow_api_audit_creation
   const [type, setType] = useState('file')
   const [path, setPath] = useState('')
-  const [option, setOption] = useState('')
+  const [typed, setOption] = useState<string>()
+  const option = typed ?? (type === 'file' ? (config?.suggested_audit_file ?? '') : '')
   const [description, setDescription] = useState('')
   const named = first[type as keyof typeof first]
   return (
@@ -122,13 +124,13 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
             value={type}
             onChange={(t) => {
               setType(t)
-              setOption('')
+              setOption(undefined)
             }}
             options={Object.keys(first).map((t) => ({ value: t, label: t }))}
           />
         )}
-        <TextField label="Path" hint={`Default: ${type}/`} value={path} onChange={setPath} code />
-        <TextField label={named.option} hint={named.hint} value={option} onChange={setOption} code />
+        <TextField label={named.label} hint={named.hint} value={option} onChange={setOption} code />
+        <TextField label="Name" hint={`Default: ${type}`} value={path} onChange={setPath} code />
         <TextField label="Description" value={description} onChange={setDescription} />
       </ActForm>
     </Dialog>

@@ -4,7 +4,7 @@ import { useState } from 'react'
 import { remove, writeFields } from '../../api/client'
 import { isForbidden } from '../../api/errors'
 import { allows, capabilities } from '../../api/queries'
-import { type Schema, useRequestSchema } from '../../api/schema'
+import { useRequestSchema, withHints } from '../../api/schema'
 import { Button, Confirm, Empty, Loading, Note, PageHead, Problem, TextField, toast, warn } from '../../kit'
 import type { Guard } from '../../kit/guard'
 import { ActForm, Trail } from '../../kit/parts'
@@ -23,10 +23,6 @@ export function CreateItem() {
   const { mount = '', of = '' } = useParams({ strict: false })
   return <Item at={mount} of={of} />
 }
-
-const withLabels = (schema: Schema, labels: Record<string, string> = {}): Schema => ({
-  properties: Object.fromEntries(Object.entries(schema.properties).map(([field, p]) => [field, { ...p, title: labels[field] }])),
-})
 
 function MethodTrail({ at }: { at: string }) {
   return (
@@ -61,7 +57,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const described = useRequestSchema(`/${base}/${items?.param}`, !!items)
   const found = useQuery({ ...settings(`${base}/${name}`), enabled: !!items && !!name })
   const { data: caps } = useQuery({ ...capabilities([`${base}/${name ?? (called.trim() || 'new')}`]), enabled: !!items, select: (c) => Object.values(c)[0] })
-  const schema = described.data && { ...withLabels(described.data, items?.labels), required: name ? [] : items?.needs }
+  const schema = described.data && { ...withHints(described.data, items?.hints), required: name ? [] : items?.needs }
   const now = found.data
   if (!loading && !items)
     return (

@@ -3,7 +3,7 @@ import { Link, useParams } from '@tanstack/react-router'
 import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
-import { Badge, capital, Empty, Icon, Loading, Note, PageHead, Problem, SearchField, Table } from '../../kit'
+import { Badge, capital, counted, Empty, Icon, Loading, Note, openFirstRow, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
 import { Unlisted } from '../usable/Unlisted'
 import { Config } from './Config'
@@ -101,7 +101,7 @@ function List({ at, items }: { at: string; items: Items }) {
       <div className="spread">
         {data.length > 8 ? (
           <div className="grow">
-            <SearchField label={`Filter ${data.length} ${items.many}`} value={filter} onChange={setFilter} />
+            <SearchField label={`Filter ${counted(data.length, items.one, items.many)}`} value={filter} onChange={setFilter} onKeyDown={openFirstRow} />
           </div>
         ) : (
           <span />

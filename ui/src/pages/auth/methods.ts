@@ -3,6 +3,7 @@ import { list, readFields } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { mounts } from '../../api/queries'
 import { isAbsent } from '../../api/records'
+import type { Hints } from '../../api/schema'
 
 /** Something that a method keeps by name; `deleted` is what it means when one goes, if not that nobody logs in by it. */
 export interface Items {
@@ -16,8 +17,7 @@ export interface Items {
   deleted?: string
   /** The hint of the name field. */
   nameHint?: string
-  /** Labels for fields whose API name says too little. */
-  labels?: Record<string, string>
+  hints?: Hints
 }
 /** What a type of method has. `settings` are those of its configuration that are shown at once; `merges`: a write leaves alone what it does not name; `login`: a test logs in with a role and a token. */
 export interface Kind {
@@ -29,7 +29,16 @@ export interface Kind {
   login?: boolean
 }
 
-const role = (first: string[], needs: string[] = []): Items => ({ path: 'role', param: '{name}', one: 'role', many: 'roles', first, needs })
+/** Fields that take one of a few values. */
+const hints: Hints = {
+  token_type: { enum: ['default', 'service', 'batch'] },
+  alias_name_source: { enum: ['serviceaccount_uid', 'serviceaccount_name'] },
+  role_type: { enum: ['oidc', 'jwt'] },
+  bound_claims_type: { enum: ['string', 'glob'] },
+  callback_mode: { enum: ['client', 'direct'] },
+}
+
+const role = (first: string[], needs: string[] = []): Items => ({ path: 'role', param: '{name}', one: 'role', many: 'roles', first, needs, hints })
 const roles = (first: string[], needs: string[]) => [role(first, needs)]
 
 /** A GitHub team or user, with the policies that it gets. */
@@ -40,7 +49,7 @@ const mapping = (one: string, nameHint: string, deleted: string): Items => ({
   many: `${one}s`,
   first: ['value'],
   needs: ['value'],
-  labels: { value: 'Policies' },
+  hints: { value: { title: 'Policies' } },
   nameHint,
   deleted,
 })
@@ -75,7 +84,7 @@ export const kinds: Record<string, Kind> = {
   },
   userpass: {
     about: 'People sign in with a username and password.',
-    items: [{ path: 'users', param: '{username}', one: 'user', many: 'users', first: ['password'], needs: ['password'] }],
+    items: [{ path: 'users', param: '{username}', one: 'user', many: 'users', first: ['password'], needs: ['password'], hints }],
   },
   ldap: {
     about: 'People sign in with their directory password, such as OpenLDAP or Active Directory.',
@@ -119,6 +128,7 @@ export const kinds: Record<string, Kind> = {
         one: 'certificate',
         many: 'certificates',
         needs: ['certificate'],
+        hints,
         first: ['certificate', 'display_name', 'allowed_common_names', 'allowed_dns_sans'],
       },
     ],

@@ -26,7 +26,7 @@ function useConnection(mount: string, collection: string, role: string) {
   return {
     type: typeOf(connection?.plugin_name),
     only,
-    hints: { db_name: { title: 'Connection', description, enum: names?.length ? names : undefined } },
+    hints: { db_name: { title: 'Connection', description, enum: names?.length ? names : undefined, default: stored?.db_name } },
     check: (roleName: string) => connection && roleName && <NotAllowed mount={mount} name={name} connection={connection} role={roleName} />,
     onEdit: (values: Values) => setTyped(values.db_name),
   }

@@ -4,7 +4,7 @@ import { useState } from 'react'
 import { write } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { NameTaken } from '../../api/records'
-import { Badge, Button, Dialog, Empty, PageHead, SearchField, Select, Table, TextField } from '../../kit'
+import { Badge, Button, counted, Dialog, Empty, openFirstRow, PageHead, SearchField, Select, Table, TextField } from '../../kit'
 import { ActForm, Loaded, Tabs } from '../../kit/parts'
 import { hasName, named, type Of } from './identity'
 
@@ -42,7 +42,7 @@ function List({ of }: { of: Of }) {
         <div className="stack">
           <div className="spread">
             <div className="grow">
-              <SearchField label={`Filter ${data.length.toLocaleString('en')} ${texts[of][0]}`} value={filter} onChange={setFilter} />
+              <SearchField label={`Filter ${counted(data.length, of, texts[of][0])}`} value={filter} onChange={setFilter} onKeyDown={openFirstRow} />
             </div>
             {mayCreate && (
               <Button look="primary" icon="plus" onPress={() => create(true)} data-create>

@@ -4,7 +4,7 @@ import { reread } from '../../api/records'
 import { useRequestSchema } from '../../api/schema'
 import { Dialog, Loading, Problem, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
-import { SchemaForm } from '../../kit/SchemaForm'
+import { Fields } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
 
 const tunable = [
@@ -52,7 +52,7 @@ export default function Tune({ of, path, onClose, onDone }: { of: keyof typeof f
           onClose()
         }}
       >
-        <SchemaForm {...form.props} only={fields[of]} />
+        <Fields {...form.props} first={fields[of].slice(0, 3)} rest={fields[of].slice(3)} />
       </ActForm>
     </Dialog>
   )

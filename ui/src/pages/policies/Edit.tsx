@@ -11,6 +11,7 @@ import { useGuard } from '../../kit/guard'
 import { Trail, Unsaved } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 import { Builder } from './Builder'
+import { PathHints } from './PathHints'
 import './policies.css'
 import { faults, knownPaths, names, policy, savePolicy } from './policies'
 import type { Draft } from './preview'
@@ -144,6 +145,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
           )}
           {(!old || maySave) && <Builder text={text} onChange={setText} paths={known ?? []} />}
         </div>
+        <PathHints text={text} onChange={!old || maySave ? setText : undefined} />
         {(!old || maySave) && <p className="small muted">Ctrl+Space completes paths and capabilities. Tab leaves the editor.</p>}
         {changed !== undefined && (
           <Note kind="warn">

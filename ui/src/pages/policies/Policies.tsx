@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { useMay } from '../../api/queries'
-import { Badge, Empty, Icon, Loading, PageHead, Problem, SearchField, Table } from '../../kit'
+import { Badge, counted, Empty, Icon, Loading, openFirstRow, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { useLinkedTab } from '../../kit/useLinkedTab'
 import { CheckAccess } from '../access/CheckAccess'
@@ -54,7 +54,7 @@ function List() {
   const rows = data.filter((n) => n.includes(filter.trim().toLowerCase()))
   return (
     <div className="stack">
-      <SearchField label={`Filter ${data.length} policies`} value={filter} onChange={setFilter} />
+      <SearchField label={`Filter ${counted(data.length, 'policy', 'policies')}`} value={filter} onChange={setFilter} onKeyDown={openFirstRow} />
       <div className="card">
         <Table
           label="Policies"

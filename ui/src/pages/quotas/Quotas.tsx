@@ -6,7 +6,7 @@ import { useMay } from '../../api/queries'
 import { useRequestSchema } from '../../api/schema'
 import { Button, Confirm, Dialog, Empty, Loading, PageHead, Select, Table, TextField, toast } from '../../kit'
 import { ActForm, Loaded, seconds, Tabs } from '../../kit/parts'
-import { SchemaForm } from '../../kit/SchemaForm'
+import { Fields, SchemaForm } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
 
 type Kind = 'rate-limit' | 'lease-count'
@@ -18,12 +18,14 @@ const texts = {
     many: 'Rate limits',
     none: 'A rate limit refuses requests of clients that send too many.',
     fields: ['path', 'rate', 'interval', 'block_interval', 'secondary_rate', 'role', 'inheritable'],
+    shown: 3, // the others are folded
   },
   'lease-count': {
     one: 'lease limit',
     many: 'Lease limits',
     none: 'A lease limit keeps one client from filling the storage with tokens and credentials.',
     fields: ['path', 'max_leases', 'role', 'inheritable'],
+    shown: 2,
   },
 } as const
 const groups: Record<string, string> = {
@@ -164,7 +166,11 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
             }}
           >
             {!quota && <TextField label="Name" value={name} onChange={setName} code autoFocus required />}
-            <SchemaForm {...edits.of(schema, had).props} only={[...texts[kind].fields]} />
+            <Fields
+              {...edits.of(schema, had).props}
+              first={texts[kind].fields.slice(0, texts[kind].shown)}
+              rest={texts[kind].fields.slice(texts[kind].shown)}
+            />
             {kind === 'rate-limit' && (
               <Select
                 label="Count requests"

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useDeferredValue, useMemo, useRef, useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { allows, capabilities } from '../../api/queries'
-import { Empty, PageHead, SearchField } from '../../kit'
+import { counted, Empty, PageHead, SearchField } from '../../kit'
 import { Loaded } from '../../kit/parts'
 import { KeyList } from '../secrets/KeyList'
 import { asFolder, at, holds } from '../secrets/kv'
@@ -63,7 +63,7 @@ function Filtered({ mount, folder, names }: { mount: string; folder: string; nam
     <div className="card browse" ref={box}>
       <div className="browse-head">
         <SearchField
-          label={`Filter ${names.length.toLocaleString('en')} ${names.length === 1 ? 'name' : 'names'}`}
+          label={`Filter ${counted(names.length, 'name')}`}
           value={filter}
           onChange={setFilter}
           onKeyDown={(e) => {
@@ -77,7 +77,7 @@ function Filtered({ mount, folder, names }: { mount: string; folder: string; nam
       {shown.length === 0 ? (
         <Empty icon="search" title="No matches" />
       ) : (
-        <KeyList under="/recover" mount={mount} folder={folder} names={shown} onLeave={() => find('[data-search]')?.focus()} />
+        <KeyList mount={mount} folder={folder} names={shown} onLeave={() => find('[data-search]')?.focus()} />
       )}
     </div>
   )

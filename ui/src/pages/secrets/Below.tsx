@@ -3,6 +3,7 @@ import { useEffect, useMemo } from 'react'
 import { Button, Empty, Loading, Problem } from '../../kit'
 import { KeyList } from './KeyList'
 import { holds, type Kv, scan, scanPage } from './kv'
+import type { Selection } from './selection'
 
 /** As many paths are looked through without asking; then the reader says whether to go on. */
 const lookThrough = 20_000
@@ -16,12 +17,14 @@ export function Below({
   wanted,
   onLeave,
   onCount,
+  selection,
 }: {
   kv: Kv
   folder: string
   wanted: string
   onLeave: () => void
   onCount: (words: string) => void
+  selection: Selection
 }) {
   const { data, error, refetch, fetchNextPage, hasNextPage, isFetching } = useInfiniteQuery(scan(kv, folder))
   const paths = useMemo(() => data?.pages.flat() ?? [], [data])
@@ -45,7 +48,7 @@ export function Below({
           </p>
         </Empty>
       ) : (
-        <KeyList mount={kv.mount} folder={folder} names={found.slice(0, enough)} onLeave={onLeave} />
+        <KeyList mount={kv.mount} folder={folder} names={found.slice(0, enough)} onLeave={onLeave} live={{ kv, selection }} />
       )}
       {hasNextPage && !going && (
         <div className="browse-more">

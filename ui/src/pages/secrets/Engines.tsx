@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { lazy, Suspense, useState } from 'react'
 import { remove } from '../../api/client'
 import { mounts, mountsChanged, useMay } from '../../api/queries'
-import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, PageHead, Problem, SearchField, Table, toast } from '../../kit'
+import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import './secrets.css'
 
 const Tune = lazy(() => import('../mounts/Tune')) // the first page is to be small
@@ -47,7 +47,7 @@ export default function Engines() {
         )}
       </PageHead>
       <div className="stack">
-        {all.length > 5 && <SearchField label="Filter engines" value={filter} onChange={setFilter} />}
+        {all.length > 5 && <SearchField label="Filter engines" value={filter} onChange={setFilter} onKeyDown={openFirstRow} />}
         <div className="card">
           <Table
             label="Secrets engines"

@@ -26,6 +26,12 @@ export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draf
     onChange({ ...draftOf(data), mode })
   }
   const change = (id: number, part: Partial<Row>) => onChange({ ...draft, rows: draft.rows.map((r) => (r.id === id ? { ...r, ...part } : r)) })
+  const [added, setAdded] = useState<number>()
+  const add = () => {
+    const row = newRow()
+    setAdded(row.id)
+    onChange({ ...draft, rows: [...draft.rows, row] })
+  }
   // Keys are not secret, so a file that lands in a key field is split into rows or refused.
   const split = (e: SyntheticEvent, id: number, text: string) => {
     if (!looksLikeFile(text)) return
@@ -73,6 +79,8 @@ export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draf
                 aria-label={`Key ${i + 1}`}
                 placeholder="key"
                 value={r.key}
+                // biome-ignore lint/a11y/noAutofocus: the user has just asked for this row
+                autoFocus={r.id === added}
                 autoComplete="off"
                 spellCheck={false}
                 onChange={(e) => change(r.id, { key: e.target.value })}
@@ -101,7 +109,7 @@ export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draf
             </div>
           ))}
           <div className="row">
-            <Button small icon="plus" onPress={() => onChange({ ...draft, rows: [...draft.rows, newRow()] })}>
+            <Button small icon="plus" onPress={add}>
               Add a key
             </Button>
             <Button small look="quiet" icon="download" isDisabled={!data} onPress={() => setPasting(true)}>

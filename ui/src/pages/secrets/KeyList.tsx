@@ -1,26 +1,31 @@
 import { Link } from '@tanstack/react-router'
 import { useVirtualizer } from '@tanstack/react-virtual'
-import { type KeyboardEvent, useRef } from 'react'
-import { Icon } from '../../kit'
+import { type KeyboardEvent, useEffect, useMemo, useRef, useSyncExternalStore } from 'react'
+import { counted, Icon } from '../../kit'
+import { KeyDetails } from './KeyDetails'
+import type { Kv } from './kv'
+import type { Selection } from './selection'
 
-const rowHeight = 38
+/** What a list of live secrets has, and a list of a snapshot lacks. */
+interface Live {
+  kv: Kv
+  selection: Selection
+}
 
-/** Names as links, of which only those in sight exist: tens of thousands scroll as ten do. The arrow keys go from one to the next. */
-export function KeyList({
-  under = '/secrets',
-  mount,
-  folder,
-  names,
-  onLeave,
-}: {
-  under?: '/secrets' | '/recover'
-  mount: string
-  folder: string
-  names: string[]
-  onLeave: () => void
-}) {
+/** At this width, secrets.css puts the details below the name. */
+const narrow = matchMedia('(max-width: 700px)')
+function onResize(notify: () => void) {
+  narrow.addEventListener('change', notify)
+  return () => narrow.removeEventListener('change', notify)
+}
+
+/** Names as links, with arrow keys between them. Only the visible rows are rendered, so a folder may have tens of thousands. */
+export function KeyList({ mount, folder, names, onLeave, live }: { mount: string; folder: string; names: string[]; onLeave: () => void; live?: Live }) {
   const box = useRef<HTMLDivElement>(null)
-  const rows = useVirtualizer({ count: names.length, getScrollElement: () => box.current, estimateSize: () => rowHeight, overscan: 12 })
+  const rowHeight = useSyncExternalStore(onResize, () => narrow.matches) && live?.kv.v2 ? 56 : 38
+  const rows = useVirtualizer({ count: names.length, getScrollElement: () => box.current, estimateSize: () => rowHeight, overscan: 6 })
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the virtualizer caches the height
+  useEffect(() => rows.measure(), [rowHeight])
   const focus = (index: number) => {
     if (index < 0) return onLeave()
     const to = Math.min(index, names.length - 1)
@@ -35,30 +40,80 @@ export function KeyList({
     focus(to)
   }
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: its links have the focus; keys reach it from them
-    <div ref={box} className="keys" onKeyDown={move} style={{ maxHeight: rows.getTotalSize() }}>
-      <ul style={{ height: rows.getTotalSize() }} aria-label={`${names.length} ${names.length === 1 ? 'name' : 'names'}`}>
-        {rows.getVirtualItems().map((row) => {
-          const name = names[row.index] ?? ''
-          const isFolder = name.endsWith('/')
-          return (
+    <>
+      {live && <Heading names={names} {...live} />}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: it handles the keys of its links */}
+      <div ref={box} className="keys" onKeyDown={move} style={{ maxHeight: rows.getTotalSize() }}>
+        <ul style={{ height: rows.getTotalSize() }} aria-label={counted(names.length, 'name')}>
+          {rows.getVirtualItems().map(({ index, start }) => (
             <li
-              key={row.key}
-              data-index={row.index}
+              key={names[index]}
+              data-index={index}
               aria-setsize={names.length}
-              aria-posinset={row.index + 1}
-              style={{ transform: `translateY(${row.start}px)`, height: rowHeight }}
+              aria-posinset={index + 1}
+              style={{ transform: `translateY(${start}px)`, height: rowHeight }}
             >
-              <Link to={`${under}/$mount/${isFolder ? 'list' : 'show'}/$`} params={{ mount, _splat: folder + name }} preload={false}>
-                <Icon name={isFolder ? 'folder' : 'key'} />
-                <span>{name}</span>
-              </Link>
-              {under === '/secrets' && !isFolder && mount !== 'cubbyhole/' && <AccessLink mount={mount} path={folder + name} />}
+              <Row mount={mount} folder={folder} name={names[index] ?? ''} live={live} scrolling={rows.isScrolling} />
             </li>
-          )
-        })}
-      </ul>
+          ))}
+        </ul>
+      </div>
+    </>
+  )
+}
+
+function Heading({ names, kv, selection }: Live & { names: string[] }) {
+  const secrets = useMemo(() => names.filter((name) => !name.endsWith('/')), [names])
+  if (secrets.length === 0) return null
+  return (
+    <div className="keys-head">
+      <label className="key-check">
+        <input
+          type="checkbox"
+          aria-label={`Select all ${counted(secrets.length, 'secret')}`}
+          checked={secrets.every((name) => selection.names.has(name))}
+          onChange={(e) => selection.set(secrets, e.target.checked)}
+        />
+      </label>
+      <span className="grow">Name</span>
+      {kv.v2 && (
+        <div className="key-details" aria-hidden>
+          <span>Version</span>
+          <span>Written</span>
+          <span>Author</span>
+        </div>
+      )}
+      <span className="access-link" />
     </div>
+  )
+}
+
+function Row({ mount, folder, name, live, scrolling }: { mount: string; folder: string; name: string; live?: Live; scrolling: boolean }) {
+  const isFolder = name.endsWith('/')
+  const link = (
+    <Link to={`${live ? '/secrets' : '/recover'}/$mount/${isFolder ? 'list' : 'show'}/$`} params={{ mount, _splat: folder + name }} preload={false}>
+      <Icon name={isFolder ? 'folder' : 'key'} />
+      <span>{name}</span>
+    </Link>
+  )
+  if (!live) return link
+  if (isFolder)
+    return (
+      <>
+        <span className="key-check" />
+        {link}
+      </>
+    )
+  const { kv, selection } = live
+  return (
+    <>
+      <label className="key-check">
+        <input type="checkbox" aria-label={`Select ${name}`} checked={selection.names.has(name)} onChange={(e) => selection.set([name], e.target.checked)} />
+      </label>
+      {link}
+      {kv.v2 && <KeyDetails kv={kv} path={folder + name} paused={scrolling} />}
+      {!kv.own && <AccessLink mount={mount} path={folder + name} />}
+    </>
   )
 }
 

@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { isForbidden } from '../../api/errors'
-import { allows, capabilities, useMay } from '../../api/queries'
+import { allows, capabilities, useMay, useNamespace } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Note, PageHead, Problem, toast } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
@@ -52,7 +52,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const leave = () => navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: folder } })
   const tell = (e: unknown) => toast(e instanceof Error ? e.message : String(e), 'bad')
 
-  const mayAudit = useMay('sys/internal/audit/search', 'read', 'sudo')
+  const mayAudit = useMay(useNamespace() === '' ? 'sys/internal/audit/search' : '', 'read', 'sudo') // only the root namespace has the log
   useEffect(() => {
     if (data?.data) seen(kv, path)
   }, [data?.data, kv, path])

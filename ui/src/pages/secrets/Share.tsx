@@ -1,6 +1,8 @@
 import { useState } from 'react'
 import type { WrapInfo } from '../../api/client'
+import { useNamespace } from '../../api/queries'
 import { Button, CopyButton, Dialog, Note, Problem, Select } from '../../kit'
+import { vaultCommand } from '../../kit/shell'
 import { type Kv, wrapSecret } from './kv'
 
 /** Hands a secret to someone by a link that works once. */
@@ -18,7 +20,8 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
     }
     setBusy(false)
   }
-  const link = `${location.origin}/ui/unwrap#${wrapped?.token}`
+  const namespace = useNamespace()
+  const link = `${location.origin}/ui/unwrap${namespace && `?${new URLSearchParams({ namespace })}`}#${wrapped?.token}`
   return (
     <Dialog title="Share once" onClose={onClose}>
       {!wrapped ? (
@@ -58,7 +61,7 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
             <CopyButton text={link} what="the link" />
           </div>
           <p className="small muted">
-            On the command line: <code>vault unwrap TOKEN</code>, with the text after # as the token.
+            On the command line: <code>{vaultCommand('unwrap', namespace)} TOKEN</code>, with the text after # as the token.
           </p>
           <div className="buttons">
             <Button look="primary" onPress={onClose}>

@@ -1,15 +1,15 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useRef, useState } from 'react'
-import { Button, Dialog, Problem, Segments, TextField, toast } from '../../kit'
+import { Button, counted, Dialog, Problem, Segments, TextField, toast } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
 import { transferFolder } from './folder'
-import type { Kv } from './kv'
+import { asFolder, type Kv } from './kv'
 import { moveQuestion } from './transfer'
 
-/** Copies a folder with all that is in it, moves or renames it. It says how far it is, and can be stopped. */
-export function TransferFolder({ kv, folder, onClose }: { kv: Kv; folder: string; onClose: () => void }) {
+/** Copies or moves a folder, or `only` some of its secrets. It shows its progress, and can be stopped. */
+export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: string; only?: string[]; onClose: () => void }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const [typed, setTyped] = useState(folder)
@@ -18,14 +18,15 @@ export function TransferFolder({ kv, folder, onClose }: { kv: Kv; folder: string
   const stop = useRef<AbortController>(undefined)
   const act = useAct()
   const [guard, dialog] = useGuard()
-  const to = typed.trim().replace(/\/*$/, '/')
+  const to = asFolder(typed.trim())
+  const subject = only ? counted(only.length, 'secret') : 'this folder'
   const run = async () => {
-    const move = what === 'move' ? await guard.confirm(moveQuestion(folder, to)) : undefined
+    const move = what === 'move' ? await guard.confirm(moveQuestion(only ? subject : folder, to || kv.mount)) : undefined
     const control = new AbortController()
     stop.current = control
     try {
-      const count = await transferFolder(kv, folder, to, move, { signal: control.signal, tell: (step, done, of) => setAt({ step, done, of }) })
-      toast(`${count} ${count === 1 ? 'secret' : 'secrets'} ${what === 'copy' ? 'copied' : 'moved'} to ${to}`)
+      const count = await transferFolder(kv, folder, to, move, { signal: control.signal, only, tell: (step, done, of) => setAt({ step, done, of }) })
+      toast(`${counted(count, 'secret')} ${what === 'copy' ? 'copied' : 'moved'} to ${to || kv.mount}`)
       onClose()
       void navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: to } })
     } catch (e) {
@@ -37,7 +38,7 @@ export function TransferFolder({ kv, folder, onClose }: { kv: Kv; folder: string
     }
   }
   return (
-    <Dialog title="Copy or move this folder" onClose={onClose} locked={act.busy}>
+    <Dialog title={`Copy or move ${subject}`} onClose={onClose} locked={act.busy}>
       <form
         className="stack"
         aria-label="copy or move"
@@ -72,7 +73,7 @@ export function TransferFolder({ kv, folder, onClose }: { kv: Kv; folder: string
         {act.problem !== undefined && <Problem error={act.problem} />}
         <div className="buttons">
           <Button onPress={() => (act.busy ? stop.current?.abort() : onClose())}>{act.busy ? 'Stop' : 'Cancel'}</Button>
-          <Button type="submit" look="primary" busy={act.busy} isDisabled={to === folder || /^\/|\/\//.test(to)}>
+          <Button type="submit" look="primary" busy={act.busy} isDisabled={to === folder || (!to && !only) || /^\/|\/\//.test(to)}>
             {what === 'copy' ? 'Copy' : 'Move'}
           </Button>
         </div>

@@ -12,7 +12,7 @@ import '../../shell/shell.css'
 export default function Unwrap() {
   const [token, setToken] = useState(() => {
     const given = location.hash.slice(1)
-    if (given) history.replaceState(history.state, '', location.pathname) // not left in the history
+    if (given) history.replaceState(history.state, '', location.pathname + location.search) // not left in the history
     return given
   })
   const [data, setData] = useState<Data>()

@@ -1,5 +1,6 @@
 import { useState } from 'react'
 import { encodePath } from '../../api/client'
+import { useNamespace } from '../../api/queries'
 import { CopyButton, TextField } from '../../kit'
 import { at, type Kv } from './kv'
 import { cli, curl, kubeName, manifest, policy } from './snippets'
@@ -25,26 +26,28 @@ export function Use({ kv, path, keys }: { kv: Kv; path: string; keys: string[] }
   const [namespace, setNamespace] = useState('default')
   const [role, setRole] = useState('my-role')
   const [address, setAddress] = useState('http://vault.vault:8200')
+  const vaultNamespace = useNamespace()
+  const yaml = manifest(kv, path, keys, { name, namespace, role, address, vaultNamespace })
   return (
     <div className="stack-l">
       <section className="stack" aria-label="Kubernetes">
         <h2>VaultSecret for Kubernetes</h2>
         <div className="columns narrow">
           <TextField label="Name" value={name} onChange={setName} code />
-          <TextField label="Namespace" value={namespace} onChange={setNamespace} code />
+          <TextField label="Kubernetes namespace" value={namespace} onChange={setNamespace} code />
           <TextField label="Role" value={role} onChange={setRole} code />
           <TextField label="Server address" value={address} onChange={setAddress} code />
         </div>
         <div className="snippet">
           <pre tabIndex={0} role="group" aria-label="VaultSecret manifest">
-            {manifest(kv, path, keys, { name, namespace, role, address })}
+            {yaml}
           </pre>
-          <CopyButton text={manifest(kv, path, keys, { name, namespace, role, address })} what="the manifest" />
+          <CopyButton text={yaml} what="the manifest" />
         </div>
       </section>
-      <Snippet title="Policy for the role" text={policy(at.data(kv, path))} />
-      <Snippet title="Command line" text={cli(kv, path)} />
-      <Snippet title="HTTP API" text={curl(location.origin, encodePath(at.data(kv, path)))} />
+      <Snippet title={`Policy for the role${vaultNamespace && `, in the namespace ${vaultNamespace}`}`} text={policy(at.data(kv, path))} />
+      <Snippet title="Command line" text={cli(kv, path, vaultNamespace)} />
+      <Snippet title="HTTP API" text={curl(location.origin, encodePath(at.data(kv, path)), vaultNamespace)} />
     </div>
   )
 }

@@ -5,6 +5,8 @@ import { checkMovable, copySecret, exists, isCopy } from './transfer'
 
 export interface Steps {
   signal: AbortSignal
+  /** Limits the transfer to these secrets, relative to the folder. */
+  only?: string[]
   /** Called before each secret of a step. */
   tell: (step: 'Checking' | 'Copying' | 'Deleting', done: number, of: number) => void
 }
@@ -13,8 +15,8 @@ export interface Steps {
  * Copies all secrets of a folder to another, or with `move` moves them. It first checks all of them, then copies all, and only then deletes, each
  * secret once its copy is proven. Who stops it, or meets an error, goes on by starting it again: what is copied already is left as it is.
  */
-export async function transferFolder(kv: Kv, from: string, to: string, move: Confirmed | undefined, { signal, tell }: Steps) {
-  const names = await below(kv, from, '', signal)
+export async function transferFolder(kv: Kv, from: string, to: string, move: Confirmed | undefined, { signal, tell, only }: Steps) {
+  const names = only ?? (await below(kv, from, '', signal))
   const sources = new Set(names.map((n) => from + n))
   if (names.some((n) => sources.has(to + n))) throw new Error('The new folder overlaps with the old one. Choose another folder.')
   const each = async (step: Parameters<Steps['tell']>[0], run: (source: string, target: string) => Promise<unknown>) => {

@@ -1,7 +1,9 @@
+import { session } from '../../api/session'
 import type { Kv } from './kv'
 
-// The secrets that were looked at in this tab, by path. They are forgotten with it.
-const key = 'strongroom.recent'
+// The paths of the secrets that were opened in this tab, for each namespace.
+const prefix = 'strongroom.recent'
+const key = () => prefix + (session.namespace() && `:${session.namespace()}`)
 const most = 8
 
 export interface Recent {
@@ -11,7 +13,7 @@ export interface Recent {
 
 export function recent(): Recent[] {
   try {
-    return JSON.parse(sessionStorage.getItem(key) ?? '[]') as Recent[]
+    return JSON.parse(sessionStorage.getItem(key()) ?? '[]') as Recent[]
   } catch {
     return []
   }
@@ -19,7 +21,9 @@ export function recent(): Recent[] {
 
 export function seen(kv: Kv, path: string) {
   const others = recent().filter((r) => r.mount !== kv.mount || r.path !== path)
-  sessionStorage.setItem(key, JSON.stringify([{ mount: kv.mount, path }, ...others].slice(0, most)))
+  sessionStorage.setItem(key(), JSON.stringify([{ mount: kv.mount, path }, ...others].slice(0, most)))
 }
 
-export const forget = () => sessionStorage.removeItem(key)
+export function forget() {
+  for (const name of Object.keys(sessionStorage)) if (name.startsWith(prefix)) sessionStorage.removeItem(name)
+}

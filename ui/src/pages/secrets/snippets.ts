@@ -1,9 +1,8 @@
+import { shellQuote, vaultCommand } from '../../kit/shell'
 import type { Kv } from './kv'
 
 // Texts that do elsewhere what the page does. None of them holds a value of a secret.
 
-/** For a POSIX shell. */
-const shell = (s: string) => (/^[\w@%+=:,./-]+$/.test(s) ? s : `'${s.replaceAll("'", `'\\''`)}'`)
 /** For YAML: single quotes take everything but control characters, which need double ones. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what it looks for
 const yaml = (s: string) => (/[\x00-\x1f\x7f]/.test(s) ? JSON.stringify(s) : `'${s.replaceAll("'", "''")}'`)
@@ -16,14 +15,19 @@ export const kubeName = (s: string) =>
     .slice(0, 63)
     .replace(/[^a-z0-9]+$/, '') || 'secret'
 
-export const cli = (kv: Kv, path: string) => `vault kv get -mount=${shell(kv.mount.replace(/\/$/, ''))} ${shell(path)}`
-export const curl = (address: string, url: string) => `curl -H "X-Vault-Token: $VAULT_TOKEN" ${shell(`${address}/v1/${url}`)}`
+export const cli = (kv: Kv, path: string, namespace: string) =>
+  `${vaultCommand('kv get', namespace)} -mount=${shellQuote(kv.mount.replace(/\/$/, ''))} ${path.startsWith('-') ? '-- ' : ''}${shellQuote(path)}`
+
+export const curl = (address: string, url: string, namespace: string) =>
+  `curl -H "X-Vault-Token: $VAULT_TOKEN"${namespace && ` -H ${shellQuote(`X-Vault-Namespace: ${namespace}`)}`} ${shellQuote(`${address}/v1/${url}`)}`
 
 export interface Target {
   name: string
   namespace: string
   role: string
   address: string
+  /** The server's namespace; `namespace` is that of Kubernetes. */
+  vaultNamespace: string
 }
 
 /** A VaultSecret that carries all keys of the secret into a Secret. */
@@ -38,7 +42,7 @@ metadata:
   namespace: ${kubeName(t.namespace)}
 spec:
   vault:
-    address: ${t.address}
+    address: ${t.address}${t.vaultNamespace && `\n    namespace: ${yaml(t.vaultNamespace)}`}
     auth:
       kubernetes:
         role: ${yaml(t.role)}

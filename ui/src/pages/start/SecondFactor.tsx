@@ -1,7 +1,20 @@
+import { useQuery } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { enrol, type Needs, validate } from '../../api/mfa'
+import { enrol, type Needs, validate, withoutMfaPrefix } from '../../api/mfa'
 import { passkey } from '../../api/passkey'
-import { Button, CopyButton, Problem, Select, TextField } from '../../kit'
+import { Button, Problem, Select, TextField } from '../../kit'
+import { Loaded } from '../../kit/parts'
+import { NewSecret } from '../factors/NewSecret'
+
+/** The secret for a user's first app. Each request replaces the previous secret, so it is sent once for a method. */
+const useEnrolment = (needs: Needs, namespace: string, method?: string) =>
+  useQuery({
+    queryKey: ['enrolment', needs.mfa_request_id, method],
+    queryFn: () => enrol(needs, namespace, method ?? '').catch(withoutMfaPrefix),
+    enabled: !!method,
+    staleTime: 'static',
+    gcTime: 0,
+  })
 
 /** Asks for the codes that a login needs besides; `done` gets its token. */
 export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs; namespace: string; done: (token: string) => void; cancel: () => void }) {
@@ -20,15 +33,7 @@ export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs;
   const typed = asked.filter(([name]) => !isKey(chosen(name)))
   const keys = asked.map(([name]) => chosen(name)).filter(isKey)
   const without = typed.map(([name]) => chosen(name)).find(isNew)
-  const [made, setMade] = useState<{ barcode: string; url: string }>()
-  const setUp = async (id: string) => {
-    setProblem(undefined)
-    try {
-      setMade(await enrol(needs, namespace, id))
-    } catch (e) {
-      setProblem(e)
-    }
-  }
+  const enrolment = useEnrolment(needs, namespace, without)
 
   const submit = async (e: FormEvent) => {
     e.preventDefault()
@@ -48,7 +53,7 @@ export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs;
     <form className="front-card stack" onSubmit={submit} aria-labelledby="second-factor">
       <div className="stack-s">
         <h1 id="second-factor">One more step</h1>
-        {typed.length > 0 && <p className="muted">Type the code that your authenticator app shows.</p>}
+        {typed.length > 0 && !without && <p className="muted">Type the code that your authenticator app shows.</p>}
         {keys.length > 0 && (
           <p className="muted">
             {keys.some(isNew)
@@ -57,18 +62,7 @@ export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs;
           </p>
         )}
       </div>
-      {without && !made && (
-        <Button wide onPress={() => setUp(without)}>
-          Set up my authenticator app
-        </Button>
-      )}
-      {made && (
-        <div className="stack-s">
-          <p>Scan this with your app, then type the code that it shows.</p>
-          {made.barcode && <img src={`data:image/png;base64,${made.barcode}`} alt="QR code for your authenticator app" width={200} height={200} />}
-          <CopyButton text={new URL(made.url).searchParams.get('secret') ?? ''} what="The secret" secret label="Copy the secret instead" />
-        </div>
-      )}
+      {without && <Loaded of={enrolment}>{(data) => <NewSecret enrolment={data} />}</Loaded>}
       {constraints.map(
         ([name, { any }]) =>
           any.length > 1 && (

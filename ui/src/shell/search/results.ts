@@ -15,7 +15,7 @@ export interface Result {
 /** Milliseconds between the last key and the request. */
 const debounce = 150
 
-const account: Result = { text: 'Your account: password and second factors', kind: 'page', link: { to: '/account' as LinkProps['to'] } }
+const account: Result = { text: 'Your account: password and second factors', kind: 'page', link: { to: '/account' } }
 
 const page = (entry: NavEntry): Result => ({ text: entry.label, kind: 'page', link: { to: entry.to as LinkProps['to'] } })
 

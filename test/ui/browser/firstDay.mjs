@@ -1,0 +1,74 @@
+// A new cluster, as its administrator first sees it.
+import { noRawError, trackRequests } from './faults.mjs'
+import { api, both, check, enter, equal, keys, retype, setting } from './lib.mjs'
+
+const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
+
+/** Every link of the start page and the menu opens without an error, and the first next step takes no typing. */
+export async function links(note) {
+  const page = trackRequests(await enter(keys.root, '/'))
+  await page.getByRole('heading', { name: 'Next steps' }).waitFor()
+  await noRawError(page)
+  await both(page, 'first-day')
+  const hrefs = await page.locator('main a, nav[aria-label="Main"] a').evaluateAll((all) => [...new Set(all.map((a) => a.getAttribute('href')))])
+  check(hrefs.length > 12, `only ${hrefs.length} links`)
+  for (const href of hrefs) {
+    await page.locator(`a[href="${href}"]`).last().click()
+    await noRawError(page)
+    await click(page, 'link', 'Start')
+  }
+  note(`${hrefs.length} links`)
+
+  await click(page, 'link', 'Record requests in an audit log')
+  await click(page, 'button', 'Enable device')
+  await page.locator('input[value$="/audit.log"]').waitFor()
+  await both(page, 'first-audit-device')
+  await click(page, 'button', 'Enable')
+  await page.getByText('file/ enabled.').waitFor()
+  await click(page, 'tab', 'Log')
+  await page.getByRole('region', { name: 'Audit records' }).waitFor()
+  await noRawError(page)
+  await api('DELETE', 'sys/audit/file')
+}
+
+/** A connection and a role with the forms' defaults lead to credentials. */
+export async function databaseRole() {
+  await api('POST', 'sys/mounts/first-db', { type: 'database' })
+  await api('POST', 'first-db/config/shop', { plugin_name: 'postgresql-database-plugin', connection_url: setting.database.url, username: 'postgres', password: setting.database.password, allowed_roles: ['other'] })
+  const page = await enter(keys.root, '/secrets/first-db%2F/show/roles')
+  await page.getByLabel('Name', { exact: true }).fill('reader')
+  await page.getByText('does not allow the role reader yet').waitFor()
+  equal(await page.getByLabel('Connection', { exact: true }).inputValue(), 'shop', 'the connection')
+  await both(page, 'database-role-not-allowed')
+  await click(page, 'button', 'Create')
+  await page.getByRole('heading', { name: 'reader', level: 1 }).waitFor()
+  await click(page, 'button', 'Allow this role')
+  await page.getByText('does not allow the role').waitFor({ state: 'detached' })
+  await click(page, 'button', 'Get credentials')
+  await page.getByRole('button', { name: 'Show the password' }).waitFor()
+  equal((await api('GET', 'first-db/config/shop')).data.allowed_roles, ['other', 'reader'], 'the allowed roles')
+  await api('DELETE', 'sys/mounts/first-db')
+}
+
+export async function hints() {
+  const mounts = ['first', 'a', 'b', 'c', 'd'] // the list of engines has a filter from six on
+  for (const path of mounts) await api('POST', `sys/mounts/${path}`, { type: 'kv-v2' })
+  const page = await enter(keys.root, '/secrets')
+  await page.getByLabel('Filter engines').fill('first')
+  await page.keyboard.press('Enter')
+  await click(page, 'link', 'Create secret')
+  await click(page, 'button', 'Add a key')
+  await page.keyboard.type('second')
+  equal(await page.getByLabel('Key 2').inputValue(), 'second', 'the new key')
+
+  const editor = await enter(keys.root, '/policies/create')
+  await editor.getByLabel('Name', { exact: true }).fill('first')
+  await retype(editor.getByLabel('Text of the policy'), 'path "first/longhorn-r2" { capabilities = ["read"] }')
+  await editor.getByText('Did you mean first/data/longhorn-r2?').waitFor()
+  await both(editor, 'policy-hint')
+  await click(editor, 'button', 'Use this path')
+  await click(editor, 'button', 'Create')
+  await editor.getByRole('heading', { name: 'first', level: 1 }).waitFor()
+  equal((await api('GET', 'sys/policies/acl/first')).data.policy, 'path "first/data/longhorn-r2" { capabilities = ["read"] }', 'the policy')
+  for (const path of mounts) await api('DELETE', `sys/mounts/${path}`)
+}

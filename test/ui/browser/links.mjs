@@ -1,0 +1,61 @@
+// A link opens the same thing for somebody else, and a snippet reads the same secret.
+import { execFile } from 'node:child_process'
+import { dirname } from 'node:path'
+import { promisify } from 'node:util'
+import { api, both, check, enter, equal, keys, nodes, open, signIn } from './lib.mjs'
+import { adaToken, inWorld } from './world.mjs'
+
+const secret = '/secrets/secret%2F/show/teams/payments/stripe'
+
+async function shownValue(page) {
+  await page.getByRole('button', { name: 'Show key', exact: true }).click()
+  return page.locator('.pairs .value').innerText()
+}
+
+async function run(command) {
+  const env = { PATH: `${dirname(process.env.VAULT_BIN)}:${process.env.PATH}`, HOME: process.env.HOME, VAULT_ADDR: nodes[0], VAULT_TOKEN: keys.root }
+  return (await promisify(execFile)('sh', ['-c', command], { env })).stdout
+}
+
+export const shared = inWorld(async () => {
+  await api('POST', 'team-a/secret/data/teams/payments/stripe', { data: { key: 'of-team-a' } })
+  const page = await enter(keys.root, '/secrets')
+  await page.getByRole('button', { name: 'Namespace root' }).click()
+  await page.getByRole('menuitem', { name: 'team-a' }).click()
+  await page.waitForURL(/namespace=team-a/)
+  for (const name of ['secret/', 'teams/', 'payments/', 'stripe']) await page.getByRole('link', { name, exact: true }).click()
+  equal(await shownValue(page), 'of-team-a', 'the value')
+  await page.getByRole('tab', { name: 'Use it' }).click()
+  const snippet = (name) => page.getByRole('group', { name, exact: true }).innerText()
+  for (const name of ['Command line', 'HTTP API']) check((await run(await snippet(name))).includes('of-team-a'), `the snippet "${name}" reads another secret`)
+  check((await snippet('VaultSecret manifest')).includes("\n    namespace: 'team-a'\n"), 'the manifest lacks the namespace')
+  await both(page, 'use-in-a-namespace')
+
+  // Another browser signs in at the same URL.
+  const other = await open(page.url())
+  await signIn(other, keys.root)
+  await other.getByRole('tab', { name: 'Use it', selected: true }).waitFor()
+  await other.getByRole('tab', { name: 'Data', exact: true }).click()
+  equal(await shownValue(other), 'of-team-a', 'the value behind a shared link')
+
+  await other.getByRole('button', { name: 'More about this secret' }).click()
+  equal(await other.getByRole('menuitem', { name: 'Who read this?' }).count(), 0, 'links to the audit log of the root')
+  await other.getByRole('menuitem', { name: 'Share once…' }).click()
+  await other.getByRole('button', { name: 'Create link' }).click()
+  const recipient = await open(await other.getByRole('group', { name: 'Link' }).innerText())
+  await recipient.getByRole('button', { name: 'Open secret' }).click()
+  equal(await shownValue(recipient), 'of-team-a', 'the value behind a one-time link')
+
+  equal(await shownValue(await enter(keys.root, '/vault/secrets/secret/kv/teams%2Fpayments%2Fstripe/details?namespace=team-a')), 'of-team-a', 'the value behind a link to Vault')
+  await page.goto(`${nodes[0]}/ui${secret}`)
+  equal(await shownValue(page), 'sk_first', 'the value behind a link without a namespace')
+
+  // A link to a namespace that the token cannot enter never shows the secret of the same name in its own.
+  const outsider = await enter(await adaToken(), `${secret}?namespace=team-a`)
+  await outsider.getByText(/This link is for the namespace team-a|There is no such engine/).waitFor()
+
+  await page.getByRole('link', { name: 'Cluster', exact: true }).click()
+  await page.getByRole('tab', { name: 'Snapshots' }).click()
+  await page.reload()
+  await page.getByRole('tab', { name: 'Snapshots', selected: true }).waitFor()
+}, ['', 'team-a'])

@@ -1,0 +1,75 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { readIn, writeIn } from '../../api/client'
+import { ApiError, isForbidden } from '../../api/errors'
+import { SecretField, toast } from '../../kit'
+import { ActForm, Card, Loaded } from '../../kit/parts'
+import { FieldError, Wrong } from '../../kit/wrong'
+
+/** The userpass user of a token from `loginPath`. null: it is from another method, or a policy denies the change. */
+async function readUser(loginPath: string, namespace: string, signal: AbortSignal) {
+  const mount = /^(auth\/.+\/)login\/[^/]+$/.exec(loginPath)?.[1]
+  if (!mount) return null
+  try {
+    return { mount, name: (await readIn('auth/userpass', mount, 'self', { namespace, signal })).data.username }
+  } catch (e) {
+    if (e instanceof ApiError && [403, 404, 405].includes(e.status)) return null
+    throw e
+  }
+}
+
+export function Password({ loginPath, namespace }: { loginPath: string; namespace: string }) {
+  const found = useQuery({ queryKey: ['account', 'user', loginPath], queryFn: ({ signal }) => readUser(loginPath, namespace, signal) })
+  return (
+    <Card title="Password">
+      <Loaded of={found}>
+        {(user) =>
+          user ? (
+            <ChangePassword mount={user.mount} username={user.name} namespace={namespace} />
+          ) : (
+            <p className="muted">This session has no password that you can change here. A directory or an identity provider manages its own passwords.</p>
+          )
+        }
+      </Loaded>
+    </Card>
+  )
+}
+
+const empty = { current_password: '', password: '', repeat: '' }
+const fields = [
+  { name: 'current_password', label: 'Current password', autoComplete: 'current-password' },
+  { name: 'password', label: 'New password', autoComplete: 'new-password' },
+  { name: 'repeat', label: 'Repeat the new password', autoComplete: 'new-password' },
+] as const
+
+function ChangePassword({ mount, username, namespace }: { mount: string; username: string; namespace: string }) {
+  const [values, setValues] = useState(empty)
+  const change = async () => {
+    const { repeat, ...body } = values
+    if (repeat !== body.password) throw new FieldError('repeat', 'The two new passwords differ.')
+    await writeIn('auth/userpass', mount, 'self/password', body, { namespace }).catch((e) => {
+      if (!isForbidden(e)) throw e
+      throw new Error('The password was not changed. Too many wrong passwords have locked your account, or a policy denies this. Ask an administrator.')
+    })
+    setValues(empty)
+    toast('Password changed. Your other sessions stay signed in.')
+  }
+  return (
+    <ActForm action="Change password" fields={fields.map((f) => f.name)} disabled={Object.values(values).includes('')} onSubmit={change}>
+      <input hidden readOnly autoComplete="username" value={username} />
+      <Wrong.Consumer>
+        {(wrong) =>
+          fields.map(({ name, ...field }) => (
+            <SecretField
+              key={name}
+              {...field}
+              value={values[name]}
+              onChange={(value) => setValues({ ...values, [name]: value })}
+              problem={wrong?.field === name ? wrong.message : undefined}
+            />
+          ))
+        }
+      </Wrong.Consumer>
+    </ActForm>
+  )
+}

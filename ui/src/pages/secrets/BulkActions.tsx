@@ -1,0 +1,103 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useEffect, useRef, useState } from 'react'
+import type { Confirmed } from '../../api/permits'
+import { allows, type Capability, capabilities } from '../../api/queries'
+import { Button, Confirm, CopyButton, counted, toast } from '../../kit'
+import { at, type Kv, removeAll, removeLatest } from './kv'
+import type { Selection } from './selection'
+import { TransferFolder } from './TransferFolder'
+
+interface Props {
+  kv: Kv
+  folder: string
+  selection: Selection
+}
+
+/** The buttons depend on the capabilities for this many secrets. The server still checks each request. */
+const sampleSize = 100
+/** The confirmation lists this many names. */
+const listed = 10
+
+/** Copies, moves or deletes the selected secrets. */
+export function BulkActions({ kv, folder, selection }: Props) {
+  const [dialog, setDialog] = useState<{ kind: 'transfer' | 'delete' | 'purge'; names: string[] }>()
+  const names = [...selection.names].sort()
+  const sample = names.slice(0, sampleSize).map((name) => folder + name)
+  const paths = sample.flatMap((path) => [at.data(kv, path), at.metadata(kv, path)])
+  const { data: granted } = useQuery({ ...capabilities(paths), enabled: paths.length > 0 })
+  const may = (section: 'data' | 'metadata', what: Capability) => sample.every((path) => allows(granted?.[at[section](kv, path)], what))
+  const button = (kind: NonNullable<typeof dialog>['kind'], label: string) => (
+    <Button small onPress={() => setDialog({ kind, names })}>
+      {label}
+    </Button>
+  )
+  const close = () => setDialog(undefined)
+  return (
+    <>
+      {names.length > 0 && (
+        <div className="row bulk-actions" role="group" aria-label="Selected secrets">
+          <strong role="status">{names.length.toLocaleString('en')} selected</strong>
+          <CopyButton text={names.map((name) => kv.mount + folder + name).join('\n')} what="paths" label="Copy paths" />
+          {may('data', 'read') && may('metadata', 'read') && button('transfer', 'Copy or move…')}
+          {kv.v2 && may('data', 'delete') && button('delete', 'Delete…')}
+          {may('metadata', 'delete') && button('purge', kv.v2 ? 'Delete all versions…' : 'Delete…')}
+          <Button small look="quiet" onPress={() => selection.set(names, false)}>
+            Clear
+          </Button>
+        </div>
+      )}
+      {dialog?.kind === 'transfer' && <TransferFolder kv={kv} folder={folder} only={dialog.names} onClose={close} />}
+      {dialog && dialog.kind !== 'transfer' && (
+        <BulkDelete {...{ kv, folder, selection }} names={dialog.names} forGood={dialog.kind === 'purge'} onClose={close} />
+      )}
+    </>
+  )
+}
+
+/** Deletes one secret after another, and stops at the first error or when the dialog closes. The rest stay selected. */
+function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & { names: string[]; forGood: boolean; onClose: () => void }) {
+  const client = useQueryClient()
+  const [deleted, setDeleted] = useState(0)
+  const open = useRef(true)
+  useEffect(() => {
+    open.current = true
+    return () => {
+      open.current = false
+    }
+  }, [])
+  const run = async (confirmed: Confirmed) => {
+    let done = deleted
+    try {
+      for (; done < names.length && open.current; setDeleted(++done)) await (forGood ? removeAll : removeLatest)(kv, folder + names[done], confirmed)
+      toast(`${counted(done, 'secret')} deleted.`)
+    } finally {
+      selection.set(names.slice(0, done), false)
+      void client.invalidateQueries({ queryKey: ['kv', kv.mount] })
+    }
+  }
+  const subject = counted(names.length, 'secret')
+  return (
+    <Confirm
+      title={forGood ? `Delete ${subject} permanently?` : `Delete the current version of ${subject}?`}
+      action="Delete"
+      typed={forGood ? 'delete' : undefined}
+      run={run}
+      onClose={onClose}
+    >
+      <div className="stack-s">
+        <p>Programs that read them will fail. {forGood ? 'This cannot be undone.' : 'You can undelete each version in its Versions tab.'}</p>
+        <ul className="break mono small">
+          {names.slice(0, listed).map((name) => (
+            <li key={name}>{kv.mount + folder + name}</li>
+          ))}
+          {names.length > listed && <li>and {(names.length - listed).toLocaleString('en')} more</li>}
+        </ul>
+        {deleted > 0 && (
+          <p role="status">
+            {deleted} of {names.length} deleted. Cancel keeps the rest.
+          </p>
+        )}
+      </div>
+    </Confirm>
+  )
+}
