@@ -22,11 +22,19 @@ type Setup struct {
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
 
 // ProposeSecret generates a secret for the TOTP method m, and does not store it.
-func (p Person) ProposeSecret(m Known) (*Enrolment, error) {
+func (p Person) ProposeSecret(ctx context.Context, m Known) (*Enrolment, error) {
 	if !m.SelfEnrol {
 		return nil, errAdminEnrols
 	}
-	_, enrolment, err := newSecret(m, p.Entity.Name)
+	replaces, err := p.Has(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	name := p.Entity.Name
+	if replaces { // some apps overwrite an entry of the same name, and its code is still needed
+		name += time.Now().UTC().Format(" (2006-01-02 15.04.05)")
+	}
+	_, enrolment, err := newSecret(m, name)
 	return enrolment, err
 }
 

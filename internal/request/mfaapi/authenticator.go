@@ -79,7 +79,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 		setup := mfa.Setup{Secret: d.String("secret"), Code: d.String("code"), CurrentMethod: d.String("current_method_id"), CurrentCode: d.String("current_code")}
 		return nil, a.guard.SetUpAuthenticator(ctx, p, *m, setup)
 	}
-	enrolment, err := p.ProposeSecret(*m)
+	enrolment, err := p.ProposeSecret(ctx, *m)
 	if err != nil {
 		return nil, err
 	}

@@ -19,9 +19,10 @@ function kindOf(href) {
   const url = new URL(href, 'http://ui')
   const path = decodeURIComponent(url.pathname.replace(/^\/ui/, '').replaceAll('%2F', '')).replace(/(.)\/$/, '$1') || '/'
   const route = routeOf(path)
-  const [, , mount, , first = '', name] = path.split('/')
-  const kind = mount === 'secret' ? route : route?.startsWith('/secrets/$mount/show') ? `/${mount}/${first}${name ? '/one' : ''}` : route?.includes('$mount') ? path.replace(/\/edit\/.*/, '/edit') : route
-  return { route, kind: kind ?? path }
+  if (!route?.includes('$mount') || route.endsWith('/list/$')) return { route, kind: route?.includes('$id') || route?.includes('$name') ? route : path }
+  if (route.startsWith('/auth')) return { route, kind: path.replace(/\/edit\/.*/, '/edit') }
+  const [, , mount, , collection, name] = path.split('/')
+  return { route, kind: mount === 'secret' ? route : `/${mount}/${collection}${name ? '/one' : ''}` }
 }
 
 async function inspect(page, name) {

@@ -30,6 +30,6 @@ export async function validate(needs: Needs, namespace: string, codes: Record<st
 }
 
 /** Rethrows an error. A refused code is a 403 whose text gives the reason, so it must not read as a denial by policy. */
-export function withoutMfaPrefix(e: unknown): never {
-  throw e instanceof ApiError && e.status === 403 && !e.message.includes('permission denied') ? new Error(e.message.replace(/^login MFA: /, '')) : e
+export function withoutMfaPrefix(e: unknown, prefix = ''): never {
+  throw e instanceof ApiError && e.status === 403 && !e.message.includes('permission denied') ? new Error(e.message.replace(/^login MFA: /, prefix)) : e
 }

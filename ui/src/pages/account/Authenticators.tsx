@@ -67,7 +67,7 @@ function Setup({ app, enrolment, current, namespace, onClose }: { app: App; enro
   const [currentCode, setCurrentCode] = useState('')
   const save = async () => {
     const body = { secret: secretOf(enrolment), code, current_code: currentCode, current_method_id: current?.id }
-    await write(`identity/mfa/authenticators/${app.id}`, body, { namespace }).catch(withoutMfaPrefix)
+    await write(`identity/mfa/authenticators/${app.id}`, body, { namespace }).catch((e) => withoutMfaPrefix(e, current && 'Your current app: '))
     await client.invalidateQueries({ queryKey })
     toast(app.enrolled ? 'Authenticator app replaced. The old codes no longer work.' : 'Authenticator app set up.')
     onClose()
@@ -75,19 +75,18 @@ function Setup({ app, enrolment, current, namespace, onClose }: { app: App; enro
   return (
     <Dialog title={app.enrolled ? 'Replace your authenticator app' : 'Set up an authenticator app'} onClose={onClose}>
       <ActForm action={app.enrolled ? 'Replace' : 'Set up'} cancel={onClose} disabled={!code || (!!current && !currentCode)} onSubmit={save}>
+        <NewSecret enrolment={enrolment} />
+        <TextField label="Code from the new app" value={code} onChange={setCode} inputMode="numeric" code autoFocus />
         {current && (
           <TextField
             label="Code from your current app"
-            hint={`Enter the code for ${label(current)} before you scan: some apps overwrite an entry with the same name.`}
+            hint={`The code of your existing entry for ${label(current)}. It proves that this is you.`}
             value={currentCode}
             onChange={setCurrentCode}
             inputMode="numeric"
             code
-            autoFocus
           />
         )}
-        <NewSecret enrolment={enrolment} />
-        <TextField label="Code from the new app" value={code} onChange={setCode} inputMode="numeric" code autoFocus={!current} />
         {!app.enrolled && <p className="small muted">Your sign-in asks for this code only if an administrator requires it.</p>}
       </ActForm>
     </Dialog>

@@ -8,7 +8,7 @@ export function NewSecret({ enrolment }: { enrolment: MfaEnrolment }) {
   return (
     <div className="stack-s">
       <p>{enrolment.barcode ? 'Scan this with your authenticator app' : 'Add the secret to your authenticator app'}, then type the code that it shows.</p>
-      {enrolment.barcode && <img src={`data:image/png;base64,${enrolment.barcode}`} alt="QR code for your authenticator app" width={200} height={200} />}
+      {enrolment.barcode && <img className="qr-code" src={`data:image/png;base64,${enrolment.barcode}`} alt="QR code for your authenticator app" width={200} height={200} />}
       <div>
         <CopyButton text={secretOf(enrolment)} what="The secret" secret label={enrolment.barcode ? 'Copy the secret instead' : 'Copy the secret'} />
       </div>

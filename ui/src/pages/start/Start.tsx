@@ -87,7 +87,7 @@ function Recently() {
           What you open in this tab is listed here. <Link to="/secrets">Browse the secrets</Link>
         </p>
       )}
-      <ul className="steps">
+      <ul className="steps" hidden={all.length === 0}>
         {all.map((r) => (
           <li key={r.mount + r.path}>
             <Link className="break" to="/secrets/$mount/show/$" params={{ mount: r.mount, _splat: r.path }}>
