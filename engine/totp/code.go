@@ -31,8 +31,11 @@ type use struct {
 	Last  int64   `json:"last,omitempty"`  // Unix time of the last wrong one
 }
 
+// current is the code of this moment. It includes its period, because a token that may read codes often may not read the key.
 type current struct {
-	Code string `json:"code"`
+	Code    string `json:"code"`
+	Period  int64  `json:"period" help:"Seconds between two codes."`
+	Expires int64  `json:"expire_time" help:"Unix time at which the next code replaces this one."`
 }
 
 type checked struct {
@@ -62,11 +65,12 @@ func readCode(ctx context.Context, req *engine.Request) (*engine.Response, error
 	if err != nil {
 		return nil, err
 	}
-	code, err := k.code(time.Now().Unix() / k.Period)
+	step := time.Now().Unix() / k.Period
+	code, err := k.code(step)
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: current{code}}, nil
+	return &engine.Response{Data: current{Code: code, Period: k.Period, Expires: (step + 1) * k.Period}}, nil
 }
 
 // checkCode says whether a code counts. Of two requests with the same code one commits, and the other is refused.

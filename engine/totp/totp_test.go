@@ -57,6 +57,28 @@ func TestVectors(t *testing.T) {
 	}
 }
 
+// A code changes exactly at its expire_time.
+func TestCodeReportsItsExpiry(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m := mount(t)
+		answer(t, m, engine.Update, "keys/app", body{"key": "gezd gnbv gy3t qojq", "period": 45})
+		time.Sleep(7 * time.Second)
+		first := answer(t, m, engine.Read, "code/app", nil)
+		if first["period"] != 45.0 {
+			t.Errorf("period = %v, want 45", first["period"])
+		}
+		time.Sleep(time.Until(time.Unix(int64(first["expire_time"].(float64)), 0)) - time.Millisecond)
+		if got := answer(t, m, engine.Read, "code/app", nil); got["code"] != first["code"] {
+			t.Errorf("just before the expiry: %v, want %v", got, first)
+		}
+		time.Sleep(time.Millisecond)
+		if got := answer(t, m, engine.Read, "code/app", nil); got["code"] == first["code"] {
+			t.Errorf("at the expiry: still %v", got)
+		}
+	})
+}
+
 // A code counts once, in its period and those next to it, and guesses are limited.
 func TestCodesCountOnce(t *testing.T) {
 	t.Parallel()

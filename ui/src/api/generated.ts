@@ -3634,6 +3634,10 @@ export interface components {
         };
         TotpCurrent: {
             code: string;
+            /** @description Unix time at which the next code replaces this one. */
+            expire_time: number;
+            /** @description Seconds between two codes. */
+            period: number;
         };
         TotpInfo: {
             account_name: string;
