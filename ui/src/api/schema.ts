@@ -1,4 +1,5 @@
 import { queryOptions, useQuery } from '@tanstack/react-query'
+import type { ComponentType } from 'react'
 import { request } from './client'
 
 // The server describes its own API; forms are made of that, so that a new field of an engine needs no new page.
@@ -14,6 +15,17 @@ export interface Property {
   default?: unknown
   items?: { type: string }
   enum?: string[]
+  /** Replaces the input that the field's type would get. */
+  input?: ComponentType<InputProps>
+}
+/** The value is a string, as in every form: a list has one item on each line. */
+export interface InputProps {
+  label: string
+  hint?: string
+  problem?: string
+  required: boolean
+  value: string
+  onChange: (value: string) => void
 }
 export interface Schema {
   properties: Record<string, Property>
@@ -77,7 +89,7 @@ export const useRequestsOf = (mount: string) =>
   }, [])
 
 /** Texts for a form, by field: a hint, or a label, hint and example. They replace the API's descriptions. */
-export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum' | 'default'>>
+export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum' | 'default' | 'input'>>
 
 export function withHints(schema: Schema, hints: Hints = {}): Schema {
   const properties = Object.entries(schema.properties).map(([name, p]) => {

@@ -54,6 +54,7 @@ export function SchemaForm({
           problem,
           placeholder: p.format === 'duration' ? undefined : p.example,
         }
+        if (p.input) return <p.input key={name} {...common} />
         if (p.type === 'boolean')
           return (
             <div key={name} className="field">

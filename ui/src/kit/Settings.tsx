@@ -152,6 +152,7 @@ interface Of extends FormLayout {
   one: string // what it is called: "role"
   under: string // where such are written: "pki/roles/"
   name: string // '' for a new one
+  createNeeds?: Capability // 'update' if the route does not tell creating from updating
   replaces: boolean // whether a write resets the fields that it omits
   saved: (name: string, isNew: boolean) => Promise<unknown>
 }
@@ -202,6 +203,7 @@ function Form({
   under,
   name,
   replaces,
+  createNeeds = 'create',
   first,
   needs,
   skip,
@@ -222,7 +224,7 @@ function Form({
   const [called, setCalled] = useState('')
   const to = name || called.trim()
   const path = under + (to || 'new')
-  const what = name ? 'update' : 'create'
+  const what = name ? 'update' : createNeeds
   const { data: may } = useQuery({ ...capabilities([path]), select: (c) => allows(c[path], what) })
   const form = edits.of(schema, name ? had : { ...fixed, ...begin })
   const known = current(schema).filter((f) => !skip.includes(f))
@@ -254,7 +256,7 @@ function Form({
       >
         {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
         {!name && may === false && (
-          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with every name`} what="create" path={to ? path : `${under}NAME`} />
+          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with every name`} what={what} path={to ? path : `${under}NAME`} />
         )}
         {!name && checkName?.(to)}
         {above}

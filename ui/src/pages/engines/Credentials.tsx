@@ -9,10 +9,11 @@ import { Hidden } from '../../kit/Hidden'
 import { ActForm, Card, Facts, Loaded, seconds } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { engineKey } from './records'
+import './engines.css'
 
 export function Copyable({ text, what }: { text: string; what: string }) {
   return (
-    <span className="row">
+    <span className="copyable">
       <code className="break">{text}</code>
       <CopyButton text={text} what={what} />
     </span>

@@ -2,51 +2,38 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { remove } from '../../api/client'
-import { isMissing } from '../../api/errors'
+import { isForbidden, isMissing } from '../../api/errors'
 import type { Confirmed } from '../../api/permits'
 import { useMay } from '../../api/queries'
 import type { Fields } from '../../api/records'
 import { Button, Confirm, capital, Empty, PageHead, toast } from '../../kit'
-import { seconds, Trail } from '../../kit/parts'
+import { seconds, type TabOf, Tabs, Trail } from '../../kit/parts'
 import { type FormLayout, Settings } from '../../kit/Settings'
-import { type Collection, engineKey, overviewLink, pageLink, record } from './records'
+import { type Collection, engineKey, engineTrail, linksOf, record } from './records'
 
-export function EngineTrail({ mount }: { mount: string }) {
-  return (
-    <Trail
-      steps={[
-        { label: 'Secrets', link: { to: '/secrets' } },
-        { label: mount, link: overviewLink(mount) },
-      ]}
-    />
-  )
-}
+export const EngineTrail = ({ mount }: { mount: string }) => <Trail steps={engineTrail(mount)} />
 
-/** A record with its `actions`, then `children`, then its form. Without a name, only the form that creates one. */
-export function RecordPage({
-  mount,
-  of,
-  name,
-  form,
-  instead,
-  toFields,
-  actions,
-  children,
-}: {
+interface Props {
   mount: string
   of: Collection
   name: string
-  form: FormLayout
+  form?: FormLayout
   /** Replaces the form, for a record that it cannot edit. */
   instead?: ReactNode
   /** Converts what a read returns to the fields of a write, if they differ. */
   toFields?: (read: Fields) => Fields
   actions?: ReactNode
+  /** What the token can do with the record. If there is any, the form becomes the last tab. */
+  tabs?: TabOf[]
   children?: ReactNode
-}) {
+}
+
+/** A record with its `actions`, then `children`, then its form. Without a name, only the form that creates one. */
+export function RecordPage({ mount, of, name, form, instead, toFields, actions, tabs = [], children }: Props) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const found = useQuery({ ...record(mount, of.id, name), select: toFields })
+  const links = linksOf(mount, of)
   if (isMissing(found.error))
     return (
       <Empty icon="server" title={`There is no such ${of.one}`}>
@@ -55,23 +42,26 @@ export function RecordPage({
     )
   const saved = async (savedName: string, isNew: boolean) => {
     await client.invalidateQueries({ queryKey: engineKey(mount) })
-    if (isNew) void navigate({ ...pageLink(mount, `${of.id}/${savedName}`), ignoreBlocker: true })
+    if (isNew) void navigate({ ...links.page(savedName), ignoreBlocker: true })
   }
+  const route = { under: `${mount}${of.id}/`, replaces: !!of.replaces, createNeeds: of.createNeeds }
+  const settings = instead || (form && <Settings {...form} {...route} one={of.one} name={name} found={found} shown={readOnlyValue} saved={saved} />)
+  const mayRead = !!found.data || (found.isError && !isForbidden(found.error))
+  const settingsTab = mayRead && { id: 'settings', label: 'Settings', show: () => settings }
+  const title = name || `Create ${/^[aeiou]/i.test(of.one) ? 'an' : 'a'} ${of.one}`
   return (
     <div>
-      <PageHead above={<EngineTrail mount={mount} />} title={name || `Create a ${of.one}`} about={name ? capital(of.one) : of.about}>
+      <PageHead above={<Trail steps={links.trail} />} title={title} about={name ? capital(of.one) : of.about}>
         {name && (
           <>
             {actions}
-            <DeleteButton mount={mount} of={of} name={name} />
+            {name !== of.builtIn && <DeleteButton mount={mount} of={of} name={name} />}
           </>
         )}
       </PageHead>
       <div className="stack">
         {name && children}
-        {instead || (
-          <Settings {...form} one={of.one} under={`${mount}${of.id}/`} name={name} replaces={false} found={found} shown={readOnlyValue} saved={saved} />
-        )}
+        {tabs.length > 0 ? <Tabs label={capital(of.one)} tabs={[...tabs, settingsTab]} /> : settings}
       </div>
     </div>
   )
@@ -82,7 +72,7 @@ function readOnlyValue(field: string, value: unknown) {
   if (Array.isArray(value)) return value.join(', ')
   if (typeof value === 'object') return Object.keys(value).length > 0 && <code className="break">{JSON.stringify(value)}</code>
   if (/_(statements|url|rules|selector)$/.test(field)) return <code className="break">{String(value)}</code>
-  return /_(ttl|period|window)$/.test(field) && typeof value === 'number' ? seconds(value) : String(value)
+  return /(^|_)(ttl|period|window|duration)$/.test(field) && typeof value === 'number' ? seconds(value) : String(value)
 }
 
 function DeleteButton({ mount, of, name }: { mount: string; of: Collection; name: string }) {
@@ -94,7 +84,7 @@ function DeleteButton({ mount, of, name }: { mount: string; of: Collection; name
   const run = async (confirmed: Confirmed) => {
     await remove(path, confirmed)
     await client.invalidateQueries({ queryKey: engineKey(mount), refetchType: 'none' })
-    void navigate({ ...overviewLink(mount), ignoreBlocker: true })
+    void navigate({ ...linksOf(mount, of).trail.at(-1)?.link, ignoreBlocker: true })
   }
   return (
     <>

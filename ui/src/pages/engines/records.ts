@@ -1,9 +1,11 @@
 import { queryOptions } from '@tanstack/react-query'
+import type { LinkProps } from '@tanstack/react-router'
 import { list, readFields } from '../../api/client'
-import { isForbidden } from '../../api/errors'
+import { isForbidden, isMissing } from '../../api/errors'
+import type { Capability } from '../../api/queries'
 import type { Fields } from '../../api/records'
 
-// Shared by the engines that manage credentials of another service: databases, Kubernetes and LDAP.
+// Shared by the pages that manage named records: databases, Kubernetes, LDAP, SSH, TOTP and the OIDC provider.
 
 /** The named records of one kind in an engine, such as its roles. */
 export interface Collection {
@@ -14,6 +16,21 @@ export interface Collection {
   about: string
   /** What deleting one causes. */
   deleted: string
+  /** A write resets the fields that it omits. */
+  replaces?: boolean
+  /** The capability that creates one: "update" if the route does not tell creating from updating. */
+  createNeeds?: Capability
+  /** The name of a record that always exists, and cannot be deleted. */
+  builtIn?: string
+  /** Where their pages are, if not below the mount's. */
+  links?: Links
+}
+
+export interface Links {
+  /** The pages above a record's. The last one lists the records. */
+  trail: { label: string; link: LinkProps }[]
+  /** The page of a record; for "", the form that creates one. */
+  page: (name: string) => LinkProps
 }
 
 /** The prefix of all query keys of a mount. */
@@ -33,6 +50,18 @@ async function listNested(path: string, signal: AbortSignal): Promise<string[]> 
 export const recordNames = (mount: string, id: string) =>
   queryOptions({ queryKey: [...engineKey(mount), id], queryFn: ({ signal }) => listNested(`${mount}${id}/`, signal) })
 
+/** The records of a list that has `key_info`, each with its name. */
+export const recordRows = <T>(mount: string, id: string, read: (options: ListOptions) => Promise<{ data: { key_info: Record<string, T> } }>) =>
+  queryOptions({
+    queryKey: [...engineKey(mount), `${id}/`],
+    queryFn: ({ signal }): Promise<(T & { name: string })[]> =>
+      read({ query: { list: true }, signal }).then(
+        ({ data }) => Object.entries(data.key_info).map(([name, info]) => ({ ...info, name })),
+        (e) => (isMissing(e) ? [] : Promise.reject(e)),
+      ),
+  })
+type ListOptions = { query: { list: true }; signal: AbortSignal }
+
 export const record = (mount: string, id: string, name: string) =>
   queryOptions({
     queryKey: [...engineKey(mount), id, name],
@@ -44,3 +73,11 @@ export const overviewLink = (mount: string) => ({ to: '/secrets/$mount/list/$', 
 
 /** The page at `path` below the mount: "roles/reader", or "roles" for a new role. */
 export const pageLink = (mount: string, path: string) => ({ to: '/secrets/$mount/show/$', params: { mount, _splat: path } }) as const
+
+export const engineTrail = (mount: string): Links['trail'] => [
+  { label: 'Secrets', link: { to: '/secrets' } },
+  { label: mount, link: overviewLink(mount) },
+]
+
+export const linksOf = (mount: string, of: Collection): Links =>
+  of.links ?? { trail: engineTrail(mount), page: (name) => pageLink(mount, name ? `${of.id}/${name}` : of.id) }

@@ -1,0 +1,72 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { isForbidden } from '../../api/errors'
+import { useMay } from '../../api/queries'
+import { type Column, Empty, Icon, Loading, Problem, Table } from '../../kit'
+import { Card } from '../../kit/parts'
+import { Unlisted } from '../usable/Unlisted'
+import { useUsable } from '../usable/usable'
+import { type Collection, linksOf, recordNames } from './records'
+
+interface Props<Row> {
+  mount: string
+  of: Collection
+  /** Hides the list if the token has no rule for its records. */
+  optional?: boolean
+  /** Columns after the name. */
+  columns?: Column<Row>[]
+}
+interface Named {
+  name: string
+}
+
+const toRows = (names: string[]) => names.map((name) => ({ name }))
+
+/** The records of a collection whose list has only names. */
+export function RecordList(props: Props<Named>) {
+  const rows = useQuery({ ...recordNames(props.mount, props.of.id), select: toRows })
+  return <RecordTable {...props} rows={rows} />
+}
+
+/** The records that the query `rows` returns, with a link that creates one. */
+export function RecordTable<Row extends Named>({
+  mount,
+  of,
+  optional,
+  columns = [],
+  rows: { data, error, refetch },
+}: Props<Row> & { rows: { data: Row[] | undefined; error: unknown; refetch: () => unknown } }) {
+  const mayCreate = useMay(`${mount}${of.id}/new`, of.createNeeds ?? 'create')
+  const usable = useUsable(mount, of.id)
+  if (optional && isForbidden(error) && !mayCreate && !usable?.length) return null
+  const { page } = linksOf(mount, of)
+  const create = (
+    <Link className="button small" {...page('')}>
+      <Icon name="plus" />
+      Create {of.one}
+    </Link>
+  )
+  const link = ({ name }: Row) => (
+    <Link className="break" {...page(name)}>
+      {name}
+    </Link>
+  )
+  const empty = (
+    <Empty icon="server" title={`No ${of.many.toLowerCase()} yet`}>
+      <p>{of.about}</p>
+    </Empty>
+  )
+  return (
+    <Card title={of.many} flush actions={mayCreate && create}>
+      {error ? (
+        <div className="card-body">
+          {isForbidden(error) ? <Unlisted mount={mount} collection={of.id} one={of.one} /> : <Problem error={error} retry={() => void refetch()} />}
+        </div>
+      ) : data ? (
+        <Table label={of.many} rows={data} id={(row) => row.name} empty={empty} columns={[{ head: 'Name', cell: link }, ...columns]} />
+      ) : (
+        <Loading />
+      )}
+    </Card>
+  )
+}
