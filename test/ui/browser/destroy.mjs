@@ -19,7 +19,7 @@ export async function confirm(page, action, word) {
 export async function generatedDeletes() {
   for (const type of ['ssh', 'totp']) {
     await api('POST', `sys/mounts/doomed-${type}`, { type })
-    const page = await enter(keys.root, `/secrets/doomed-${type}%2F/list/`)
+    const page = await enter(keys.root, `/secrets/doomed-${type}%2F/show/requests`)
     const request = page.getByLabel('Request', { exact: true })
     await request.waitFor()
     const sent = watchWrites(page)
@@ -41,7 +41,7 @@ export async function generatedDeletes() {
 /** The SSH CA is created without a question, is not overwritten, and is deleted only after a typed confirmation. */
 export async function sshCA() {
   await api('POST', 'sys/mounts/hosts', { type: 'ssh' })
-  const page = await enter(keys.root, '/secrets/hosts%2F/list/')
+  const page = await enter(keys.root, '/secrets/hosts%2F/show/requests')
   await page.getByLabel('Request', { exact: true }).selectOption('Write config/ca')
   await page.getByLabel('Key type', { exact: true }).fill('ssh-ed25519')
   await page.getByRole('button', { name: 'Write', exact: true }).click()
@@ -64,7 +64,7 @@ export async function sshCA() {
 export async function totpKey() {
   await api('POST', 'sys/mounts/seeds', { type: 'totp' })
   await api('POST', 'seeds/keys/ada', { generate: true, issuer: 'Old', account_name: 'ada', digits: 8 })
-  const page = await enter(keys.root, '/secrets/seeds%2F/list/')
+  const page = await enter(keys.root, '/secrets/seeds%2F/show/requests')
   await page.getByLabel('Request', { exact: true }).selectOption('Write keys/{name}')
   const sent = watchWrites(page)
   await page.getByLabel('Name', { exact: true }).fill('ada')

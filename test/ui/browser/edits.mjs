@@ -41,7 +41,7 @@ export const everyForm = () => withRecords(async (all) => {
 
   await api('POST', 'r-ssh/roles/one', { key_type: 'ca', allow_user_certificates: true, allowed_users: 'a,b', default_extensions: { 'permit-pty': '' }, allowed_user_key_lengths: { rsa: [3072, 4096] }, not_before_duration: 0 })
   const role = await stored('r-ssh/roles/one')
-  await openForm(page, ['/secrets/r-ssh%2F/list/'])
+  await openForm(page, ['/secrets/r-ssh%2F/list/', 'link All requests'])
   await page.getByLabel('Request', { exact: true }).selectOption('Write roles/{role}')
   await field(page, 'Role').fill('one')
   await page.getByRole('button', { name: 'Load current values' }).click()

@@ -1,4 +1,4 @@
-// Engines without pages of their own: their forms are made of the server's description of its API.
+// The forms that are generated from the OpenAPI document, for routes without a page of their own.
 import { api, both, check, enter, keys } from './lib.mjs'
 
 /** A TOTP engine is enabled, a key is made and shown as a barcode, and a code is read. */
@@ -7,6 +7,7 @@ export async function described() {
   await page.getByLabel('Type', { exact: true }).selectOption('totp')
   await page.getByLabel('Path', { exact: true }).fill('codes')
   await page.getByRole('button', { name: 'Enable' }).click()
+  await page.getByRole('link', { name: 'All requests' }).click()
   const request = (name) => page.getByLabel('Request', { exact: true }).selectOption(name)
   const answer = page.locator('main [role=status] dl')
   await request('Write keys/{name}')
@@ -19,7 +20,7 @@ export async function described() {
   await request('Read code/{name}')
   await page.getByLabel('Name', { exact: true }).fill('ada')
   await page.getByRole('button', { name: 'Read', exact: true }).click()
-  const code = await answer.locator('code').innerText()
+  const code = await answer.locator('dt:text-is("Code") + dd code').innerText()
   check(/^\d{6}$/.test(code), `a code of six digits, not ${code}`)
   check((await api('POST', 'codes/code/ada', { code })).data.valid, 'a code that counts')
   await api('DELETE', 'sys/mounts/codes')

@@ -22,8 +22,8 @@ type Destructive = `${string}${'/' | '-'}${(typeof verbs)[number]}${string}` | `
 /** Writes that create a record, or overwrite the one that has the name. */
 type Upsert = (keyof Reads & `${string}}`) | `identity/${'entity' | 'group'}${'' | '-alias'}`
 
-/** Signing out loses nothing. The server refuses a mount path that is in use, and a secret whose version has changed. */
-type Exempt = 'auth/token/revoke-self' | `sys/${'mounts' | 'auth'}/{path}` | 'kv-v2/data/{path}'
+/** Signing out and checking a code lose nothing. The server refuses a mount path that is in use, and a secret whose version has changed. */
+type Exempt = 'auth/token/revoke-self' | `sys/${'mounts' | 'auth'}/{path}` | 'kv-v2/data/{path}' | 'totp/code/{name}'
 
 /** The permit that a write to the path K of the OpenAPI document requires; never if it requires none. */
 export type PermitFor<K> = K extends Exempt ? never : K extends Destructive ? Confirmed : K extends Upsert ? Checked : never

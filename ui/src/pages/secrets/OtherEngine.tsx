@@ -12,6 +12,8 @@ const pages = new Map([
   ['ldap', lazy(() => import('../ldap/Ldap'))],
   ['openldap', lazy(() => import('../ldap/Ldap'))],
   ['pki', lazy(() => import('../pki/Pki'))],
+  ['ssh', lazy(() => import('../ssh/Ssh'))],
+  ['totp', lazy(() => import('../totp/Totp'))],
   ['transit', lazy(() => import('../transit/Transit'))],
 ])
 

@@ -1,0 +1,83 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { writeIn } from '../../api/client'
+import { isForbidden } from '../../api/errors'
+import { allows, capabilities } from '../../api/queries'
+import { Loading, Note, TextField } from '../../kit'
+import { ActForm, Card, Facts, Loaded, seconds } from '../../kit/parts'
+import { RecordPage } from '../engines/RecordPage'
+import { record } from '../engines/records'
+import { keys } from './keys'
+import { RunningCode } from './RunningCode'
+
+/** A key: its code, a form that checks one, and its settings. Each part needs only its own permission. */
+export function KeyPage({ mount, name }: { mount: string; name: string }) {
+  const path = `${mount}code/${name}`
+  const granted = useQuery(capabilities([path]))
+  const found = useQuery(record(mount, keys.id, name))
+  if (!granted.isFetched) return <Loading />
+  const mayRead = allows(granted.data?.[path], 'read')
+  const mayCheck = allows(granted.data?.[path], 'update')
+  const onlyUses = (mayRead || mayCheck) && (found.isPending || isForbidden(found.error))
+  return (
+    <RecordPage mount={mount} of={keys} name={name}>
+      {mayRead && (
+        <Card title="Current code">
+          <RunningCode mount={mount} name={name} large />
+        </Card>
+      )}
+      {mayCheck && <CheckCode mount={mount} name={name} />}
+      {!onlyUses && (
+        <Card title="Settings">
+          <Loaded of={found}>
+            {(key) => (
+              <Facts
+                of={[
+                  ['Issuer', String(key.issuer)],
+                  ['Account name', String(key.account_name)],
+                  ['Period', seconds(Number(key.period))],
+                  ['Digits', String(key.digits)],
+                  ['Algorithm', String(key.algorithm)],
+                ]}
+              />
+            )}
+          </Loaded>
+        </Card>
+      )}
+    </RecordPage>
+  )
+}
+
+function CheckCode({ mount, name }: { mount: string; name: string }) {
+  const [code, setCode] = useState('')
+  const [valid, setValid] = useState<boolean>()
+  const check = async () => {
+    setValid(undefined)
+    setValid((await writeIn('totp', mount, `code/${name}`, { code: code.trim() })).data.valid)
+  }
+  const edit = (text: string) => {
+    setCode(text)
+    setValid(undefined)
+  }
+  return (
+    <Card title="Check a code">
+      <ActForm action="Check" disabled={!code.trim()} onSubmit={check}>
+        <div className="form-grid">
+          <TextField
+            label="Code"
+            hint="A code is accepted once. Five wrong codes in a row block checks for 15 minutes."
+            inputMode="numeric"
+            value={code}
+            onChange={edit}
+            code
+          />
+        </div>
+        {valid !== undefined && (
+          <div role="status">
+            <Note kind={valid ? 'good' : 'warn'}>{valid ? 'The code is valid.' : 'The code is wrong or has expired.'}</Note>
+          </div>
+        )}
+      </ActForm>
+    </Card>
+  )
+}
