@@ -19,6 +19,10 @@ export function itemLink(item: Omit<Item, 'kind'> & Partial<UsableItem>): LinkPr
     if (wildcard || (isAcl && name === 'root')) return { to: '/policies', search: isAcl ? {} : { tab: 'passwords' } }
     return { to: isAcl ? '/policies/edit/$name' : '/policies/passwords/edit/$name', params: { name } }
   }
+  if (mount === 'identity/') {
+    const kind = collection.slice('oidc/'.length)
+    return wildcard ? { to: '/oidc', search: { tab: kind } } : { to: '/oidc/$kind/edit/$name', params: { kind, name } }
+  }
   if (mount.startsWith('auth/')) {
     const method = mount.slice('auth/'.length, -1)
     if (wildcard) return { to: '/auth/$mount', params: { mount: method }, search: { tab: collection } }

@@ -1,0 +1,57 @@
+import { read } from '../../api/client'
+import { type Collection, recordRows } from '../engines/records'
+
+export const mount = 'identity/'
+
+function collection(kind: string, rest: Omit<Collection, 'id' | 'one' | 'links'>): Collection {
+  return {
+    ...rest,
+    id: `oidc/${kind}`,
+    one: kind,
+    links: {
+      trail: [{ label: 'OIDC provider', link: { to: '/oidc', search: { tab: kind } } }],
+      page: (name) => (name ? { to: '/oidc/$kind/edit/$name', params: { kind, name } } : { to: '/oidc/$kind/create', params: { kind } }),
+    },
+  }
+}
+
+export const clients = collection('client', {
+  many: 'Clients',
+  about: 'A client is an application, such as Grafana, whose users sign in with this server.',
+  deleted: 'Nobody can sign in to the application any more. Its client ID and secret are lost: a new client gets different ones.',
+})
+
+export const providers = collection('provider', {
+  many: 'Providers',
+  about: 'A provider is an issuer URL, with the clients and scopes that it supports.',
+  deleted: 'Nobody can sign in to the applications that use its issuer URL. Its access tokens stop working.',
+  createNeeds: 'update',
+  builtIn: 'default',
+})
+
+export const assignments = collection('assignment', {
+  many: 'Assignments',
+  about: 'An assignment lists the groups and entities that may sign in to a client.',
+  deleted: 'Its list of groups and entities is lost. An assignment that a client uses cannot be deleted.',
+  builtIn: 'allow_all',
+})
+
+export const scopes = collection('scope', {
+  many: 'Scopes',
+  about: 'A scope adds claims, such as a name or groups, to ID tokens. Add it to a provider to use it.',
+  deleted: 'Its template is lost. A scope that a provider uses cannot be deleted.',
+})
+
+export const keys = collection('key', {
+  many: 'Keys',
+  about: 'A key signs ID tokens, and is rotated automatically.',
+  deleted: 'Its private keys are lost, and tokens that it signed can no longer be verified. A key that a client or role uses cannot be deleted.',
+  createNeeds: 'update',
+  builtIn: 'default',
+})
+
+export const clientRows = recordRows(mount, clients.id, (options) => read('identity/oidc/client', options))
+export const providerRows = recordRows(mount, providers.id, (options) => read('identity/oidc/provider', options))
+
+/** Whether the allowed_client_ids of a provider or key include a client. */
+export const allowsClient = (allowed: string[], id: string) => allowed.includes('*') || allowed.includes(id)
