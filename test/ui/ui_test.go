@@ -51,6 +51,7 @@ func TestUI(t *testing.T) {
 		t.Fatal(err)
 	}
 	tools := install(t, root)
+	installOpenSSH(t)
 	run(t, root, tools.env, "make", "ui/node_modules/.package-lock.json")
 	binDir, err := cluster.Build(t.Context(), t.Output())
 	if err != nil {

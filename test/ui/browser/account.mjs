@@ -1,5 +1,5 @@
 // A user with few rights manages her own password and second factor.
-import { code } from './factors.mjs'
+import { code } from './authenticator.mjs'
 import { api, both, check, equal } from './lib.mjs'
 import { inWorld, openAsAda, password as first } from './world.mjs'
 
@@ -53,7 +53,7 @@ export const authenticator = inWorld(async () => {
   await page.getByRole('button', { name: 'Replace', exact: true }).click()
   await page.getByRole('alert').filter({ hasText: 'invalid or has expired' }).waitFor()
   await both(page, 'account-authenticator')
-  await page.getByLabel('Code from your current app').fill(code(old, 1))
+  await page.getByLabel('Code from your current app').fill(code(old, Date.now() + 30_000))
   await page.getByLabel('Code from the new app').fill(code(app))
   await page.getByRole('button', { name: 'Replace', exact: true }).click()
   await page.getByText('The old codes no longer work.').waitFor()
@@ -61,7 +61,7 @@ export const authenticator = inWorld(async () => {
   await api('POST', 'identity/mfa/login-enforcement/own', { mfa_method_ids: [method_id], auth_method_types: ['userpass'] })
   try {
     const { mfa_request_id } = (await api('POST', 'auth/userpass/login/ada', { password: first }, '')).auth.mfa_requirement
-    const login = await api('POST', 'sys/mfa/validate', { mfa_request_id, mfa_payload: { [method_id]: [code(app, 1)] } }, '')
+    const login = await api('POST', 'sys/mfa/validate', { mfa_request_id, mfa_payload: { [method_id]: [code(app, Date.now() + 30_000)] } }, '')
     check(login.auth.client_token, 'the new app does not sign in')
   } finally {
     await api('DELETE', 'identity/mfa/login-enforcement/own')

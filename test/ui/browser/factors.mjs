@@ -1,6 +1,6 @@
 // People who sign in with a second factor, and to other applications.
-import { createHmac } from 'node:crypto'
 import { createServer } from 'node:http'
+import { code } from './authenticator.mjs'
 import { api, both, check, enter, equal, keys, nodes, open, takeComplaints } from './lib.mjs'
 
 const signedIn = (page) => page.locator('nav[aria-label="Main"]').waitFor({ state: 'attached' })
@@ -17,16 +17,6 @@ async function password(page, name) {
   await page.getByLabel('Username').fill(name)
   await page.getByLabel('Password', { exact: true }).fill('correct horse')
   await page.getByRole('button', { name: 'Sign in', exact: true }).click()
-}
-
-/** The code that an authenticator app shows (RFC 6238), `periods` of 30 seconds from now. */
-export function code(url, periods = 0) {
-  const bits = [...new URL(url).searchParams.get('secret')].map((c) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(c).toString(2).padStart(5, '0')).join('')
-  const secret = Buffer.from(bits.match(/.{8}/g).map((b) => Number.parseInt(b, 2)))
-  const step = Buffer.alloc(8)
-  step.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000) + periods))
-  const sum = createHmac('sha1', secret).update(step).digest()
-  return String((sum.readUInt32BE(sum[19] & 15) & 0x7fffffff) % 1_000_000).padStart(6, '0')
 }
 
 /** The sign-in page asks for the code; a wrong one can be mended. */

@@ -16,6 +16,7 @@ import * as kubernetes from './kubernetes.mjs'
 import * as links from './links.mjs'
 import * as lists from './lists.mjs'
 import * as methods from './methods.mjs'
+import * as oidcProvider from './oidc-provider.mjs'
 import * as operate from './operate.mjs'
 import * as ordinary from './ordinary.mjs'
 import * as overwrite from './overwrite.mjs'
@@ -27,7 +28,9 @@ import * as seals from './seals.mjs'
 import * as search from './search.mjs'
 import * as secrets from './secrets.mjs'
 import * as services from './services.mjs'
+import * as ssh from './ssh.mjs'
 import * as start from './start.mjs'
+import * as totp from './totp.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
 import * as walk from './walk.mjs'
@@ -114,7 +117,7 @@ const parts = {
     ['entities and groups', access.identity],
     ['second factors', factors.administration],
     ['transit', access.transit],
-    ['an engine without pages of its own', engines.described],
+    ['generated forms of an engine', engines.described],
     ['no form overwrites a name that is taken', overwrite.everyForm],
     ['no overwrite by a token that may not read', overwrite.narrowTokens],
     ['no overwrite of policies and KV 1 secrets', overwrite.unlisted],
@@ -173,6 +176,17 @@ const parts = {
     ['search: from the header', search.header],
     ['links: namespace and tab', links.shared],
     ['lists: details and selection', lists.selection],
+    ['ssh: from an empty engine to a login', ssh.firstLogin],
+    ['ssh: import and delete the CA', ssh.importedCa],
+    ['ssh: one-time passwords', ssh.passwords],
+    ['ssh: few rights', ssh.fewRights],
+    ['ssh: in a namespace', ssh.inNamespace],
+    ['totp: generate, check and delete a key', totp.generated],
+    ['totp: a running code', totp.running],
+    ['totp: few rights', totp.fewRights],
+    ['oidc: set up an application', oidcProvider.application],
+    ['oidc: few rights', oidcProvider.fewRights],
+    ['oidc: in a namespace', oidcProvider.inNamespace],
   ],
   // Every page, by following links.
   walk: [

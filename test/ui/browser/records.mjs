@@ -1,7 +1,7 @@
 // One record of every kind that has a form, with unusual values. overwrite.mjs tries to create each again, and edits.mjs edits each.
 import { api, setting } from './lib.mjs'
 
-const engines = { 'r-pki': 'pki', 'r-db': 'database', 'r-transit': 'transit', 'r-ssh': 'ssh' }
+const engines = { 'r-pki': 'pki', 'r-db': 'database', 'r-transit': 'transit', 'r-ssh': 'ssh', 'r-totp': 'totp' }
 const methods = ['userpass', 'kubernetes', 'jwt', 'approle', 'ldap', 'cert']
 const token = { token_policies: ['a', 'b'], token_ttl: 90, token_bound_cidrs: ['10.0.0.0/8'], token_no_default_policy: true }
 const ttl = ['Token max TTL', '2h', { token_max_ttl: 7200 }]
@@ -36,6 +36,20 @@ const records = ({ accessor, method }) => [
     create: ['/secrets/r-db%2F/show/roles'], edit: ['/secrets/r-db%2F/show/roles/one'], change: ['Max TTL', '2h', { max_ttl: 7200 }] },
   { path: 'r-transit/keys/one', body: { auto_rotate_period: '90m', exportable: true }, create: ['/secrets/r-transit%2F/list/', 'button Create key'],
     edit: ['/secrets/r-transit%2F/show/one', 'tab Configuration'], change: ['Min encryption version', '1', { min_encryption_version: 1 }] },
+  { path: 'r-ssh/roles/signs', typed: 'signs', body: { key_type: 'ca', allow_host_certificates: true, allowed_domains: 'a, b', algorithm_signer: '', not_before_duration: 0,
+    default_critical_options: { 'force-command': ' x ' }, allowed_user_key_lengths: { rsa: [3072, 4096] } },
+    create: ['/secrets/r-ssh%2F/show/roles'], edit: ['/secrets/r-ssh%2F/show/roles/signs', 'tab Settings'], change: ['Max TTL', '2h', { max_ttl: 7200 }] },
+  { path: 'r-ssh/roles/otp', body: { key_type: 'otp', default_user: 'a', cidr_list: '10.0.0.0/8', exclude_cidr_list: '10.1.0.0/16', port: 2222 },
+    edit: ['/secrets/r-ssh%2F/show/roles/otp', 'tab Settings'], change: ['Default user', 'b', { default_user: 'b' }] },
+  { path: 'r-totp/keys/one', body: { key: 'GEZDGNBVGY3TQOJQ' }, fill: { Issuer: 'a', 'Account name': 'b' }, create: ['/secrets/r-totp%2F/show/keys'] },
+  ...[
+    ['client', { redirect_uris: ['https://a.example/a,b'], client_type: 'public', id_token_ttl: 90 }, ['Redirect URIs', 'https://b.example', { redirect_uris: ['https://b.example'] }],
+      { fill: { 'Redirect URIs': 'https://b.example' }, tick: [/^Everybody/] }],
+    ['provider', { issuer: 'https://a.example', allowed_client_ids: ['gone'] }, ['Issuer', 'https://b.example', { issuer: 'https://b.example/v1/identity/oidc/provider/one' }]],
+    ['scope', { template: '{ "a":  1 }' }, ['Description', 'x', { description: 'x' }]],
+    ['key', { algorithm: 'ES256', allowed_client_ids: ['gone'], verification_ttl: 90 }, ['Rotation period', '2h', { rotation_period: 7200 }]],
+    ['assignment', { entity_ids: ['gone'] }],
+  ].map(([kind, body, change, more]) => ({ path: `identity/oidc/${kind}/one`, body, change, ...more, create: [`/oidc/${kind}/create`], edit: change && [`/oidc/${kind}/edit/one`] })),
   { path: 'sys/mounts/r-transit/tune', body: { audit_non_hmac_request_keys: [' a'], default_lease_ttl: 90 }, single: true,
     edit: ['/secrets', 'button More about r-transit/', 'menuitem Tune…'], change: ['Description', 'x', { description: 'x' }] },
   { path: 'sys/quotas/rate-limit/one', body: { path: 'r-ssh/', rate: 1000.5, interval: 90, group_by: 'none' }, fill: { Rate: '5000' },
