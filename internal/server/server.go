@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/registration"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -136,6 +137,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 		return nil, err
 	}
 	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.Sanitized()}
+	nc.History = history.NewRecorder(history.Interval)
 	s := &running{logger: logger, node: node.New(nc), audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler
 	if config.UI {
@@ -143,7 +145,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	}
 	bodies := httpapi.NewBodies(config.MaxMemory)
 	api := func(l Listener) *httpapi.Handler {
-		return httpapi.New(s.node, httpapi.Config{MaxBody: l.MaxRequestSize, Bodies: bodies, BodyTime: l.HTTP.Read, MaxDuration: l.MaxRequestDuration, UI: pages, Metrics: registry, Flights: flights, Logs: logs,
+		return httpapi.New(s.node, httpapi.Config{MaxBody: l.MaxRequestSize, Bodies: bodies, BodyTime: l.HTTP.Read, MaxDuration: l.MaxRequestDuration, UI: pages, Metrics: registry, History: nc.History, Flights: flights, Logs: logs,
 			JSON: l.JSON, RequireHeader: l.RequireRequestHeader, NoSetup: l.DisableUnseal,
 			Public: httpapi.Public{Metrics: l.UnauthenticatedMetrics, Pprof: l.UnauthenticatedPprof, InFlight: l.UnauthenticatedInFlight,
 				Rekey: l.UnauthenticatedRekey, GenerateRoot: l.UnauthenticatedGenerateRoot}}, logger.Named("http"))

@@ -47,6 +47,7 @@ type Config struct {
 	Logger  hclog.Logger
 	Audit   *audit.Log        // nil: no device can be enabled
 	Metrics *metrics.Registry // nil: nothing is measured
+	History sys.HistoryFunc   // nil: there is no history
 	Inspect sys.Inspect
 	Lockout lockout.Defaults
 	Scratch func() (Scratch, error) // opens the temporary store of an import
@@ -81,6 +82,8 @@ type Session struct {
 	browsers  *browser.Store
 	importing importing
 	loaded    *loaded.Slot
+
+	leaseCounter leaseCounter // of an active node
 }
 
 // Browser is what operators set for web browsers, as this node knows it.
@@ -101,7 +104,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	deps := &sys.Config{Audit: journal, Node: c.Node, Version: c.Version, APIAddr: c.APIAddr, Metrics: c.Metrics, Inspect: c.Inspect, Browser: browser.Open(),
+	deps := &sys.Config{Audit: journal, Node: c.Node, Version: c.Version, APIAddr: c.APIAddr, Metrics: c.Metrics, History: c.History, Inspect: c.Inspect, Browser: browser.Open(),
 		Quotas: quota.Open(namespace.RootID), Lockouts: lockout.New(lockedNames), Factors: mfa.NewGuard(), Consumers: consumer.New(consumer.DefaultLimits)}
 	deps.Schedules = newScheduler(c)
 	deps.Loaded = loaded.NewSlot(c.Loading, c.Logger)

@@ -16,6 +16,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
+	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
 	s.done.Go(func() { s.bus.Run(ctx) })
 	s.done.Go(func() { lease.Run(ctx, c.Logger.Named("sweep"), nil, s.storageJobs(c, root, consumers)) })
 	s.done.Go(func() {

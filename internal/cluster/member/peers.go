@@ -97,6 +97,14 @@ func (m *Member) Ask(ctx context.Context, limit time.Duration, method, addr, pat
 	return ReadAnswer(resp, out)
 }
 
+// StatusError is a node's response with a status other than 200.
+type StatusError struct {
+	Code int
+	text string
+}
+
+func (e *StatusError) Error() string { return e.text }
+
 // ReadAnswer decodes the JSON of a good answer, at most 1 MiB, into out (nil for
 // none), and makes an error of any other.
 func ReadAnswer(resp *http.Response, out any) error {
@@ -106,7 +114,7 @@ func ReadAnswer(resp *http.Response, out any) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %s", resp.Status, bytes.TrimSpace(body))
+		return &StatusError{resp.StatusCode, fmt.Sprintf("%s: %s", resp.Status, bytes.TrimSpace(body))}
 	}
 	if out == nil {
 		return nil

@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -44,7 +45,8 @@ type Config struct {
 	Founding    Founding
 	Join        join.Options
 	Unseal      unseal.Options
-	Session     active.Config // Store, Node, Logger and Standby are filled in
+	Session     active.Config     // Store, Node, Logger and Standby are filled in
+	History     *history.Recorder // nil: the node keeps no history
 	Logger      hclog.Logger
 }
 
@@ -130,6 +132,9 @@ func New(config Config) *Node {
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(files.Path()) }
 	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}}, n.logger
+	if config.History != nil {
+		n.config.Session.History = clusterHistory{n}.report
+	}
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { gauges(n.ctx, emit, n.State(), n.Unsealer.Report(), n.Member(), n.Session()) })
 	return n
 }
@@ -175,6 +180,9 @@ func (n *Node) Start(forwarded http.Handler) error {
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
 	n.Go(n.Membership.Follow)
 	n.Go(n.Membership.Tend)
+	if n.config.History != nil {
+		n.Go(clusterHistory{n}.run)
+	}
 	return nil
 }
 
@@ -268,6 +276,9 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
+		if n.config.History != nil {
+			mux.Handle("GET "+historyPath, clusterHistory{n})
+		}
 		mux.Handle("/v1/", n.forward)
 		c.Handler = mux
 	}

@@ -25,3 +25,9 @@ func Count(ctx context.Context, store storage.Store, kind, without string) (all,
 	}
 	return all, ofKind, nil
 }
+
+// IndexVersion returns a number that changes whenever the result of Count may change, or 0 if the store cannot tell.
+func IndexVersion(ctx context.Context, store storage.Store) (uint64, error) {
+	changes, err := store.FolderChanges(ctx, duePrefix, 0)
+	return changes.Version, err
+}

@@ -40,6 +40,7 @@ type Config struct {
 	Version string // of this server
 	APIAddr string // URL at which clients reach it; "": nobody knows
 	Metrics *metrics.Registry
+	History HistoryFunc
 	Inspect Inspect
 	Browser *browser.Store
 	Quotas  *quota.Store
@@ -125,6 +126,7 @@ func (c *Config) system() []engine.Route {
 			auditRoutes{c.Audit}.routes(),
 			hostRoutes(),
 			metricsRoutes(c.Metrics),
+			metricsHistoryRoutes(c.History),
 			inspectRoutes{c.Inspect}.routes(),
 			quotaRoutes{c.Quotas}.routes(),
 			operateRoutes(c.Node),

@@ -94,7 +94,7 @@ func (p *peer) start() {
 	p.t.Helper()
 	p.node = node.New(p.config)
 	logs, _ := inspect.NewLogs(p.config.Logger, hclog.Info)
-	h := httpapi.New(p.node, httpapi.Config{MaxBody: 32 << 20, MaxDuration: 30 * time.Second, EventWait: 2 * time.Second, Logs: logs,
+	h := httpapi.New(p.node, httpapi.Config{MaxBody: 32 << 20, MaxDuration: 30 * time.Second, EventWait: 2 * time.Second, Logs: logs, History: p.config.History,
 		Public: httpapi.Public{Rekey: true, GenerateRoot: true}}, p.config.Logger)
 	forwarded := h.Forwarded()
 	if err := p.node.Start(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -29,6 +29,8 @@ type exchange struct {
 	body      []byte
 	forwarded bool
 	snapshot  gateway.SnapshotRef
+	streamed  bool
+	recorder  statusRecorder // w points here if the request is counted in the history
 }
 
 // requestID is a random UUID. It is no secret, so the runtime's generator is enough, which needs no system call.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -38,6 +39,7 @@ type Config struct {
 
 	// What may be looked at; nil: nothing.
 	Metrics *metrics.Registry
+	History *history.Recorder
 	Flights *inspect.Flights
 	Logs    *inspect.Logs
 	Public  Public
@@ -158,6 +160,17 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	ctx := &deadline{parent: r.Context(), at: start.Add(h.config.MaxDuration)}
 	defer ctx.end()
 	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded}
+	if h.observes(x) {
+		x.recorder.ResponseWriter, x.w = w, &x.recorder
+		defer h.observe(x, start)
+	}
+	h.serveAPI(x, w, start)
+}
+
+// serveAPI serves a request below /v1/. raw is the writer of net/http, which x.w may wrap.
+// Streams need it, and so does http.MaxBytesReader, to close the connection.
+func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time) {
+	w, r, path, forwarded := x.w, x.r, x.path, x.forwarded
 	if h.config.RequireHeader && !forwarded && r.Header.Get("X-Vault-Request") != "true" {
 		h.respondError(w, x.id, engine.Errorf(engine.Precondition, "missing 'X-Vault-Request' header: this listener wants it to be \"true\""))
 		return
@@ -169,6 +182,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	h.config.Flights.Begin(x.id, inspect.Flight{Start: start, RemoteAddress: r.RemoteAddr, Path: r.URL.Path, Method: r.Method})
 	defer h.config.Flights.End(x.id)
 	if serve := h.stream(x); serve != nil {
+		x.w, x.streamed = raw, true
 		x.ctx = r.Context() // a stream takes as long as it takes
 		serve(x)
 		return
@@ -180,7 +194,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	if forwarded {
 		patience = 0 // the other node has the whole body
 	}
-	body, release, err := h.config.Bodies.read(ctx, w, r, h.config.MaxBody, patience, func() bool { return h.knows(x) })
+	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() bool { return h.knows(x) })
 	defer release()
 	if err == nil {
 		x.body, err = x.bodyAsJSON(body)

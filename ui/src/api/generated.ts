@@ -692,6 +692,42 @@ export interface components {
             message: string;
             rules?: components["schemas"]["Rule"][];
         };
+        HistoryNodeReport: {
+            /** @description Committed Raft entries that this node lacked. Null while it was active or unreachable. */
+            lag: (number | null)[];
+            node_id: string;
+            /** @description Requests that clients sent to this node. */
+            requests: (number | null)[];
+            /**
+             * @description The state now. An unsupported node runs a release that keeps no history.
+             * @enum {string}
+             */
+            state: "active" | "standby" | "sealed" | "unreachable" | "unsupported";
+        };
+        HistoryReport: {
+            /** @description Other 4xx responses, and requests that the client cancelled. */
+            client_errors: (number | null)[];
+            /** @description Responses with status 403. */
+            denied: (number | null)[];
+            /** @description Seconds. */
+            interval: number;
+            /** @description Milliseconds. Null without requests. */
+            latency_p50: (number | null)[];
+            /** @description Milliseconds. Null without requests. */
+            latency_p99: (number | null)[];
+            /** @description Leases, including those of tokens. */
+            leases: (number | null)[];
+            /** @description The current members, sorted by ID. */
+            nodes: components["schemas"]["HistoryNodeReport"][];
+            /** @description Requests that finished in the interval, on all nodes that have data for it. */
+            requests: (number | null)[];
+            /** @description 5xx responses. */
+            server_errors: (number | null)[];
+            /** @description End of the first interval, in Unix seconds. */
+            start: number;
+            /** @description Tokens that expire. */
+            tokens: (number | null)[];
+        };
         Holder: {
             /** @description Accessor of one of those tokens. */
             accessor?: string;
@@ -2222,6 +2258,9 @@ export interface components {
                 [key: string]: unknown;
             };
             "sys/metrics": components["schemas"]["MetricsReport"];
+            "sys/metrics/history": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["HistoryReport"];
+            };
             "sys/mounts": components["schemas"]["Envelope"] & {
                 data: {
                     [key: string]: components["schemas"]["SysMountInfo"];
@@ -7879,6 +7918,8 @@ export type Explanation = components['schemas']['Explanation'];
 export type Finding = components['schemas']['Finding'];
 export type Grant = components['schemas']['Grant'];
 export type Hint = components['schemas']['Hint'];
+export type HistoryNodeReport = components['schemas']['HistoryNodeReport'];
+export type HistoryReport = components['schemas']['HistoryReport'];
 export type Holder = components['schemas']['Holder'];
 export type InspectFlight = components['schemas']['InspectFlight'];
 export type Keys = components['schemas']['Keys'];

@@ -1,0 +1,29 @@
+package sys
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/observe/history"
+)
+
+// MetricsHistoryPath is the route of the cluster's last hour, below sys/.
+const MetricsHistoryPath = "metrics/history"
+
+// HistoryFunc collects the histories of all nodes.
+type HistoryFunc func(context.Context) history.Report
+
+// metricsHistoryRoutes serve sys/metrics/history. It needs a grant of its own, and no listener opens it:
+// unlike sys/metrics, it names all members and sends a request to each.
+func metricsHistoryRoutes(collect HistoryFunc) []engine.Route {
+	return []engine.Route{{
+		Path: MetricsHistoryPath, Help: "Requests, latency, errors, leases and replication lag of the whole cluster in the last hour.",
+		AnyNode: true, Answers: engine.Answers{engine.Read: history.Report{}},
+		Read: func(ctx context.Context, _ *engine.Request) (*engine.Response, error) {
+			if collect == nil {
+				return nil, engine.Invalidf("this server keeps no history of its metrics")
+			}
+			return &engine.Response{Data: collect(ctx)}, nil
+		},
+	}}
+}
