@@ -10,6 +10,7 @@ import * as factors from './factors.mjs'
 import * as engines from './engines.mjs'
 import * as founding from './founding.mjs'
 import * as hard from './hard.mjs'
+import * as health from './health.mjs'
 import * as kubernetes from './kubernetes.mjs'
 import * as methods from './methods.mjs'
 import * as operate from './operate.mjs'
@@ -158,6 +159,10 @@ const parts = {
   ],
   // This cluster starts with no mount and no audit device. Each step creates what it needs.
   everybody: [
+    ['health: traffic, errors and leases', health.traffic],
+    ['health: a sealed node', health.sealedNode],
+    ['health: a full hour with missing nodes', health.fullHour],
+    ['health: permissions', health.permissions],
   ],
 }
 

@@ -54,7 +54,7 @@ export async function audit() {
 export async function cluster() {
   const leader = (await api('GET', 'sys/leader')).leader_address
   const standby = nodes.findLast((n) => n !== leader)
-  const page = await enter(keys.root, '/cluster', { node: leader })
+  const page = await enter(keys.root, '/cluster?tab=nodes', { node: leader })
   const rows = page.getByRole('region', { name: 'Nodes' }).locator('tbody tr')
   await until('all members are there', async () => await rows.count() === 3)
   await until('one of them leads', async () => await rows.filter({ hasText: 'leader' }).count() === 1)
@@ -283,7 +283,7 @@ export async function headers() {
 /** Pages of another origin are let in, and no longer; a header is sent with the UI's pages. */
 export async function browsers() {
   const page = await enter(keys.root, '/cluster')
-  await page.getByRole('tab', { name: 'Browsers' }).click()
+  await page.getByRole('tab', { name: 'CORS' }).click()
   await page.getByLabel('Allowed origins').fill('https://console.example.com')
   await page.getByRole('button', { name: 'Save' }).click()
   await page.getByText('allowed').first().waitFor()
@@ -334,7 +334,7 @@ export async function licences(note) {
 export async function removal() {
   const leader = (await api('GET', 'sys/leader')).leader_address
   const gone = nodes.findLast((n) => n !== leader)
-  const page = await enter(keys.root, '/cluster', { node: leader })
+  const page = await enter(keys.root, '/cluster?tab=nodes', { node: leader })
   const row = page.getByRole('region', { name: 'Nodes' }).locator('tbody tr').filter({ hasText: gone })
   await row.getByRole('button', { name: /^Remove / }).click()
   const ask = page.getByRole('alertdialog')
@@ -351,7 +351,7 @@ export async function removal() {
 }
 
 export async function smallOperate() {
-  for (const [name, path, tabs] of [['audit', '/audit', ['Devices', 'Headers', 'Hash of a value']], ['cluster', '/cluster', ['Snapshots', 'Seal', 'Metrics', 'Browsers', 'Version']], ['quotas', '/quotas', ['Lease limits', 'Settings']]]) {
+  for (const [name, path, tabs] of [['audit', '/audit', ['Devices', 'Headers', 'Hash of a value']], ['cluster', '/cluster', ['Nodes', 'Snapshots', 'Seal', 'Metrics', 'CORS', 'Version']], ['quotas', '/quotas', ['Lease limits', 'Settings']]]) {
     const page = await enter(keys.root, path, { width: 360, height: 720 })
     await page.getByRole('tabpanel').waitFor()
     await page.getByRole('status', { name: 'Loading' }).waitFor({ state: 'detached' })

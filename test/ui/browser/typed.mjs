@@ -34,7 +34,7 @@ export async function tabs() {
   await across(secret, [['Metadata', 'Metadata key 1', 'owner', () => secret.getByRole('tabpanel').getByRole('button', { name: 'Edit' }).first().click()]])
 
   // What is not shown asks nothing meanwhile.
-  const watched = await enter(keys.root, '/cluster')
+  const watched = await enter(keys.root, '/cluster?tab=nodes')
   await watched.getByRole('region', { name: 'Nodes' }).waitFor()
   await watched.getByRole('tab', { name: 'Version' }).click()
   await watched.getByText('Version history').waitFor()
@@ -80,7 +80,7 @@ export async function forms() {
 export async function sealedNode() {
   const leader = (await api('GET', 'sys/leader')).leader_address
   const standby = nodes.findLast((n) => n !== leader)
-  const page = await enter(keys.root, '/cluster', { node: standby })
+  const page = await enter(keys.root, '/cluster?tab=nodes', { node: standby })
   await page.getByRole('button', { name: 'Autopilot…' }).click()
   const field = page.getByRole('dialog').getByLabel('Server stabilization time')
   await field.fill('12s')

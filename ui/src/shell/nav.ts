@@ -56,7 +56,7 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
         path: 'sys/storage/raft/configuration',
         needs: 'read',
         rootOnly: true,
-        tabs: { snapshots: 'Snapshots and backup', seal: 'Seal and keys', metrics: 'Metrics', browsers: 'CORS' },
+        tabs: { health: 'Health', nodes: 'Nodes', snapshots: 'Snapshots and backup', seal: 'Seal and keys', metrics: 'Metrics', browsers: 'CORS' },
       },
       { label: 'Recover', to: '/recover', icon: 'undo', key: 'r', path: 'sys/storage/raft/snapshot-load', needs: 'list' },
       { label: 'Kubernetes', to: '/kubernetes', icon: 'wheel', key: 'k', path: 'sys/kubernetes/consumers', needs: 'read' },

@@ -3,13 +3,13 @@ import type { ReactNode } from 'react'
 import { read } from '../../api/client'
 import type { MetricsReport, MetricsTotal } from '../../api/generated'
 import { type Mounts, mounts } from '../../api/queries'
-import { Loading, Problem, Table } from '../../kit'
+import { Loading, Note, Problem, Table } from '../../kit'
 import { Card } from '../../kit/parts'
 
 const ms = (n: number | undefined) => (n === undefined ? '—' : n < 10 ? n.toFixed(1) : Math.round(n).toLocaleString('en'))
 
 /** How much this node does, and how fast. */
-export function Metrics() {
+export function Metrics({ mayHistory }: { mayHistory: boolean }) {
   const { data, error, refetch } = useQuery({ queryKey: ['metrics'], refetchInterval: 10_000, queryFn: ({ signal }) => read('sys/metrics', { signal }) })
   const { data: have } = useQuery(mounts)
   if (error) return <Problem error={error} retry={() => void refetch()} />
@@ -21,6 +21,11 @@ export function Metrics() {
     commit = sample('raft.commitTime')
   return (
     <div className="stack">
+      {!mayHistory && (
+        <Note>
+          These are the metrics of one node. For charts of the whole cluster, your policy needs <code>read</code> on <code>sys/metrics/history</code>.
+        </Note>
+      )}
       <dl className="figures">
         <Figure name="Requests">{(requests?.Count ?? 0).toLocaleString('en')}</Figure>
         <Figure name="Average response time">
