@@ -43,7 +43,7 @@ export async function traffic() {
   for (let i = 0; i < 12; i++) tokens.push((await api('POST', 'auth/token/create', { policies: ['default'], ttl: '1h' })).auth.client_token)
   for (const node of nodes) {
     for (let i = 0; i < 40; i++) await api('GET', 'health-kv/a', undefined, keys.root, node)
-    for (let i = 0; i < 3; i++) equal(await status(node, 'health-kv/a', tokens[0]), 403, 'a read without a policy')
+    for (let i = 0; i < 15; i++) equal(await status(node, 'health-kv/a', tokens[0]), 403, 'a read without a policy')
     for (let i = 0; i < 2; i++) equal(await status(node, 'health-kv/none'), 404, 'a read of a missing secret')
   }
   await nextReport()
@@ -52,7 +52,7 @@ export async function traffic() {
   const page = await enter(keys.root, '/cluster', { node: await standby(), height: 1100 })
   await chart(page, 'Errors').waitFor()
   const denied = Number((await legend(page, 'Errors', 'Denied (403)'))[2].replaceAll(',', ''))
-  check(denied >= 9 && denied === sum((await history()).denied), `${denied} denied requests`)
+  check(denied >= 45 && denied === sum((await history()).denied), `${denied} denied requests`)
   check(parseInt((await legend(page, 'Errors', 'Other 4xx'))[2]) >= 6, 'the missing secrets are not counted')
   check(parseFloat((await legend(page, 'Request rate', 'Total'))[1]) >= 4, 'the peak of the request rate is too low')
   check(parseFloat((await legend(page, 'Latency', 'p99'))[1]) > 0, 'there is no latency')
@@ -67,7 +67,7 @@ export async function traffic() {
 
   await page.getByRole('button', { name: 'Tables' }).click()
   const cells = await page.getByRole('region', { name: 'Errors: all values' }).locator('tbody td:nth-child(3)').allInnerTexts()
-  check(sum(cells.map(Number)) >= 9, `denied requests in the table: ${cells}`)
+  check(sum(cells.map(Number)) >= 45, `denied requests in the table: ${cells}`)
   await both(page, 'health-tables')
   for (const token of tokens) await api('POST', 'auth/token/revoke', { token })
   await api('DELETE', 'sys/mounts/health-kv')
