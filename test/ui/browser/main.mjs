@@ -12,6 +12,7 @@ import * as engines from './engines.mjs'
 import * as firstDay from './firstDay.mjs'
 import * as founding from './founding.mjs'
 import * as hard from './hard.mjs'
+import * as health from './health.mjs'
 import * as kubernetes from './kubernetes.mjs'
 import * as links from './links.mjs'
 import * as lists from './lists.mjs'
@@ -187,6 +188,10 @@ const parts = {
     ['oidc: set up an application', oidcProvider.application],
     ['oidc: few rights', oidcProvider.fewRights],
     ['oidc: in a namespace', oidcProvider.inNamespace],
+    ['health: traffic, errors and leases', health.traffic],
+    ['health: a sealed node', health.sealedNode],
+    ['health: a full hour with missing nodes', health.fullHour],
+    ['health: permissions', health.permissions],
   ],
   // Every page, by following links.
   walk: [
