@@ -86,7 +86,8 @@ func engineCollections(mountType string) []collection {
 		return []collection{records("keys", "key", get("show the code", "code/"), post("check a code", "code/"))}
 	case "transit":
 		return []collection{records("keys", "key", post("encrypt", "encrypt/"), post("decrypt", "decrypt/"), post("rewrap", "rewrap/"),
-			post("sign", "sign/"), post("verify", "verify/"), post("compute an HMAC", "hmac/"))}
+			post("sign", "sign/"), post("verify", "verify/"), post("compute an HMAC", "hmac/"),
+			post("generate a wrapped data key", "datakey/wrapped/"), post("generate a data key", "datakey/plaintext/"))}
 	}
 	return nil
 }
