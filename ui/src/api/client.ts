@@ -132,6 +132,8 @@ export const writeIn = <E extends Engine, P extends string>(_: E, mount: string,
   request<Written<`${E}/${P}`>>('POST', mount + path, { ...options, body })
 /** Writes a form that was built from the OpenAPI document, to a path that is known only at run time. */
 export const writeFields = (path: string, body: Formed, _: Checked | Confirmed) => request<Envelope<unknown> | null>('POST', path, { body })
+/** Changes only the fields in `body`, for a token that may patch. */
+export const patchFields = (path: string, body: Formed) => request<Envelope<unknown> | null>('PATCH', path, { body })
 /** Sends a POST to such a path that stores no record, such as signing a key. */
 export const perform = (path: string, body: Formed) => request<Envelope<unknown> | null>('POST', path, { body })
 /** Uploads a file that replaces data. */

@@ -14,6 +14,8 @@ export interface Property {
   default?: unknown
   items?: { type: string }
   enum?: string[]
+  /** The labels of the values in `enum`. */
+  labels?: Record<string, string>
 }
 export interface Schema {
   properties: Record<string, Property>
@@ -77,7 +79,7 @@ export const useRequestsOf = (mount: string) =>
   }, [])
 
 /** Texts for a form, by field: a hint, or a label, hint and example. They replace the API's descriptions. */
-export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum'>>
+export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum' | 'labels'>>
 
 export function withHints(schema: Schema, hints: Hints = {}): Schema {
   const properties = Object.entries(schema.properties).map(([name, p]) => {

@@ -75,7 +75,7 @@ export function SchemaForm({
           )
         if (isSecret(name)) return <SecretField key={name} {...common} />
         if (isPrivateKey(name)) return <SecretArea key={name} {...common} />
-        if (p.enum) return <Select key={name} {...common} options={choices(p.enum, common.value, p.default, common.required)} />
+        if (p.enum) return <Select key={name} {...common} options={choices(p.enum, common.value, p.default, common.required, p.labels)} />
         if (isPem(name)) return <TextArea key={name} {...common} rows={3} code placeholder={p.example ?? '-----BEGIN CERTIFICATE-----'} />
         if (p.type === 'array' && /(^|_)policies$/.test(name))
           return (
@@ -99,11 +99,11 @@ export function SchemaForm({
 }
 
 /** What one may choose, with what is there now, and a line for leaving it to the server. */
-function choices(of: string[], now: string, fallback: unknown, required: boolean) {
+function choices(of: string[], now: string, fallback: unknown, required: boolean, labels?: Record<string, string>) {
   const all = now && !of.includes(now) ? [now, ...of] : of
   return [
     ...(fallback === undefined && !of.includes('default') ? [{ value: '', label: required ? 'Choose…' : 'Default' }] : []),
-    ...all.map((value) => ({ value, label: value })),
+    ...all.map((value) => ({ value, label: labels?.[value] ?? value })),
   ]
 }
 

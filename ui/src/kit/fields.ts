@@ -75,7 +75,7 @@ export function toBody(schema: Schema, values: Values, had: Record<string, unkno
   const body: Record<string, unknown> = {}
   for (const [name, text] of Object.entries(values)) {
     const p = schema.properties[name]
-    if (text.trim() === '' && schema.required?.includes(name)) throw new FieldError(name, `${words(name)} is required.`)
+    if (text.trim() === '' && schema.required?.includes(name)) throw new FieldError(name, `${p?.title ?? words(name)} is required.`)
     if (!p || (text.trim() === '' && shown(had[name] ?? (p.type === 'array' ? p.default : '')) === '')) continue
     if (p.type === 'boolean') body[name] = text === 'true'
     else if (p.type === 'array' && text.includes('-----BEGIN'))

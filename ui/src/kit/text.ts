@@ -7,6 +7,6 @@ export const words = (name: string) => {
     .replace(/_attr$/, '_attribute')
     .replace(/_pass$/, '_password')
     .replaceAll('_', ' ')
-    .replace(/\b(ttl|dn|upn|id|db|url|ip|ca|pem|cidr|jwt|jwks|oidc|ocsp|tls|dns|uri|san|hmac)(s?)\b/g, (_, w: string, s: string) => w.toUpperCase() + s)
+    .replace(/\b(ttl|dns|dn|upn|id|db|url|ip|ca|pem|cidr|jwt|jwks|oidc|ocsp|tls|uri|san|hmac)(s?)\b/g, (_, w: string, s: string) => w.toUpperCase() + s)
   return capital(s)
 }

@@ -32,7 +32,7 @@ export function Overview({ mount, about, collections, children }: { mount: strin
 }
 
 /** An `optional` list is hidden if the token has no rule for its records. */
-function RecordList({ mount, of, optional }: { mount: string; of: Collection; optional: boolean }) {
+export function RecordList({ mount, of, optional }: { mount: string; of: Collection; optional: boolean }) {
   const { data, error, refetch } = useQuery(recordNames(mount, of.id))
   const mayCreate = useMay(`${mount}${of.id}/new`, 'create')
   const usable = useUsable(mount, of.id)
