@@ -3,166 +3,100 @@ import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, writeIn } from '../../api/client'
 import { isMissing } from '../../api/errors'
-import { useMay } from '../../api/queries'
-import { useRequestSchema } from '../../api/schema'
-import { Badge, Button, Confirm, Empty, PageHead, Table, toast } from '../../kit'
-import { ActForm, Card, Facts, Loaded, seconds, Tabs, Trail } from '../../kit/parts'
-import { SchemaForm } from '../../kit/SchemaForm'
-import { useEdits } from '../../kit/useEdits'
-import { When } from '../../kit/When'
+import type { Confirmed } from '../../api/permits'
+import { type May, useGrants } from '../../api/useGrants'
+import { Badge, Button, Confirm, Empty, Loading, PageHead, Problem, toast } from '../../kit'
+import { Tabs, Trail } from '../../kit/parts'
+import { overviewLink } from '../engines/records'
+import { KeyConfig } from './KeyConfig'
+import { operationPaths, usableOperations } from './operations'
 import { type Key, key } from './transit'
-import { Use, uses } from './Use'
+import { Use } from './Use'
+import { Versions } from './Versions'
 
-/** One key: what it is, what it does, and how it may be used. */
+/** The page of a key. A token that may only use the key gets the forms of its operations, without reading the key. */
 export function KeyPage({ mount, name }: { mount: string; name: string }) {
-  const client = useQueryClient()
-  const navigate = useNavigate()
-  const found = useQuery(key(mount, name))
-  const [ask, setAsk] = useState<'rotate' | 'delete'>()
-  const mayRotate = useMay(`${mount}keys/${name}/rotate`, 'update')
-  const mayTune = useMay(`${mount}keys/${name}/config`, 'update')
-  const mayDelete = useMay(`${mount}keys/${name}`, 'delete')
-  const changed = () => client.invalidateQueries({ queryKey: ['transit', mount] })
+  const path = `keys/${name}`
+  const may = useGrants(mount, [path, `${path}/rotate`, `${path}/config`, ...operationPaths(name)])
+  const onlyUses = !!may && !may(path, 'read') && (usableOperations(name, may).length > 0 || may(`${path}/rotate`, 'update'))
+  const found = useQuery({ ...key(mount, name), enabled: !!may && !onlyUses })
+  const info = onlyUses ? undefined : found.data
+  if (!may || found.isLoading) return <Loading />
   if (isMissing(found.error))
     return (
       <Empty icon="key" title="There is no such key">
         <p>It may have been deleted.</p>
       </Empty>
     )
-  return (
-    <Loaded of={found}>
-      {(data) => (
-        <div>
-          <PageHead
-            above={
-              <Trail
-                steps={[
-                  { label: 'Secrets', link: { to: '/secrets' } },
-                  { label: mount, link: { to: '/secrets/$mount/list/$', params: { mount, _splat: '' } } },
-                ]}
-              />
-            }
-            title={name}
-            about={
-              <span className="row">
-                <Badge>{data.type}</Badge>version {data.latest_version}
-              </span>
-            }
-          >
-            {mayRotate && (
-              <Button icon="refresh" onPress={() => setAsk('rotate')}>
-                Rotate…
-              </Button>
-            )}
-            {mayDelete && data.deletion_allowed && (
-              <Button icon="trash" onPress={() => setAsk('delete')}>
-                Delete
-              </Button>
-            )}
-          </PageHead>
-          <Tabs
-            label="About this key"
-            tabs={[
-              uses(data).length > 0 && { id: 'use', label: 'Use it', show: () => <Use mount={mount} of={data} /> },
-              { id: 'versions', label: 'Versions', show: () => <Versions of={data} /> },
-              mayTune && { id: 'config', label: 'Configuration', show: () => <Config mount={mount} of={data} onDone={changed} /> },
-            ]}
-          />
-          {ask === 'rotate' && (
-            <Confirm
-              title={`Rotate ${name}?`}
-              action="Rotate"
-              look="primary"
-              onClose={() => setAsk(undefined)}
-              run={(confirmed) =>
-                writeIn('transit', mount, `keys/${name}/rotate`, {}, confirmed)
-                  .then(changed)
-                  .then(() => toast('Rotated.'))
-              }
-            >
-              New data is encrypted and signed with the new version. Older versions still decrypt and verify.
-            </Confirm>
-          )}
-          {ask === 'delete' && (
-            <Confirm
-              title={`Delete ${name}?`}
-              action="Delete"
-              typed={name}
-              onClose={() => setAsk(undefined)}
-              run={async (confirmed) => {
-                await remove(`${mount}keys/${name}`, confirmed)
-                await client.invalidateQueries({ queryKey: ['transit', mount], refetchType: 'none' })
-                void navigate({ to: '/secrets/$mount/list/$', params: { mount, _splat: '' } })
-              }}
-            >
-              Data that was encrypted with it can never be decrypted again.
-            </Confirm>
-          )}
-        </div>
-      )}
-    </Loaded>
+  const operations = usableOperations(name, may, info)
+  const use = () => <Use mount={mount} name={name} info={info} operations={operations} may={may} />
+  const steps = [
+    { label: 'Secrets', link: { to: '/secrets' } as const },
+    { label: mount, link: overviewLink(mount) },
+  ]
+  const about = info && (
+    <span className="row">
+      <Badge>{info.type}</Badge>version {info.latest_version}
+    </span>
   )
-}
-
-function Versions({ of }: { of: Key }) {
-  const rows = Object.entries(of.keys)
-    .map(([v, k]) => ({ v: Number(v), at: typeof k === 'number' ? k * 1000 : k.creation_time, pub: typeof k === 'number' ? undefined : k.public_key }))
-    .sort((a, b) => b.v - a.v)
   return (
-    <div className="stack">
-      <Card title="About this key">
-        <Facts
-          of={[
-            ['Minimum version to decrypt', `version ${of.min_decryption_version}`],
-            ['Minimum version to encrypt', of.min_encryption_version ? `version ${of.min_encryption_version}` : 'the latest'],
-            ['Automatic rotation', of.auto_rotate_period ? `every ${seconds(of.auto_rotate_period)}` : 'off'],
-            ['Derived', of.derived ? 'yes, one key per context' : 'no'],
-            ['Exportable', of.exportable ? 'yes' : 'no'],
-            ['Deletion allowed', of.deletion_allowed ? 'yes' : 'no'],
+    <div>
+      <PageHead above={<Trail steps={steps} />} title={name} about={about ?? 'Key'}>
+        <Actions mount={mount} name={name} info={info} may={may} />
+      </PageHead>
+      {found.error && !onlyUses && <Problem error={found.error} retry={() => void found.refetch()} />}
+      {info ? (
+        <Tabs
+          label="About this key"
+          tabs={[
+            operations.length > 0 && { id: 'use', label: 'Use it', show: use },
+            { id: 'versions', label: 'Versions', show: () => <Versions of={info} /> },
+            may(`${path}/config`, 'update') && { id: 'config', label: 'Configuration', show: () => <KeyConfig mount={mount} info={info} /> },
           ]}
         />
-      </Card>
-      <Card title="Versions" flush>
-        <Table
-          label="Versions"
-          rows={rows}
-          id={(r) => String(r.v)}
-          columns={[
-            { head: 'Version', cell: (r) => r.v },
-            { head: 'Created', cell: (r) => <When at={r.at} /> },
-            { head: 'Public key', cell: (r) => (r.pub ? <code className="break small">{r.pub}</code> : '—') },
-          ]}
-        />
-      </Card>
+      ) : (
+        operations.length > 0 && use()
+      )}
     </div>
   )
 }
 
-function Config({ mount, of, onDone }: { mount: string; of: Key; onDone: () => Promise<void> }) {
-  const described = useRequestSchema(`/${mount}keys/{name}/config`)
-  const edits = useEdits()
-  const had = of as unknown as Record<string, unknown>
+function Actions({ mount, name, info, may }: { mount: string; name: string; info?: Key; may: May }) {
+  const client = useQueryClient()
+  const navigate = useNavigate()
+  const [asking, ask] = useState<'rotate' | 'delete'>()
+  const rotate = async (confirmed: Confirmed) => {
+    await writeIn('transit', mount, `keys/${name}/rotate`, {}, confirmed)
+    await client.invalidateQueries({ queryKey: ['transit', mount] })
+    toast('Rotated.')
+  }
+  const deleteKey = async (confirmed: Confirmed) => {
+    await remove(`${mount}keys/${name}`, confirmed)
+    await client.invalidateQueries({ queryKey: ['transit', mount], refetchType: 'none' })
+    void navigate({ ...overviewLink(mount), ignoreBlocker: true })
+  }
   return (
-    <Loaded of={described}>
-      {(schema) => (
-        <div className="card pad">
-          <ActForm
-            action="Save"
-            disabled={!edits.dirty}
-            fields={Object.keys(schema.properties)}
-            onSubmit={async () => {
-              await writeIn('transit', mount, `keys/${of.name}/config`, edits.of(schema, had).changes())
-              await onDone()
-              edits.reset()
-              toast('Saved.')
-            }}
-          >
-            <div className="form-grid">
-              <SchemaForm {...edits.of(schema, had).props} />
-            </div>
-          </ActForm>
-        </div>
+    <>
+      {may(`keys/${name}/rotate`, 'update') && (
+        <Button icon="refresh" onPress={() => ask('rotate')}>
+          Rotate…
+        </Button>
       )}
-    </Loaded>
+      {may(`keys/${name}`, 'delete') && info?.deletion_allowed && (
+        <Button icon="trash" onPress={() => ask('delete')}>
+          Delete
+        </Button>
+      )}
+      {asking === 'rotate' && (
+        <Confirm title={`Rotate ${name}?`} action="Rotate" look="primary" onClose={() => ask(undefined)} run={rotate}>
+          New data is encrypted and signed with the new version. Older versions still decrypt and verify.
+        </Confirm>
+      )}
+      {asking === 'delete' && (
+        <Confirm title={`Delete ${name}?`} action="Delete" typed={name} onClose={() => ask(undefined)} run={deleteKey}>
+          Data that was encrypted with it can never be decrypted again.
+        </Confirm>
+      )}
+    </>
   )
 }

@@ -7,7 +7,7 @@ export const key = (mount: string, name: string) =>
   queryOptions({ queryKey: ['transit', mount, name], queryFn: async ({ signal }) => (await readIn('transit', mount, `keys/${name}`, { signal })).data })
 
 export const toBase64 = (text: string) => btoa(Array.from(new TextEncoder().encode(text), (b) => String.fromCharCode(b)).join(''))
-/** The text that base64 stands for; undefined when it is no text. */
+/** Decodes base64. The result is undefined if it is not UTF-8. */
 export function fromBase64(code: string): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(Uint8Array.from(atob(code), (c) => c.charCodeAt(0)))

@@ -1,0 +1,28 @@
+import type { Hints } from '../../api/schema'
+
+const keyTypes = {
+  'aes256-gcm96': 'AES-256-GCM: encrypts',
+  'aes128-gcm96': 'AES-128-GCM: encrypts',
+  'chacha20-poly1305': 'ChaCha20-Poly1305: encrypts',
+  ed25519: 'Ed25519: signs',
+  'ecdsa-p256': 'ECDSA P-256: signs',
+  'ecdsa-p384': 'ECDSA P-384: signs',
+  'ecdsa-p521': 'ECDSA P-521: signs',
+  'rsa-2048': 'RSA 2048: encrypts and signs',
+  'rsa-3072': 'RSA 3072: encrypts and signs',
+  'rsa-4096': 'RSA 4096: encrypts and signs',
+  hmac: 'HMAC: only computes HMACs',
+}
+
+export const keyHints: Hints = {
+  type: { description: 'You cannot change the type later.', enum: Object.keys(keyTypes), labels: keyTypes },
+  key_size: 'In bytes, from 32 to 512.',
+  auto_rotate_period: { title: 'Rotate every', description: 'At least one hour. Empty or 0 never rotates.', example: '30d' },
+  derived: 'Each request gives a context, such as a tenant’s ID, and gets a key of its own.',
+  convergent_encryption: 'The same plaintext and context always give the same ciphertext.',
+  exportable: 'Tokens with the right policy can export the key. This cannot be undone.',
+  allow_plaintext_backup: 'Tokens with the right policy can back up an exportable key unencrypted. This cannot be undone.',
+  deletion_allowed: { title: 'Allow deletion', description: 'A key cannot be deleted until you allow it.' },
+  min_decryption_version: 'Older versions no longer decrypt or verify.',
+  min_encryption_version: 'Requests cannot encrypt or sign with an older version. 0 allows all.',
+}
