@@ -27,7 +27,7 @@ export const everyForm = () => withRecords(async (all) => {
   })
 
   const before = await stored('r-pki/roles/one')
-  await openForm(page, ['/secrets/r-pki%2F/show/roles/one'])
+  await openForm(page, ['/secrets/r-pki%2F/show/roles/one?tab=settings'])
   await field(page, 'Max TTL').fill('96h')
   await api('POST', 'r-pki/roles/one', { ...before, allow_any_name: false })
   await written(page, () => submit(field(page, 'Max TTL')))

@@ -15,6 +15,8 @@ import * as methods from './methods.mjs'
 import * as operate from './operate.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as pki from './pki.mjs'
+import * as pkiEngine from './pki-engine.mjs'
+import * as pkiRights from './pki-rights.mjs'
 import * as recover from './recover.mjs'
 import * as reports from './reports.mjs'
 import * as signin from './signin.mjs'
@@ -158,6 +160,17 @@ const parts = {
   ],
   // This cluster starts with no mount and no audit device. Each step creates what it needs.
   everybody: [
+    ['pki: issuers have names', pkiEngine.issuerNames],
+    ['pki: sign a CSR and an intermediate', pkiEngine.signing],
+    ['pki: URLs and CRL', pkiEngine.revocation],
+    ['pki: tidy', pkiEngine.tidy],
+    ['pki: ACME in a namespace', pkiEngine.acme],
+    ['pki: what expires soon', pkiEngine.expiring],
+    ['pki: forms have their own hints, and fit a phone', pkiEngine.forms],
+    ['pki: one right is enough', pkiRights.inRoot],
+    ['pki: one right is enough, in a namespace', pkiRights.inNamespace],
+    ['pki: operators with few rights', pkiRights.operators],
+    ['pki: transit confirms what cannot be undone', pkiRights.transitSettings],
   ],
 }
 

@@ -1,11 +1,9 @@
 // A certificate authority on its pages: a root, a role, a certificate made and revoked.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { api, both, check, enter, equal, keys, narrowWindow } from './lib.mjs'
+import { fact } from './pki-lib.mjs'
 
 const at = '/secrets/pki%2F/'
-
-/** What a page says of a name. */
-const fact = (page, name) => page.locator(`dt:text-is("${name}") + dd`).innerText().then((t) => t.replaceAll('\n', ' '))
 
 /** A root and a role are made, a certificate is issued, its key revealed, and it is revoked. */
 export async function day() {
@@ -59,7 +57,7 @@ export async function day() {
 
   const serial = made.serialNumber.toLowerCase().match(/../g).join(':')
   await page.getByRole('status').getByRole('link', { name: serial }).click()
-  await page.getByRole('heading', { name: serial, level: 1 }).waitFor()
+  await page.getByRole('heading', { name: 'app.example.com', level: 1 }).waitFor()
   equal([await fact(page, 'Subject'), await fact(page, 'Serial number')], ['CN=app.example.com', serial], 'the certificate')
   check(new Date(made.validFrom).getTime() === Date.parse(await page.locator('dt:text-is("Valid from") + dd time').getAttribute('datetime')), 'its beginning')
   check(/expires (in 2 days|tomorrow)$/.test(await fact(page, 'Valid until')), 'its end')
@@ -70,6 +68,7 @@ export async function day() {
   check((await api('GET', 'pki/cert/' + serial)).data.revocation_time > 0, 'it is revoked')
   await both(page, 'pki-revoked')
   await page.getByRole('link', { name: 'pki/' }).click()
+  await page.getByRole('tab', { name: 'Certificates' }).click()
   const listed = page.getByRole('row').filter({ hasText: serial })
   await listed.waitFor()
   check(/^app\.example\.com\s*revoked\s*expires (in 2 days|tomorrow)\s/.test(await listed.innerText()), `the certificate in the list: ${await listed.innerText()}`)
@@ -85,18 +84,19 @@ export async function intermediate() {
     await page.getByRole('link', { name: 'Create intermediate' }).click()
     await page.getByLabel('Common name', { exact: true }).fill(name)
     await page.getByLabel('Key type', { exact: true }).selectOption('ec')
-    await page.getByRole('button', { name: 'Create request' }).click()
+    await page.getByRole('button', { name: 'Generate CSR' }).click()
     await page.getByText('BEGIN CERTIFICATE REQUEST').waitFor()
   }
   const arrived = async (name) => {
     await page.getByText('About this issuer').waitFor()
     equal(await fact(page, 'Subject'), 'CN=' + name, 'the intermediate')
+    equal((await api('GET', 'pki_int/issuer/' + name.toLowerCase().replace(' ', '-'))).data.subject, 'CN=' + name, 'the issuer with the proposed name')
     check(!(await fact(page, 'Key')).startsWith('not on'), 'its key')
     check(new X509Certificate(await page.getByLabel('Certificate', { exact: true }).innerText()).verify(new X509Certificate(root).publicKey), 'who signed it')
     equal((await page.getByLabel('Chain', { exact: true }).innerText()).match(/BEGIN CERTIFICATE/g).length, 2, 'the chain')
   }
   await ask('Between One')
-  await page.getByLabel('Issuer', { exact: true }).getByRole('option', { name: 'main (CN=Example Root)' }).waitFor({ state: 'attached' })
+  await page.getByLabel('Sign with').getByRole('option', { name: 'main in pki/' }).waitFor({ state: 'attached' })
   await both(page, 'pki-intermediate')
   await page.getByRole('button', { name: 'Sign and import' }).click()
   await arrived('Between One')
@@ -104,7 +104,7 @@ export async function intermediate() {
 
   await page.getByRole('link', { name: 'pki_int/' }).click()
   await ask('Between Two')
-  const { data } = await api('POST', 'pki/root/sign-intermediate', { csr: await page.getByLabel('Request', { exact: true }).innerText(), use_csr_values: true, ttl: '1h' })
+  const { data } = await api('POST', 'pki/root/sign-intermediate', { csr: await page.getByLabel('CSR', { exact: true }).innerText(), use_csr_values: true, ttl: '1h' })
   await page.getByRole('link', { name: 'pki_int/' }).click()
   await page.getByText('Download it first').waitFor()
   await page.getByRole('button', { name: 'Cancel' }).click()
@@ -141,23 +141,25 @@ export async function narrow() {
   await api('POST', 'sys/policies/acl/issuing', { policy: 'path "pki/roles/web" { capabilities = ["read"] }\npath "pki/issue/web" { capabilities = ["update"] }' })
   const { auth } = await api('POST', 'auth/token/create', { policies: ['issuing'], ttl: '1h' })
   const page = await enter(auth.client_token, at + 'show/roles/web')
+  await page.getByRole('tab', { name: 'Settings' }).click()
   await page.getByText('may read this role but not change it').waitFor()
+  await page.getByRole('tab', { name: 'Issue a certificate' }).click()
   await page.getByLabel('Common name', { exact: true }).fill('narrow.example.com')
   await page.getByRole('button', { name: 'Issue', exact: true }).click()
   await page.getByText('is not stored and not shown again').waitFor()
   equal(await page.getByRole('button', { name: /^(Delete|Save|Revoke…)$/ }).count(), 0, 'offers what would be refused')
   await both(page, 'pki-narrow')
   await page.getByRole('status').getByRole('link').click()
-  await page.getByText('-----BEGIN CERTIFICATE').waitFor()
+  await page.getByText('About this certificate').waitFor()
   equal(await page.getByRole('button', { name: 'Revoke…' }).count(), 0, 'offers to revoke')
   await page.getByRole('link', { name: 'pki/' }).click()
-  await page.getByText('Your token may not list the roles').waitFor()
+  await page.getByLabel('Role name').waitFor()
   equal(await page.getByRole('link', { name: /^Create/ }).count(), 0, 'offers to create')
   // Forms that are opened by their address say what lacks; so does one without a description to make it of.
   for (const [form, lacks] of [['root', 'pki/root/generate/internal'], ['intermediate', 'pki/intermediate/generate/internal']]) {
     const there = await enter(auth.client_token, at + 'show/' + form)
     await there.getByText(`This requires “update” at ${lacks}`).waitFor()
-    equal(await there.getByRole('button', { name: /^(Create|Create request)$/ }).count(), 0, `offers ${form}`)
+    equal(await there.getByRole('button', { name: /^(Create|Generate CSR)$/ }).count(), 0, `offers ${form}`)
     await both(there, `pki-lacks-${form}`)
   }
 }
@@ -175,6 +177,7 @@ export async function undescribed() {
   await page.getByRole('heading', { name: 'another', level: 1 }).waitFor()
   await page.getByRole('link', { name: 'pki/' }).click()
   await page.getByRole('link', { name: 'web', exact: true }).click()
+  await page.getByRole('tab', { name: 'Settings' }).click()
   await page.getByText('vault write pki/roles/web …').waitFor()
   equal(await fact(page, 'Allowed domains'), 'example.com', 'the role, all the same')
   await both(page, 'pki-undescribed')

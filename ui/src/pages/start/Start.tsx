@@ -4,7 +4,6 @@ import { read } from '../../api/client'
 import { haStatus, mounts, useMay, useNamespace, useSession } from '../../api/queries'
 import { Badge, Icon, PageHead } from '../../kit'
 import { Card } from '../../kit/parts'
-import { When } from '../../kit/When'
 import { Review, useMayReview } from '../access/Review'
 import { SealSummary } from '../cluster/SealHealth'
 import { recent } from '../secrets/recent'
@@ -12,7 +11,7 @@ import { BackupWarning } from '../snapshots/BackupWarning'
 import { StaleSecrets } from '../stale/StaleSecrets'
 import { useMayListStale } from '../stale/stale'
 import { YourAccess } from '../usable/YourAccess'
-import { expiring } from './expiring'
+import { ExpiringSoon } from './ExpiringSoon'
 
 /** The home page: next steps for a new cluster, what the token can use, recent secrets, and what needs attention. */
 export default function Start() {
@@ -31,7 +30,7 @@ export default function Start() {
         {mayReview && <Review top={3} />}
         {mayListStale && <StaleSecrets title="Stale secrets" top={3} />}
         {inRoot && <Health />}
-        <Certificates />
+        <ExpiringSoon />
       </div>
     </div>
   )
@@ -110,27 +109,6 @@ function Health() {
       <p>
         <Icon name="server" /> {nodes.length} {nodes.length === 1 ? 'node serves' : 'nodes serve'} requests. <Link to="/cluster">Open the cluster</Link>
       </p>
-    </Card>
-  )
-}
-
-function Certificates() {
-  const { data } = useQuery(mounts)
-  const pki = Object.keys(data?.secret ?? {}).filter((m) => data?.secret[m]?.type === 'pki')
-  const { data: soon = [] } = useQuery({ ...expiring(pki), enabled: pki.length > 0 })
-  if (soon.length === 0) return null
-  return (
-    <Card title="Certificates that expire within 30 days">
-      <ul className="steps">
-        {soon.map((c) => (
-          <li key={c.mount + c.serial}>
-            <Link className="break" to="/secrets/$mount/show/$" params={{ mount: c.mount, _splat: `certs/${c.serial}` }}>
-              {c.name}
-            </Link>{' '}
-            <When at={c.until} />
-          </li>
-        ))}
-      </ul>
     </Card>
   )
 }

@@ -6,19 +6,19 @@ import { secondsOf } from '../../kit/fields'
 import { seconds } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 
-/** Says that the engine would shorten a TTL, and offers to raise its limit. */
-export function Limit({ mount, ttl }: { mount: string; ttl: string }) {
+/** Warns that the engine would shorten a TTL, and offers to raise its limit. */
+export function TtlLimit({ mount, ttl }: { mount: string; ttl: string }) {
   const client = useQueryClient()
   const tune = `sys/mounts/${mount}tune` as const
   const may = useMay(tune, 'update')
   const act = useAct()
-  const { data: most } = useQuery({
+  const { data: limit } = useQuery({
     queryKey: ['tune', tune, 'limit'],
     retry: false,
     queryFn: async ({ signal }) => Number((await readFields(tune, { signal })).data.max_lease_ttl),
   })
   const wanted = secondsOf(ttl)
-  if (!most || !wanted || wanted <= most) return null
+  if (!limit || !wanted || wanted <= limit) return null
   const raise = async () => {
     await write(tune, { max_lease_ttl: ttl.trim() })
     await client.invalidateQueries({ queryKey: ['tune'] })
@@ -27,7 +27,7 @@ export function Limit({ mount, ttl }: { mount: string; ttl: string }) {
   return (
     <Note kind="warn">
       <p>
-        This engine limits TTLs to {seconds(most)}, so the certificate would expire after that.
+        This engine limits TTLs to {seconds(limit)}, so the certificate would expire after that.
         {!may && ' Ask an administrator to raise the max lease TTL of the engine.'}
       </p>
       {act.problem !== undefined && <Problem error={act.problem} />}

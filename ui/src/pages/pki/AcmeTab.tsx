@@ -1,0 +1,105 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { writeIn } from '../../api/client'
+import type { PkiAcmeInfo } from '../../api/generated'
+import type { May } from '../../api/useGrants'
+import { Button, Confirm, Loading, Note, Select, toast } from '../../kit'
+import { Card, Loaded, Snippet } from '../../kit/parts'
+import { quote, useCommands } from '../engines/commands'
+import { recordNames } from '../engines/records'
+import { acmeStatus, directories } from './acme'
+import { ConfigCard } from './ConfigCard'
+import { acmeHints } from './configHints'
+import { EabKeys } from './EabKeys'
+import { EnableAcme } from './EnableAcme'
+import { settings, useRefresh } from './pki'
+
+const loopbackWarning = <Note kind="warn">Challenges may connect to this server’s loopback addresses. To prevent that, exclude 127.0.0.0/8 and ::1.</Note>
+
+export function AcmeTab({ mount, may }: { mount: string; may: May }) {
+  const status = useQuery({ ...acmeStatus(mount), enabled: may('config/acme', 'read') })
+  const cluster = useQuery({ ...settings(mount, 'config/cluster'), enabled: may('config/cluster', 'read') })
+  const roles = useQuery({ ...recordNames(mount, 'roles'), enabled: may('roles/', 'list') }).data ?? []
+  const url = String(cluster.data?.path ?? '')
+  if (cluster.isLoading) return <Loading />
+  if (!may('config/acme', 'read')) return <Directory mount={mount} url={url} roles={roles} may={may} />
+  return (
+    <Loaded of={status}>
+      {({ config, incomplete, reachesLoopback }) =>
+        !config.enabled || incomplete ? (
+          <EnableAcme mount={mount} config={config} storedUrl={url} roles={roles} may={may} />
+        ) : (
+          <div className="stack">
+            <Directory mount={mount} url={url} roles={roles} config={config} may={may} />
+            <ConfigCard
+              mount={mount}
+              path="config/acme"
+              title="ACME settings"
+              hints={acmeHints(roles)}
+              first={['eab_policy', 'default_directory_policy', 'allowed_roles', 'challenge_excluded_ip_ranges']}
+              skip={['enabled']}
+              above={() => reachesLoopback && loopbackWarning}
+              confirm={(values, stored) =>
+                values.eab_policy === 'not-required' && stored.eab_policy !== 'not-required'
+                  ? { title: 'Let anyone register?', text: 'Anyone who can reach the server gets certificates for the names that they prove.', action: 'Save' }
+                  : undefined
+              }
+            />
+          </div>
+        )
+      }
+    </Loaded>
+  )
+}
+
+/** The URL of a directory, and its EAB keys. `url` is the engine's URL, if the token may read it. */
+function Directory({ mount, url, roles, config, may }: { mount: string; url: string; roles: string[]; config?: PkiAcmeInfo; may: May }) {
+  const { base } = useCommands(mount)
+  const all = directories(config, roles)
+  const [chosen, choose] = useState<string>()
+  const directory = (all.find((d) => d.value === chosen) ?? all[0])?.value
+  const directoryUrl = `${url || base}/${directory}/directory`
+  const eab = config && config.eab_policy !== 'not-required' ? ' \\\n  --eab-kid "$EAB_KEY_ID" --eab-hmac-key "$EAB_HMAC_KEY"' : ''
+  return (
+    <div className="stack">
+      <Card title={config ? 'ACME is enabled' : 'ACME'} actions={config && may('config/acme', 'update') && <Disable mount={mount} />}>
+        {directory ? (
+          <>
+            {all.length > 1 && (
+              <div className="form-grid">
+                <Select label="Directory" value={directory} onChange={choose} options={all} />
+              </div>
+            )}
+            <Snippet title="Directory URL" text={directoryUrl} />
+            <Snippet title="Example with certbot" text={`certbot certonly --standalone -d app.example.com \\\n  --server ${quote(directoryUrl)}${eab}`} />
+          </>
+        ) : (
+          <p className="muted">The default directory is closed. Each allowed role has a directory at roles/NAME/acme/directory.</p>
+        )}
+      </Card>
+      {directory && <EabKeys mount={mount} directory={directory} />}
+    </div>
+  )
+}
+
+function Disable({ mount }: { mount: string }) {
+  const refresh = useRefresh(mount)
+  const [asking, ask] = useState(false)
+  const run = async () => {
+    await writeIn('pki', mount, 'config/acme', { enabled: false })
+    await refresh()
+    toast('ACME disabled.')
+  }
+  return (
+    <>
+      <Button small onPress={() => ask(true)}>
+        Disable…
+      </Button>
+      {asking && (
+        <Confirm title="Disable ACME?" action="Disable" run={run} onClose={() => ask(false)}>
+          ACME clients can no longer renew their certificates. Their accounts and the settings are kept.
+        </Confirm>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,69 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { writeIn } from '../../api/client'
+import { isMissing } from '../../api/errors'
+import { useMay } from '../../api/queries'
+import { Badge, Button, Confirm, Empty, PageHead, toast } from '../../kit'
+import { Card, Facts, Loaded } from '../../kit/parts'
+import { When } from '../../kit/When'
+import { commonName } from './names'
+import { Back, certificateFacts, Pem } from './parts'
+import { certificate, useRefresh } from './pki'
+
+export function CertificatePage({ mount, serial }: { mount: string; serial: string }) {
+  const found = useQuery(certificate(mount, serial))
+  if (isMissing(found.error))
+    return (
+      <Empty icon="key" title="There is no such certificate">
+        <p>Its role does not store certificates, or tidy deleted it after it expired.</p>
+      </Empty>
+    )
+  const name = commonName(found.data?.subject) || serial
+  return (
+    <Loaded of={found}>
+      {(c) => (
+        <div>
+          <PageHead
+            above={<Back mount={mount} />}
+            title={<span className="break">{name}</span>}
+            about={<span className="row">Certificate{!!c.revocation_time && <Badge kind="bad">revoked</Badge>}</span>}
+          >
+            {!c.revocation_time && <Revoke mount={mount} serial={serial} name={name} />}
+          </PageHead>
+          <Card title="About this certificate">
+            <Facts of={[...certificateFacts(c), ['Revoked', !!c.revocation_time && <When at={c.revocation_time * 1000} />]]} />
+            <Pem title="Certificate" text={c.certificate} file="certificate.pem" />
+          </Card>
+        </div>
+      )}
+    </Loaded>
+  )
+}
+
+function Revoke({ mount, serial, name }: { mount: string; serial: string; name: string }) {
+  const refresh = useRefresh(mount)
+  const may = useMay(`${mount}revoke`, 'update')
+  const [asking, ask] = useState(false)
+  if (!may) return null
+  return (
+    <>
+      <Button icon="trash" onPress={() => ask(true)}>
+        Revoke…
+      </Button>
+      {asking && (
+        <Confirm
+          title="Revoke this certificate?"
+          action="Revoke"
+          onClose={() => ask(false)}
+          run={async (confirmed) => {
+            await writeIn('pki', mount, 'revoke', { serial_number: serial }, confirmed)
+            await refresh()
+            toast('Revoked.')
+          }}
+        >
+          Clients that check the CRL or OCSP will reject this certificate for <span className="break">{name}</span>. This cannot be undone.
+        </Confirm>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,79 @@
+import { useState } from 'react'
+import type { Formed } from '../../api/answers'
+import { writeIn } from '../../api/client'
+import { Note, PageHead, warn } from '../../kit'
+import { Card, Unsaved } from '../../kit/parts'
+import { Allowed } from '../../kit/Settings'
+import { intermediateHints } from './hints'
+import { ImportForm } from './ImportForm'
+import { Back, Pem } from './parts'
+import { RequestForm, types } from './RequestForm'
+import { SignHere } from './SignHere'
+
+/**
+ * Creates an intermediate: it generates a key and a CSR, has the CSR signed here or elsewhere, and imports the certificate.
+ * The key stays in the engine, so the user can return with the certificate later.
+ */
+export function CreateIntermediate({ mount }: { mount: string }) {
+  const [csr, setCsr] = useState('')
+  const [downloaded, setDownloaded] = useState(false)
+  const [signed, setSigned] = useState('')
+  return (
+    <div>
+      <PageHead
+        above={<Back mount={mount} />}
+        title="Create an intermediate"
+        about="An issuer that another CA signs, so that the root is not needed for daily use."
+      />
+      <div className="stack">
+        {csr ? (
+          <Card title="1. Generate a CSR">
+            <Note>The CSR is not shown again. To have it signed elsewhere, download it now and return with the certificate.</Note>
+            <Pem title="CSR" text={csr} file="intermediate.csr" onSave={() => setDownloaded(true)} />
+            <Unsaved when={!downloaded && !signed}>The CSR is not shown again. Download it first if you want to have it signed elsewhere.</Unsaved>
+          </Card>
+        ) : (
+          <GenerateCsr mount={mount} onDone={setCsr} />
+        )}
+        {csr && <SignHere mount={mount} csr={csr} onSigned={setSigned} />}
+        <Card title={csr ? 'Or import a certificate from another CA' : '2. Import the certificate'}>
+          <Allowed path={`${mount}intermediate/set-signed`} what="update" to="not import a signed certificate here">
+            <ImportForm
+              mount={mount}
+              kind="signed"
+              action="Import certificate"
+              field="certificate"
+              label="Signed certificate"
+              hint="The certificate in PEM, followed by its chain up to the root."
+              value={signed}
+              onChange={setSigned}
+            />
+          </Allowed>
+        </Card>
+      </div>
+    </div>
+  )
+}
+
+function GenerateCsr({ mount, onDone }: { mount: string; onDone: (csr: string) => void }) {
+  const send = async (body: Formed) => {
+    const { data, warnings } = await writeIn('pki', mount, 'intermediate/generate/internal', body)
+    warn(warnings)
+    onDone(data.csr)
+  }
+  return (
+    <Card title="1. Generate a CSR" about="The new key never leaves the server. If you already have the signed certificate, continue below.">
+      <Allowed path={`${mount}intermediate/generate/internal`} what="update" to="not generate a CSR here">
+        <RequestForm
+          mount={mount}
+          route="intermediate/generate/{type}"
+          action="Generate CSR"
+          hints={intermediateHints}
+          first={{ common_name: types.string, key_type: types.keyType }}
+          required={['common_name']}
+          send={send}
+        />
+      </Allowed>
+    </Card>
+  )
+}

@@ -1,0 +1,43 @@
+import type { Formed } from '../../api/answers'
+import { writeIn } from '../../api/client'
+import { PageHead, warn } from '../../kit'
+import { Allowed } from '../../kit/Settings'
+import { caHints } from './hints'
+import { useOpenIssuer, useProposeName } from './newIssuer'
+import { Back } from './parts'
+import { RequestForm, types } from './RequestForm'
+import { TtlLimit } from './TtlLimit'
+
+export function CreateRoot({ mount }: { mount: string }) {
+  const propose = useProposeName(mount)
+  const open = useOpenIssuer(mount)
+  const send = async (body: Formed) => {
+    const { data, warnings } = await writeIn('pki', mount, 'root/generate/internal', body)
+    warn(warnings)
+    await open(data.issuer_id)
+  }
+  return (
+    <div>
+      <PageHead
+        above={<Back mount={mount} />}
+        title="Create a root"
+        about="A self-signed CA certificate. Its key never leaves the server. To export the key, use the command line."
+      />
+      <Allowed path={`${mount}root/generate/internal`} what="update" to="not create a root here">
+        <div className="card pad">
+          <RequestForm
+            mount={mount}
+            route="root/generate/{type}"
+            action="Create"
+            hints={caHints}
+            first={{ common_name: types.string, issuer_name: types.string, ttl: types.duration, key_type: types.keyType }}
+            required={['common_name']}
+            propose={(typed) => ({ ttl: '87600h', issuer_name: propose(typed.common_name ?? '') })}
+            notes={(values) => <TtlLimit mount={mount} ttl={values.ttl ?? ''} />}
+            send={send}
+          />
+        </div>
+      </Allowed>
+    </div>
+  )
+}

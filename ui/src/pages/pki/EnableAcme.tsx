@@ -1,0 +1,90 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { writeIn } from '../../api/client'
+import type { PkiAcmeInfo } from '../../api/generated'
+import { useMay } from '../../api/queries'
+import { withHints } from '../../api/schema'
+import type { May } from '../../api/useGrants'
+import { Check, Note, TextField } from '../../kit'
+import type { Guard } from '../../kit/guard'
+import { ActForm, Card, Snippet } from '../../kit/parts'
+import { SchemaForm } from '../../kit/SchemaForm'
+import { useEdits } from '../../kit/useEdits'
+import { quote, useCommands } from '../engines/commands'
+import { acmeHeaders, allowAcmeHeaders } from './acme'
+import { acmeHints } from './configHints'
+import { issuers, useRefresh } from './pki'
+
+const about = 'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. They prove that they control the names.'
+const policies = { properties: { eab_policy: { default: 'not-required' }, default_directory_policy: { default: 'sign-verbatim' } } }
+const loopback = ['127.0.0.0/8', '::1']
+
+interface Props {
+  mount: string
+  config: PkiAcmeInfo
+  /** The engine's URL in config/cluster. Empty if it is not set, or not readable. */
+  storedUrl: string
+  roles: string[]
+  may: May
+}
+
+/** Sets up all that ACME needs: the engine's URL, the mount's response headers and the ACME configuration. */
+export function EnableAcme(props: Props) {
+  const { mount, config, may } = props
+  const noIssuer = useQuery(issuers(mount)).data?.every((i) => !i.key_id)
+  return (
+    <Card title={config.enabled ? 'ACME setup is incomplete' : 'ACME is disabled'} about={about}>
+      {config.enabled && <Note kind="warn">Clients cannot use ACME until the engine knows its URL and may send the ACME response headers.</Note>}
+      {noIssuer && <Note kind="warn">This engine has no issuer with a key yet, so orders will fail.</Note>}
+      {may('config/acme', 'update') && <Form {...props} />}
+    </Card>
+  )
+}
+
+function Form({ mount, config, storedUrl, roles, may }: Props) {
+  const client = useQueryClient()
+  const refresh = useRefresh(mount)
+  const { base } = useCommands(mount)
+  const [url, setUrl] = useState(storedUrl || base)
+  const [excludeLoopback, setExcludeLoopback] = useState(true)
+  const form = useEdits().of(withHints(policies, acmeHints(roles)), config)
+  const setsUrl = may('config/cluster', 'read') && may('config/cluster', 'update')
+  const unrestricted = !config.challenge_permitted_ip_ranges?.length && !config.challenge_excluded_ip_ranges?.length
+  const enable = async (guard: Guard) => {
+    const who = form.props.values.eab_policy === 'not-required' ? 'Anyone who can reach the server' : 'Anyone with an EAB key'
+    await guard.confirm({ title: 'Enable ACME?', text: `${who} can get certificates for the names that they prove.`, action: 'Enable', look: 'primary' })
+    if (setsUrl && url.trim() !== storedUrl) await writeIn('pki', mount, 'config/cluster', { path: url.trim() })
+    await allowAcmeHeaders(mount)
+    const excluded = unrestricted && excludeLoopback && { challenge_excluded_ip_ranges: loopback }
+    await writeIn('pki', mount, 'config/acme', { ...form.changes(), ...excluded, enabled: true })
+    await Promise.all([refresh(), client.invalidateQueries({ queryKey: ['tune'] })])
+  }
+  return (
+    <ActForm action={config.enabled ? 'Complete the setup…' : 'Enable ACME…'} disabled={!url.trim()} onSubmit={enable}>
+      {setsUrl && <TextField label="Engine URL" hint="The URL at which ACME clients reach this engine." value={url} onChange={setUrl} code />}
+      <div className="form-grid">
+        <SchemaForm {...form.props} only={Object.keys(policies.properties)} />
+      </div>
+      {unrestricted && (
+        <Check checked={excludeLoopback} onChange={setExcludeLoopback}>
+          Keep challenges away from this server’s loopback addresses
+        </Check>
+      )}
+      <RemainingSteps mount={mount} url={setsUrl || storedUrl ? undefined : base} />
+    </ActForm>
+  )
+}
+
+/** Says what else enabling changes, or what an administrator must do. `url` is set if the token cannot set the engine's URL. */
+function RemainingSteps({ mount, url }: { mount: string; url?: string }) {
+  const { vault, write } = useCommands(mount)
+  const mayTune = useMay(`sys/mounts/${mount}tune`, 'read', 'update')
+  const tune = vault('secrets tune', `${acmeHeaders.map((header) => `-allowed-response-headers=${header}`).join(' ')} ${quote(mount)}`)
+  const commands = [url && write('config/cluster', quote(`path=${url}`)), !mayTune && tune].filter(Boolean)
+  return (
+    <>
+      {mayTune && <p className="muted small">This also allows the response headers {acmeHeaders.join(', ')} on this mount.</p>}
+      {commands.length > 0 && <Snippet title="An administrator must also run this once" text={commands.join('\n')} />}
+    </>
+  )
+}

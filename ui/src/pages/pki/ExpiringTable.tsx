@@ -1,0 +1,25 @@
+import { Badge, type Column, Table } from '../../kit'
+import { Moment, When } from '../../kit/When'
+import type { Expiring } from './expiry'
+import { PageLink } from './parts'
+
+const name: Column<Expiring> = {
+  head: 'Name',
+  cell: (row) => (
+    <span className="row">
+      <PageLink mount={row.mount} at={row.page}>
+        {row.name}
+      </PageLink>
+      {row.kind === 'issuer' && <Badge kind="warn">issuer</Badge>}
+    </span>
+  ),
+}
+const engine: Column<Expiring> = { head: 'Engine', cell: (row) => <span className="break">{row.mount}</span> }
+const expiry: Column<Expiring>[] = [
+  { head: 'Expires', cell: (row) => <When at={row.expires} /> },
+  { head: 'Date', cell: (row) => <Moment at={row.expires} /> },
+]
+
+export function ExpiringTable({ rows, showEngine }: { rows: Expiring[]; showEngine?: boolean }) {
+  return <Table label="Expires soon" rows={rows} id={(row) => row.mount + row.page} columns={[name, ...(showEngine ? [engine] : []), ...expiry]} />
+}

@@ -1,0 +1,48 @@
+import { useQuery } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
+import { Settings } from '../../kit/Settings'
+import { pageLink, record } from '../engines/records'
+import { issuers, useRefresh } from './pki'
+import { roleHints } from './roleHints'
+
+/** The form of a role. An empty `name` creates one. */
+export function RoleSettings({ mount, name }: { mount: string; name: string }) {
+  const refresh = useRefresh(mount)
+  const navigate = useNavigate()
+  const found = useQuery(record(mount, 'roles', name))
+  const all = useQuery(issuers(mount)).data ?? []
+  const saved = async (savedName: string, isNew: boolean) => {
+    await refresh()
+    if (isNew) void navigate({ ...pageLink(mount, `roles/${savedName}`), ignoreBlocker: true })
+  }
+  const display = (field: string, value: unknown) => {
+    if (field === 'issuer_ref') return all.find((i) => i.id === value)?.label ?? String(value)
+    return value !== null && (Array.isArray(value) ? value.join(', ') : String(value))
+  }
+  return (
+    <Settings
+      one="role"
+      under={`${mount}roles/`}
+      name={name}
+      replaces
+      first={[
+        'allowed_domains',
+        'issuer_ref',
+        'allow_subdomains',
+        'allow_bare_domains',
+        'ttl',
+        'max_ttl',
+        'key_type',
+        'key_bits',
+        'allow_ip_sans',
+        'allow_any_name',
+      ]}
+      skip={['name', 'backend', 'no_store_metadata']}
+      tall={(field) => field === 'policy_identifiers'} // a single line would join the OIDs into one
+      hints={roleHints(all, found.data?.issuer_ref)}
+      found={found}
+      saved={saved}
+      shown={display}
+    />
+  )
+}

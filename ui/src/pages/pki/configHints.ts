@@ -1,0 +1,91 @@
+import type { Hints } from '../../api/schema'
+
+const templating = { title: 'Expand templates', description: 'Replaces {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}} in these URLs.' }
+
+export const urlHints: Hints = {
+  issuing_certificates: { title: 'Issuer certificate URLs', description: 'Where clients download the issuer, to complete a chain.' },
+  crl_distribution_points: { title: 'CRL URLs', description: 'Where clients download the revocation list.' },
+  delta_crl_distribution_points: { title: 'Delta CRL URLs', description: 'Needed only if delta CRLs are enabled.' },
+  ocsp_servers: { title: 'OCSP URLs', description: 'Where clients ask whether a certificate is revoked.' },
+  enable_templating: templating,
+}
+
+export const clusterHints: Hints = {
+  path: { title: 'Engine URL', description: 'The URL at which clients reach this engine. ACME and {{cluster_path}} use it.' },
+  aia_path: { title: 'Public URL', description: 'Where you publish issuers and CRLs, often over plain HTTP. {{cluster_aia_path}} uses it.' },
+}
+
+const outliving = { err: 'Refuse, except for CAs', always_enforce_err: 'Refuse, also for CAs', truncate: 'Shorten', permit: 'Issue anyway' }
+
+export const issuerHints: Hints = {
+  ...urlHints,
+  enable_aia_url_templating: templating,
+  leaf_not_after_behavior: {
+    title: 'Certificates that would outlive the issuer',
+    description: 'Clients reject a certificate once its issuer has expired.',
+    enum: Object.keys(outliving),
+    labels: outliving,
+  },
+  manual_chain: 'The names of the issuers in the chain, starting with self. Empty builds the chain automatically.',
+  revocation_signature_algorithm: { title: 'CRL signature algorithm', description: 'Empty chooses one that fits the key.', example: 'SHA256WithRSA' },
+}
+
+export const crlHints: Hints = {
+  expiry: { title: 'CRL lifetime', description: 'How long clients may cache a CRL, such as 72h.' },
+  auto_rebuild: { title: 'Rebuild only on a schedule', description: 'A revocation appears in the next scheduled CRL, not at once. This suits large CAs.' },
+  auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'How long before its expiry a CRL is replaced, such as 12h.' },
+  enable_delta: { title: 'Publish delta CRLs', description: 'Short lists of the latest revocations. They need “Rebuild only on a schedule”.' },
+  delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The longest delay until a revocation is in a delta CRL, such as 15m.' },
+  max_crl_entries: { title: 'Max CRL entries', description: 'The most certificates that a CRL may list. -1 means no limit.' },
+  disable: { title: 'Disable the CRL', description: 'Publishes an empty CRL.' },
+  ocsp_disable: { title: 'Disable OCSP', description: 'Every OCSP request gets the response “unauthorized”.' },
+  ocsp_expiry: { title: 'OCSP lifetime', description: 'How long clients may cache an OCSP response, such as 12h.' },
+}
+
+export const tidyHints: Hints = {
+  enabled: { title: 'Tidy automatically', description: 'Deletes what you select here, on a schedule.' },
+  interval_duration: { title: 'Interval', description: 'Time between two runs.', example: '12h' },
+  tidy_cert_store: { title: 'Delete expired certificates', description: 'They disappear from the list of certificates.' },
+  tidy_revoked_certs: { title: 'Delete expired revocations', description: 'Removes expired certificates from the CRL.' },
+  tidy_expired_issuers: { title: 'Delete expired issuers', description: 'The default issuer and all keys are kept.' },
+  safety_buffer: { title: 'Keep certificates for', description: 'Counted from their expiry.', example: '72h' },
+  issuer_safety_buffer: { title: 'Keep issuers for', description: 'Counted from their expiry.', example: '365d' },
+  pause_duration: { title: 'Pause between batches', description: 'Reduces the load on the server.', example: '5s' },
+}
+
+const eabPolicies = {
+  'not-required': 'Anyone who can reach the server',
+  'new-account-required': 'New accounts need an EAB key',
+  'always-required': 'All accounts need an EAB key',
+}
+
+/** `roles` are the roles that the default directory can use. */
+export function acmeHints(roles: string[]): Hints {
+  const policies = {
+    'sign-verbatim': 'Any name that the client proves',
+    ...Object.fromEntries(roles.map((role) => [`role:${role}`, `What the role ${role} allows`])),
+    forbid: 'Nothing: clients use a role’s directory',
+  }
+  return {
+    eab_policy: {
+      title: 'Who may register',
+      description: 'An external account binding (EAB) key admits one ACME account.',
+      enum: Object.keys(eabPolicies),
+      labels: eabPolicies,
+    },
+    default_directory_policy: {
+      title: 'The default directory issues',
+      description: 'Each role also has a directory of its own.',
+      enum: Object.keys(policies),
+      labels: policies,
+    },
+    allowed_roles: 'Roles whose directories are served. * allows all.',
+    allowed_issuers: 'Names of the issuers that may sign. * allows all.',
+    profiles: 'Roles that clients may choose as a profile in the default directory.',
+    max_ttl: { description: 'Longest lifetime of a certificate.', example: '90d' },
+    allow_role_ext_key_usage: { title: 'Use the role’s extended key usages', description: 'Otherwise, certificates are only for TLS servers.' },
+    dns_resolver: { description: 'The DNS server for challenges. Empty uses the system’s.', example: '10.0.0.53:53' },
+    challenge_permitted_ip_ranges: { title: 'Permitted challenge targets', description: 'Challenges connect only to these CIDR ranges. Empty permits all.' },
+    challenge_excluded_ip_ranges: { title: 'Excluded challenge targets', description: 'Challenges never connect to these CIDR ranges.' },
+  }
+}

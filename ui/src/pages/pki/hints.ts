@@ -1,0 +1,68 @@
+import type { Hints, Schema } from '../../api/schema'
+
+// The texts of the forms that create certificates. roleHints.ts and configHints.ts have the others.
+
+/** The fields that the server accepts only for compatibility. No form shows them. */
+export const ignoredFields = (schema: Schema) =>
+  Object.keys(schema.properties).filter((name) => /^(Without effect|Refused)/.test(schema.properties[name]?.description ?? ''))
+
+export const subjectHints: Hints = {
+  ou: { title: 'Organizational unit', description: 'OU in the subject.' },
+  organization: 'O in the subject.',
+  country: { description: 'C in the subject: a two-letter code.', example: 'US' },
+  locality: 'L in the subject: the city.',
+  province: 'ST in the subject: the state or province.',
+  street_address: 'STREET in the subject.',
+  postal_code: 'The postal code in the subject.',
+}
+
+export const keyHints: Hints = {
+  key_type: { description: 'RSA works with the most clients. EC is smaller and faster.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519' } },
+  key_bits: 'Empty uses 2048 for RSA and 256 for EC. RSA also allows 3072, 4096 and 8192, and EC 224, 384 and 521.',
+  signature_bits: 'The hash size for an RSA issuer: 256, 384 or 512. Empty uses 256.',
+  use_pss: { title: 'Use RSA-PSS', description: 'An RSA issuer signs with PSS instead of PKCS #1 v1.5.' },
+}
+
+export const leafHints: Hints = {
+  common_name: { description: 'The main name of the certificate.', example: 'app.example.com' },
+  alt_names: { title: 'Alternative names', description: 'More DNS names or email addresses.' },
+  ip_sans: { title: 'IP addresses', description: 'Addresses that the certificate is valid for.' },
+  uri_sans: { title: 'URIs', description: 'URIs that the certificate is valid for, such as SPIFFE IDs.' },
+  other_sans: 'Custom names, in the form OID;UTF8:value.',
+  serial_number: { title: 'Subject serial number', description: 'An attribute of the subject. The certificate’s own serial number is always random.' },
+  user_ids: 'UID attributes of the subject.',
+  exclude_cn_from_sans: { title: 'Omit the common name from the SANs', description: 'Use this if the common name is not a host name or an email address.' },
+  remove_roots_from_chain: { title: 'Omit the root from the chain', description: 'Clients that trust the root already have it.' },
+  ttl: { description: 'Lifetime of the certificate. Empty uses the role’s default.', example: '24h or 30d' },
+  not_after: { title: 'Expiry date', description: 'A fixed date in UTC, instead of a TTL.', example: '2035-12-31T23:59:59Z' },
+}
+
+const constraints = Object.entries({ dns_domains: 'domains', ip_ranges: 'CIDR ranges', email_addresses: 'email addresses', uri_domains: 'URI domains' })
+
+export const caHints: Hints = {
+  ...leafHints,
+  ...subjectHints,
+  ...keyHints,
+  ...Object.fromEntries(constraints.map(([field, what]) => [`permitted_${field}`, `Limits this CA to these ${what}.`])),
+  ...Object.fromEntries(constraints.map(([field, what]) => [`excluded_${field}`, `This CA can never issue for these ${what}.`])),
+  common_name: { description: 'The name of the CA, as clients show it.', example: 'Example Root CA' },
+  issuer_name: 'A short name for lists, roles and API paths.',
+  key_name: 'A short name for the key in API paths.',
+  ttl: { description: 'Lifetime of the CA certificate.', example: '87600h for ten years' },
+  not_before_duration: { title: 'Backdate by', description: 'Allows for clock skew. Empty uses 30 seconds.', example: '30s or 5m' },
+  max_path_length: 'How many levels of CAs may follow below this one. 0 allows none, and -1 adds no limit.',
+  key_usage: 'A CA always has CertSign and CRLSign. You can add DigitalSignature.',
+  add_basic_constraints: 'Marks the CSR as a request for a CA. Active Directory requires this.',
+  use_csr_values: { title: 'Use the CSR’s values', description: 'Copies the subject, names and extensions from the CSR.' },
+  skid: { title: 'Subject key ID', description: 'In hexadecimal. Empty computes it from the key.' },
+  enforce_leaf_not_after_behavior: {
+    title: 'Apply the issuer’s rule for long certificates',
+    description: 'Otherwise, a certificate that would outlive the issuer is shortened.',
+  },
+}
+
+export const intermediateHints: Hints = {
+  ...caHints,
+  common_name: { description: 'The name of the CA, as clients show it.', example: 'Example Issuing CA' },
+  ttl: { description: 'Lifetime of the intermediate. It cannot outlive its issuer.', example: '43800h for five years' },
+}
