@@ -15,6 +15,8 @@ export interface Property {
   default?: unknown
   items?: { type: string }
   enum?: string[]
+  /** The labels of the values in `enum`. */
+  labels?: Record<string, string>
   /** Replaces the input that the field's type would get. */
   input?: ComponentType<InputProps>
 }
@@ -89,7 +91,7 @@ export const useRequestsOf = (mount: string) =>
   }, [])
 
 /** Texts for a form, by field: a hint, or a label, hint and example. They replace the API's descriptions. */
-export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum' | 'default' | 'input'>>
+export type Hints = Record<string, string | Pick<Property, 'title' | 'description' | 'example' | 'enum' | 'labels' | 'default' | 'input'>>
 
 export function withHints(schema: Schema, hints: Hints = {}): Schema {
   const properties = Object.entries(schema.properties).map(([name, p]) => {
