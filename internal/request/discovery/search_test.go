@@ -36,7 +36,8 @@ func TestSearch(t *testing.T) {
 }
 
 func TestSearchFindsOneAmong100000(t *testing.T) {
-	s := start(t)
+	s := server{activetest.StartOn(t, activetest.NewLazy())}
+	s.Must(s.Root, engine.Update, "sys/mounts/old", `{"type": "kv"}`)
 	for i := range 100_000 {
 		s.create(fmt.Sprintf("old/many/%d/%d", i%100, i))
 	}

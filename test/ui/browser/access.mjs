@@ -340,7 +340,7 @@ export async function narrowAccess() {
   const { auth } = await api('POST', 'auth/token/create', { policies: ['looks-at-policies'], ttl: '1h' })
   const page = await enter(auth.client_token, '/policies')
   await page.getByRole('link', { name: 'default' }).waitFor()
-  equal(await page.locator('nav[aria-label="Main"]').getByRole('link').allInnerTexts(), ['Secrets', 'Policies'], 'what is offered')
+  equal(await page.locator('nav[aria-label="Main"]').getByRole('link').allInnerTexts(), ['Start', 'Secrets', 'Policies'], 'what is offered')
 
   await page.locator('.account-name').last().click()
   await page.getByRole('menuitem', { name: 'Session details…' }).click()

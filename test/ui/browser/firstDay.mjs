@@ -1,8 +1,7 @@
 // A new cluster, as its administrator first sees it.
 import { noRawError, trackRequests } from './faults.mjs'
+import { click } from './forms.mjs'
 import { api, both, check, enter, equal, keys, retype, setting } from './lib.mjs'
-
-const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
 
 /** Every link of the start page and the menu opens without an error, and the first next step takes no typing. */
 export async function links(note) {

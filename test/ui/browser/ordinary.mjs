@@ -1,1 +1,82 @@
-export async function everyRight() {}
+// A user with seven narrow rules signs in, and uses each right by clicking. She never types a path or a URL.
+import { join } from 'node:path'
+import { checkNoComplaint, click, fact, fill } from './forms.mjs'
+import { api, equal } from './lib.mjs'
+import { block, openssl, read } from './pki-lib.mjs'
+import { save } from './secrets.mjs'
+import { download, principals } from './ssh.mjs'
+import { newKey, newMachines } from './sshd.mjs'
+import { currentCode } from './totp.mjs'
+import { inWorld, openAsAda, totpUrl } from './world.mjs'
+
+async function signKey(page) {
+  const { dotSsh } = newMachines()
+  await fill(page, { 'Public key': (await newKey(join(dotSsh, 'id_ed25519'), 'ed25519')).public })
+  await click(page, 'button', 'Sign')
+  equal(await principals(await download(page, 'Download certificate', dotSsh)), ['deploy'], 'the principals')
+}
+
+async function getCredentials(page) {
+  await click(page, 'button', 'Get credentials')
+  const lease = await fact(page, 'Lease').innerText()
+  equal((await api('POST', 'sys/leases/lookup', { lease_id: lease })).data.id, lease, 'the lease')
+}
+
+async function issueCertificate(page) {
+  await fill(page, { 'Common name': 'shop.example.com' })
+  await click(page, 'button', 'Issue')
+  const files = { 'root.pem': (await read('pki/cert/ca')).certificate, 'shop.pem': await block(page, 'Certificate') }
+  openssl('verify -CAfile root.pem -verify_hostname shop.example.com shop.pem', files)
+}
+
+async function encrypt(page) {
+  await fill(page, { Text: '4111 1111' })
+  await click(page, 'button', 'Encrypt')
+  const ciphertext = await page.getByRole('status').locator('code').filter({ hasText: /^vault:/ }).innerText()
+  equal(atob((await api('POST', 'transit/decrypt/k1', { ciphertext })).data.plaintext), '4111 1111', 'the plaintext')
+}
+
+/** Lists, reads, updates and creates secrets, and reads their metadata. */
+async function useFolder(page) {
+  await click(page, 'link', 'stripe')
+  await click(page, 'button', 'Show key')
+  await page.getByText('sk_first').waitFor()
+  await click(page, 'link', 'New version')
+  await fill(page, { 'Value 1': 'sk_second' })
+  await save(page)
+  await click(page, 'tab', 'Versions')
+  await page.getByRole('tabpanel', { name: 'Versions' }).getByRole('row').nth(2).waitFor()
+  await click(page, 'link', 'payments')
+  await click(page, 'link', 'Create secret')
+  await page.getByLabel('Path', { exact: true }).press('End')
+  await page.keyboard.type('adyen')
+  await fill(page, { 'Key 1': 'key', 'Value 1': 'new' })
+  await save(page)
+  await page.getByRole('heading', { name: 'adyen', level: 1 }).waitFor()
+  const values = await Promise.all(['stripe', 'adyen'].map(async (name) => (await read(`secret/data/teams/payments/${name}`)).data.key))
+  equal(values, ['sk_second', 'new'], 'her secrets')
+}
+
+const rights = [
+  ['ssh/', 'web Sign a key', signKey],
+  ['totp/', 'ada Show the code', (page) => currentCode(page, totpUrl)],
+  ['database/', 'reader Get credentials', getCredentials],
+  ['pki/', 'web Issue a certificate', issueCertificate],
+  ['transit/', 'k1 Encrypt', encrypt],
+  ['secret/', 'teams/payments/ Read, create, update, list', useFolder],
+]
+
+export const everyRight = inWorld(async () => {
+  const page = await openAsAda()
+  for (const [mount, entry, use] of rights) {
+    await click(page.getByRole('group', { name: mount }), 'link', entry)
+    await use(page)
+    await checkNoComplaint(page)
+    // The engine's own page offers the same entry.
+    await click(page.getByRole('navigation', { name: 'Main' }), 'link', 'Secrets')
+    await click(page, 'link', mount)
+    await page.getByRole('link', { name: entry, exact: true }).waitFor()
+    await click(page, 'link', 'Start')
+  }
+  equal(await page.locator('.usable a').count(), rights.length, 'entries on her start page')
+})

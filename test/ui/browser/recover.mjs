@@ -163,14 +163,14 @@ async function inNamespace(page) {
   await page.getByRole('button', { name: /^Namespace/ }).click()
   await click(page, 'menuitem', 'branch')
   await page.getByRole('button', { name: 'Namespace branch' }).waitFor()
-  await go(page, 'flat/', 'show/one')
+  await go(page, 'flat/', 'show/one?namespace=branch')
   await recoverOne(page, 'secret', 'does not exist now')
   equal((await api('GET', 'branch/flat/one')).data, { a: 'branch' }, 'the secret in the namespace')
   const missing = watchStatus(page, 404)
   await click(page, 'link', 'Strongroom')
   await page.getByRole('heading', { name: 'Recent secrets' }).waitFor()
-  await page.goto(`${nodes[0]}/ui/cluster/snapshots`)
-  await page.getByText('Switch to the root namespace').waitFor()
+  await page.goto(`${nodes[0]}/ui/cluster/snapshots?namespace=branch`)
+  await page.getByText('This page is in the root namespace').waitFor()
   equal(missing.filter((path) => path.includes('snapshot')), [], 'snapshot routes that were asked in a namespace')
 }
 

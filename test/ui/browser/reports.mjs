@@ -209,7 +209,7 @@ export const fewRights = withFixture(async () => {
   await page.getByLabel('Check for').waitFor()
   equal(await page.getByLabel('Check for').locator('option').allInnerTexts(), ['My token'], 'choices')
   await page.getByRole('tab', { name: 'Policies' }).click()
-  await button(page.getByRole('alert'), 'Why was I denied?').click()
+  await button(page.locator('.note').filter({ visible: true }), 'Why was I denied?').click()
   await status(page, 'Denied list sys/policies/acl/').waitFor()
 
   const edit = await enter(token, '/policies/edit/db-reader')

@@ -143,13 +143,13 @@ export async function ldapEngine() {
   await api('DELETE', 'sys/mounts/accounts')
 }
 
-/** A token that may read neither the configuration nor the role is told so. */
+/** A token is told that it may not read the configuration. It gets a role's credentials without reading the role. */
 async function refusedReads() {
   const token = await tokenWith({ 'sys/internal/specs/openapi': ['read'], 'accounts/config': ['update'], 'accounts/static-cred/*': ['read'] }, 'ldap-user')
   const page = await enter(token, '/secrets/accounts%2F/show/config')
-  await page.getByRole('alert').filter({ hasText: 'Permission denied' }).waitFor()
+  await page.getByText('no access to accounts/config').waitFor()
   await page.goto(`${nodes[0]}/ui/secrets/accounts%2F/show/static-role/office/printer`)
-  await page.getByText('may not change this static role').waitFor()
+  await page.getByRole('button', { name: 'Get credentials' }).waitFor()
   await page.close()
   await api('DELETE', 'sys/policies/acl/ldap-user')
 }

@@ -7,7 +7,7 @@ import { field } from './records.mjs'
 import { keygen, newKey, newMachines, withSshd } from './sshd.mjs'
 
 /** Clicks a download button, and saves the file in `dir` under the name that the page gives it. */
-async function download(page, button, dir) {
+export async function download(page, button, dir) {
   const [file] = await Promise.all([page.waitForEvent('download'), click(page, 'button', button)])
   const path = join(dir, file.suggestedFilename())
   await file.saveAs(path)
@@ -27,7 +27,7 @@ async function sign(page, path, values = {}) {
 }
 
 /** The principals that ssh-keygen finds in a certificate. */
-const principals = async (path) => /Principals:([^]*)Critical/.exec(await keygen('-L', '-f', path))[1].trim().split(/\s*\n\s*/)
+export const principals = async (path) => /Principals:([^]*)Critical/.exec(await keygen('-L', '-f', path))[1].trim().split(/\s*\n\s*/)
 
 /** Generates the CA, and returns its snippets. */
 async function generateCa(page) {

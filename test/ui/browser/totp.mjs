@@ -7,7 +7,7 @@ import { api, check, enter, equal, keys, until } from './lib.mjs'
 const secret = 'GEZDGNBVGY3TQOJQ'
 
 /** Waits until the page shows the current code of `url`, and returns it. */
-async function currentCode(page, url) {
+export async function currentCode(page, url) {
   let shown
   await until(`the page shows the code of ${url}`, async () => (shown = await page.locator('.totp code').textContent()) === code(url))
   return shown

@@ -64,7 +64,7 @@ export async function forms() {
   await page.getByRole('button', { name: 'Save', exact: true }).click()
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
   await signIn(page, other.client_token)
-  await page.getByRole('alert').filter({ hasText: 'Permission denied' }).first().waitFor()
+  await page.getByText('Your token has no access to identity/').first().waitFor()
   await until('who may not see it does not', async () => !await page.getByLabel('Metadata').isVisible())
   await api('POST', 'auth/token/revoke', { token: other.client_token })
   await page.getByRole('button', { name: 'Try again' }).first().click()

@@ -6,18 +6,10 @@ import { WhyDenied } from './WhyDenied'
 /** What went wrong and what to do next. Content that the token may not load is no fault, so it is not red. */
 export function Problem({ error, retry }: { error: unknown; retry?: () => void }) {
   const { what, next } = explain(error)
-  if (retry && error instanceof ApiError && isForbidden(error))
-    return (
-      <Note>
-        <p>
-          Your token has no access to <code className="break">{error.path}</code>. {next}
-        </p>
-        <WhyDenied error={error} />
-      </Note>
-    )
+  const unavailable = !!retry && error instanceof ApiError && isForbidden(error)
   return (
-    <Note kind="bad">
-      <p>{what}</p>
+    <Note kind={unavailable ? 'info' : 'bad'}>
+      <p className="break">{unavailable ? `Your token has no access to ${error.path}.` : what}</p>
       {next && <p>{next}</p>}
       <WhyDenied error={error} />
       {retry && (
