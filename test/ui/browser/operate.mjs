@@ -321,6 +321,7 @@ export async function licences(note) {
   }
   const shown = await enter(keys.root, '/cluster')
   await shown.getByRole('tab', { name: 'Version' }).click()
+  equal(await shown.locator('dt:text-is("Strongroom") + dd').innerText(), (await api('GET', 'sys/seal-status')).strongroom_version, 'the version')
   for (const [title, name] of [['Components of this UI', 'react-aria-components'], ['Components of the server', 'go.etcd.io/bbolt']]) {
     await shown.locator('section').filter({ hasText: title }).locator('summary').click()
     if (title.includes('server') && !server[name]) continue

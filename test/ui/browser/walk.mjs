@@ -10,7 +10,7 @@ const pattern = (route) => new RegExp(`^${route.replace(/\/\$$/, '(/.*)?').repla
 const routeOf = (path) => routes.find((route) => route === path) ?? routes.find((route) => pattern(route).test(path))
 
 /** No link leads to these in this cluster. */
-const unlinked = ['/account', '/passkeys', '/secrets/stale']
+const unlinked = ['/account', '/passkeys']
 /** These need a loaded snapshot or a bucket. recover.mjs and backup.mjs check them. */
 const elsewhere = ['/recover/$mount/list/$', '/recover/$mount/show/$', '/cluster/bucket/$name']
 
@@ -19,10 +19,10 @@ function kindOf(href) {
   const url = new URL(href, 'http://ui')
   const path = decodeURIComponent(url.pathname.replace(/^\/ui/, '').replaceAll('%2F', '')).replace(/(.)\/$/, '$1') || '/'
   const route = routeOf(path)
-  if (!route?.includes('$mount') || route.endsWith('/list/$')) return { route, kind: route?.includes('$id') || route?.includes('$name') ? route : path }
-  if (route.startsWith('/auth')) return { route, kind: path.replace(/\/edit\/.*/, '/edit') }
-  const [, , mount, , collection, name] = path.split('/')
-  return { route, kind: mount === 'secret' ? route : `/${mount}/${collection}${name ? '/one' : ''}` }
+  const [, , mount, , collection = '', name] = path.split('/')
+  if (!route?.includes('$') || route.endsWith('/list/$')) return { route, kind: path }
+  if (route.includes('/edit/$name')) return { route, kind: path.replace(/\/edit\/.*/, '/edit') }
+  return { route, kind: mount === 'secret' || route.includes('$id') ? route : route.startsWith('/secrets') ? `/${mount}/${collection}${name ? '/one' : ''}` : path }
 }
 
 async function inspect(page, name) {
@@ -41,9 +41,9 @@ async function inspectTabs(page, name) {
   const seen = new Set()
   for (;;) {
     const tabs = await page.getByRole('tab').allInnerTexts()
-    const next = tabs.find((tab) => !seen.has(tab))
+    const next = tabs.findLast((tab) => !seen.has(tab)) // nested tabs come last, and must be visited while they show
     if (!next && seen.size > 0) return links
-    if (next) await page.getByRole('tab', { name: next, exact: true }).first().click()
+    if (next) await page.getByRole('tab', { name: next, exact: true }).last().click()
     seen.add(next)
     links.push(...await inspect(page, next ? `${name}-${next.replace(/\W+/g, '-')}` : name))
   }

@@ -73,10 +73,10 @@ export function ConfigForm({
         {stored === null && <Note>This {of} is not configured yet.</Note>}
         {storedSecrets(schema, stored ?? {}).map((k) =>
           merges ? (
-            <Note key={k}>A stored {k} is never shown. Leave it empty to keep it.</Note>
+            <Note key={k}>“{words(k)}” is never shown. Leave it empty to keep it.</Note>
           ) : (
             <Note key={k} kind="warn">
-              {k} is never shown. Enter it again when you save; otherwise it is deleted.
+              “{words(k)}” is never shown. Enter it again when you save; otherwise it is deleted.
             </Note>
           ),
         )}

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link, useParams } from '@tanstack/react-router'
 import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
-import { useMay } from '../../api/queries'
+import { useMay, useNamespace } from '../../api/queries'
 import { Badge, capital, counted, Empty, Icon, Loading, Note, openFirstRow, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
 import { Unlisted } from '../usable/Unlisted'
@@ -18,6 +18,7 @@ export default function Method() {
 
 function Shown({ at }: { at: string }) {
   const { mount, kind, loading, error } = useMethod(at)
+  const namespace = useNamespace()
   const mayConfig = useMay(kind?.config ? `auth/${at}/config` : '', 'read')
   if (loading) return error ? <Problem error={error} /> : <Loading />
   if (!mount || !kind)
@@ -62,7 +63,7 @@ function Shown({ at }: { at: string }) {
                     of={[
                       ['Type', mount.type],
                       ['Accessor', <code>{mount.accessor}</code>],
-                      ['API', <code>/v1/auth/{at}/</code>],
+                      ['API', <code className="break">{`/v1/${namespace && `${namespace}/`}auth/${at}/`}</code>],
                     ]}
                   />
                 </Card>

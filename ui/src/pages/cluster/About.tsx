@@ -38,7 +38,7 @@ export function About() {
       <Card title="Version">
         <Facts
           of={[
-            ['Strongroom', status?.version],
+            ['Strongroom', status?.strongroom_version],
             ['Cluster', status?.cluster_name],
           ]}
         />

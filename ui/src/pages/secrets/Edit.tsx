@@ -8,7 +8,7 @@ import { Conflict } from './Conflict'
 import { Crumbs } from './Crumbs'
 import { type Draft, dataOf, draftOf } from './draft'
 import { Form } from './Form'
-import { type Data, type Kv, same, secret as secretOf, useAddress } from './kv'
+import { asFolder, type Data, type Kv, same, secret as secretOf, useAddress } from './kv'
 import { OtherEngine } from './OtherEngine'
 import { Review, Taken } from './Review'
 import { useSaving } from './saving'
@@ -29,7 +29,7 @@ export function CreateSecret() {
   if (error) return <Problem error={error} />
   if (kv === undefined) return <Loading />
   if (kv === null) return <OtherEngine mount={mount} />
-  return <Writer kv={kv} folder={path} base={{}} version={0} />
+  return <Writer kv={kv} folder={asFolder(path)} base={{}} version={0} />
 }
 
 function Existing({ kv, path }: { kv: Kv; path: string }) {
