@@ -154,7 +154,7 @@ type SecretRead struct {
 type Caller struct {
 	DisplayName string
 	EntityID    string
-	Alias       string // the entity's name in this auth method; empty if it has none, and in secrets engines
+	Alias       string // the user's name, if this auth method issued the token. A child token has none
 	Metadata    map[string]string
 	Policies    []string // of the token; only for ClientID
 	// Fill replaces the templates of policies in a text, such as {{identity.entity.name}}; false if one stands for nothing, or for

@@ -53,7 +53,7 @@ type people struct {
 
 // membership is how a user's groups are found.
 type membership struct {
-	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, the directory's groups are not used."`
+	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, there is no such search, but token groups still apply."`
 	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups, by {{.UserDN}} and {{.Username}}; by default memberUid, member and uniqueMember."`
 	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the value is a DN, as in memberOf, its cn is used."`
 	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups without logging in to the directory."`

@@ -12,7 +12,7 @@ type ownUser struct {
 	Username string `json:"username"`
 }
 
-// selfRoutes let users change their own password. That takes both their token and the current password:
+// selfRoutes let users change their own password. That takes both the token of their login and the current password:
 // the token may be stolen, and the password alone must not get around a second factor.
 func (m *Method) selfRoutes() []engine.Route {
 	return []engine.Route{
@@ -36,7 +36,7 @@ func (m *Method) loadCaller(ctx context.Context, req *engine.Request) (u *user, 
 		u, err = m.users.Load(ctx, req, name)
 	}
 	if u == nil && err == nil {
-		err = engine.Errorf(engine.Denied, "this token belongs to no user of %s: log in there first", req.Mount.Path)
+		err = engine.Errorf(engine.Denied, "this token is not from a login at %s, or its user was deleted: log in there first", req.Mount.Path)
 	}
 	return u, err
 }
@@ -61,6 +61,8 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 		return nil, engine.Invalidf("current_password is required")
 	case next == "":
 		return nil, engine.Invalidf("password is required: give the new one")
+	case len(next) > maxPassword: // before the comparison, whose result this error must not reveal
+		return nil, engine.Invalidf("password is longer than %d bytes", maxPassword)
 	}
 	correct, err := m.check(ctx, string(u.Hash), current)
 	if err != nil {

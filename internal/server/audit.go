@@ -3,11 +3,11 @@ package server
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/settings"
@@ -95,17 +95,16 @@ func (a Audit) folders() []string {
 	return []string{"/var/log/vault", "/var/log/strongroom", "/vault/audit", "/vault/logs"}
 }
 
-// suggestedFile is an audit log that the API may enable. It prefers a directory that exists: the server's user can seldom create one.
+// suggestedFile is an audit log that the API may enable and the server can write, or "". It prefers a directory that exists.
 func (a Audit) suggestedFile() string {
-	directories := a.folders()
-	if len(directories) == 0 {
-		return ""
+	writable := func(dir string) bool { return unix.Access(dir, unix.W_OK|unix.X_OK) == nil }
+	creatable := func(dir string) bool { return unix.Access(dir, unix.F_OK) != nil && writable(filepath.Dir(dir)) }
+	for _, usable := range []func(string) bool{writable, creatable} {
+		if i := slices.IndexFunc(a.folders(), usable); i >= 0 {
+			return filepath.Join(a.folders()[i], "audit.log")
+		}
 	}
-	existing := slices.IndexFunc(directories, func(dir string) bool {
-		_, err := os.Stat(dir)
-		return err == nil
-	})
-	return filepath.Join(directories[max(existing, 0)], "audit.log")
+	return ""
 }
 
 // openAudit opens the declared devices. No file device writes where programs,

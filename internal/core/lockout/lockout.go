@@ -75,8 +75,15 @@ func (g *Guard) Locked(n Name, c Config) bool {
 // Failed counts a failed login of n and says whether it is what locked n out.
 // What fails while n is locked does not lengthen the lock.
 func (g *Guard) Failed(n Name, c Config) (locked bool) {
+	locked, _ = g.CountFailure(n, c)
+	return locked
+}
+
+// CountFailure is Failed, and also reports whether n was locked before. The caller must then not reveal that the
+// credential was wrong: of many concurrent guesses, the right one would stand out.
+func (g *Guard) CountFailure(n Name, c Config) (locked, lockedBefore bool) {
 	if c = c.withDefaults(); c.Disabled || n.Alias == "" || len(n.Alias) > MaxAlias {
-		return false
+		return false, false
 	}
 	now := time.Now()
 	g.mu.Lock()
@@ -90,7 +97,7 @@ func (g *Guard) Failed(n Name, c Config) (locked bool) {
 	r := e.Value.(*record)
 	switch {
 	case r.until.After(now):
-		return false
+		return false, true
 	case !r.until.IsZero(), now.Sub(r.last) >= c.Reset: // the lock is over, or the failures are long ago
 		r.failures, r.until = 0, time.Time{}
 	}
@@ -100,7 +107,7 @@ func (g *Guard) Failed(n Name, c Config) (locked bool) {
 	if r.failures >= c.Threshold {
 		r.until = now.Add(c.Duration)
 	}
-	return !r.until.IsZero()
+	return !r.until.IsZero(), false
 }
 
 func (g *Guard) trim() {

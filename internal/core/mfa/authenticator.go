@@ -17,7 +17,11 @@ type Setup struct {
 	Code   string // of Secret
 	// CurrentCode proves the person's existing secret for CurrentMethod. To replace an app, that is the app's own method.
 	CurrentMethod, CurrentCode string
+	LoggedIn                   time.Time // when the caller's token was issued
 }
+
+// recentLogin limits the first enrolment, for which a token stands in for the password.
+const recentLogin = 15 * time.Minute
 
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
 
@@ -46,7 +50,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 	encoding := base32.StdEncoding.WithPadding(base32.NoPadding)
 	key, err := encoding.DecodeString(setup.Secret)
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
-		return engine.Invalidf("secret is not one of this method: send the request without it to get a new one")
+		return engine.Invalidf("secret must be %d bytes in base32: send the request without it to get one", m.TOTP.KeySize)
 	}
 	// The caller knows this secret, so a wrong code is a typo and not a guess.
 	s := m.TOTP.secret(setup.Secret)
@@ -59,6 +63,10 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 	}
 	if proved {
 		p.Reset(m) // the old secret may be stored under the ID of a merged entity
+	} else if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
+		return err
+	} else if time.Since(setup.LoggedIn) > recentLogin {
+		return engine.Errorf(engine.Denied, "your first second factor needs a login in the last 15 minutes: sign in again, then set up the app")
 	}
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }

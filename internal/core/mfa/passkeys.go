@@ -98,7 +98,7 @@ func (g *Guard) checkAnswer(p Person, f *factor, q passkey.Question, answer stri
 		return engine.Errorf(engine.Denied, "login MFA: %v: ask an administrator to delete it with admin-destroy", err)
 	}
 	if err != nil {
-		if g.guesses.Failed(name, limit) {
+		if locked, lockedBefore := g.guesses.CountFailure(name, limit); locked || lockedBefore {
 			return errAnswers
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the passkey was not accepted: %v", err)

@@ -208,7 +208,7 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	step := s.match(code, time.Now())
 	switch {
 	case step == 0:
-		if g.guesses.Failed(name, limit) {
+		if locked, lockedBefore := g.guesses.CountFailure(name, limit); locked || lockedBefore {
 			return errGuesses
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the code is invalid or has expired")

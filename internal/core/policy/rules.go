@@ -1,5 +1,7 @@
 package policy
 
+import "github.com/strongroom/strongroom/engine"
+
 // Rules are the rules of all policies together, one a path, of highest priority
 // first; root has none and everything.
 func (a *ACL) Rules() (rules []Rule, root bool) {
@@ -13,10 +15,10 @@ func (a *ACL) Rules() (rules []Rule, root bool) {
 }
 
 // Denies reports whether the rule for path has the capability deny. It is for requests that need no capability.
-func (a *ACL) Denies(path string) bool {
+func (a *ACL) Denies(op engine.Operation, path string) bool {
 	if a == nil || a.root {
 		return false
 	}
-	c := a.find(path, false)
-	return c != nil && c.Capabilities&Deny != 0 || a.limit.Denies(path)
+	c := a.find(path, op.Lists())
+	return c != nil && c.Capabilities&Deny != 0 || a.limit.Denies(op, path)
 }

@@ -60,14 +60,19 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside it.", s.Here.Path)
 	case h.refusal != nil:
 		e.out.Summary = "Its entity is disabled or deleted, so every request is denied."
-	case q.needsNoPolicy():
-		e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on its policies."
 	default:
 		e.checker = newChecker(s, q)
 		if err := e.load(ctx, mayRead); err != nil {
 			return nil, err
 		}
-		e.explainVerdict(e.grants(ctx, h))
+		switch {
+		case q.DeniedBy(e.set.acl, e.prefix):
+			e.explainDenial()
+		case q.needsNoPolicy():
+			e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on its policies."
+		default:
+			e.explainVerdict(e.grants(ctx, h))
+		}
 	}
 	if problem := q.routeProblem(); problem != "" && e.out.Allowed && (q.mount != nil || q.privileged || h.self) {
 		e.hint("no_route", nil, "%s", problem)

@@ -103,3 +103,20 @@ func TestExplainChecksClaimMappings(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainFindsTheDenyOnAnOpenRoute(t *testing.T) {
+	s := start(t)
+	s.policy("closed", rule("sys/internal/ui/search", "deny")+rule("identity/mfa/authenticators", "deny"))
+	token := s.write("auth/token/create", fields{"policies": []string{"closed"}}).Auth.ClientToken
+	for _, request := range []struct {
+		op      engine.Operation
+		path    string
+		allowed bool
+	}{{engine.Update, "sys/internal/ui/search", false}, {engine.List, "identity/mfa/authenticators/", false}, {engine.Read, "sys/internal/ui/usable", true}} {
+		_, err := s.Do(token, request.op, request.path, "")
+		explained := s.explainSelf(token, fields{"path": request.path, "capability": request.op})
+		if served := engine.KindOf(err) != engine.Denied; served != request.allowed || explained.Allowed != request.allowed {
+			t.Errorf("%s: the request returns %v, and explain says %q", request.path, err, explained.Summary)
+		}
+	}
+}

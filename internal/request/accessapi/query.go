@@ -126,9 +126,6 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	if q.mount == nil && !q.Open() {
 		q.Target = call.Target{Operation: op, Path: path, Canonical: path}
 	}
-	if q.Deniable() {
-		q.warnings = append(q.warnings, "This path needs no grant, but a deny rule closes it. The report does not check for such a rule.")
-	}
 	if strings.HasSuffix(path, "*") || strings.Contains(path+"/", "/+/") {
 		q.warnings = append(q.warnings, `The path is not a pattern: "*" and "+" were checked as ordinary characters.`)
 	}

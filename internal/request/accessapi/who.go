@@ -29,6 +29,9 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 		return nil, err
 	}
 	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
+	if q.Deniable() {
+		q.warnings = append(q.warnings, "This path needs no grant, but a deny rule closes it. To check one token or role, use explain.")
+	}
 	if caveat := q.caveat(); caveat != "" {
 		q.warnings = append(q.warnings, caveat)
 	}

@@ -38,6 +38,11 @@ func (t Target) Deniable() bool {
 	return t.Route.Path != OIDCAuthorize
 }
 
+// DeniedBy reports whether a rule of acl closes a Deniable request. prefix is as for Decide.
+func (t Target) DeniedBy(acl *policy.ACL, prefix string) bool {
+	return t.Deniable() && (acl.Denies(t.Operation, prefix+t.Path) || acl.Denies(t.Operation, prefix+t.Canonical))
+}
+
 // NeedsSudo reports whether the request also needs the capability sudo.
 func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
 

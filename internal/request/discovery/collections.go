@@ -26,7 +26,7 @@ func get(name, prefix string) action  { return action{name, engine.Read, prefix,
 func post(name, prefix string) action { return action{name, engine.Update, prefix, ""} }
 
 func records(path, kind string, uses ...action) collection {
-	return collection{path: path, kind: kind, actions: append(uses, get("view settings", path+"/"))}
+	return collection{path: path, kind: kind, actions: append(uses, get("view settings", path+"/"), action{"create", engine.Create, path + "/", ""})}
 }
 
 func (c collection) item(m *mount.Mounted, name string) Item {

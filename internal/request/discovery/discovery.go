@@ -32,7 +32,7 @@ func Routes() []engine.Route {
 			{Name: "query", Help: "Words that must all occur in the path or the kind. Case is ignored."},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results, up to 1000."},
 		},
-		Answers: engine.Answers{engine.Update: SearchResults{}}, Write: call.Handle(runSearch),
+		Answers: engine.Answers{engine.Update: SearchResults{}}, Write: call.Handle(make(searchSlots, maxSearches).search),
 	}}
 }
 

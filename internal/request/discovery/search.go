@@ -17,6 +17,8 @@ const (
 	defaultLimit  = 50
 	maxLimit      = 1000
 	maxQueryBytes = 1024
+	maxWords      = 16
+	maxSearches   = 2 // at a time on a node, so that searches leave processors for other requests
 	searchTimeout = 10 * time.Second
 )
 
@@ -36,18 +38,29 @@ type source struct {
 	of    collection
 }
 
-func runSearch(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+// searchSlots has an element for each running search.
+type searchSlots chan struct{}
+
+func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	query, limit := req.Data.String("query"), req.Data.Int("limit")
 	switch {
 	case strings.TrimSpace(query) == "":
 		return nil, engine.Invalidf("query is empty: give a part of a name")
 	case len(query) > maxQueryBytes:
 		return nil, engine.Invalidf("query is longer than %d bytes: give only a part of the name", maxQueryBytes)
+	case len(strings.Fields(query)) > maxWords:
+		return nil, engine.Invalidf("query has more than %d words: give only a part of the name", maxWords)
 	case limit < 1 || limit > maxLimit:
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	}
 	limited, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-limited.Done():
+		return nil, engine.Errorf(engine.TooMany, "too many searches are running: try again")
+	}
 	matches, resp := newRanking(query, int(limit)), &engine.Response{}
 	for _, s := range sources(c) {
 		err := s.visit(limited, matches.collector(s))
@@ -80,7 +93,7 @@ func sources(c *call.Call) []source {
 }
 
 // visit calls found once for each name that the caller may know. Hidden names are never compared with the query,
-// so the duration of a search says nothing about them.
+// so the duration of a search can reveal their number, but not their text.
 func (s source) visit(ctx context.Context, found func(name string)) error {
 	usable, err := usableItems(ctx, s.call, s.rules, s.mount, s.of)
 	if err != nil {

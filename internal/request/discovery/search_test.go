@@ -28,7 +28,7 @@ func TestSearch(t *testing.T) {
 	}
 	got, total := s.search(s.token("secret/metadata/a/* list", "pki/issue/web update", "transit/encrypt/* update", "old/* read"), "web", 2)
 	expect(t, "few rights", append(got, fmt.Sprint(total)), "pki/roles/web", "secret/a/Web", "3")
-	for _, body := range []string{`{}`, `{"query": " "}`, `{"query": "a", "limit": 0}`, `{"query": "a", "limit": 1001}`, `{"query": "` + strings.Repeat("a", 1025) + `"}`} {
+	for _, body := range []string{`{}`, `{"query": " "}`, `{"query": "` + strings.Repeat("a ", 17) + `"}`, `{"query": "a", "limit": 0}`, `{"query": "a", "limit": 1001}`, `{"query": "` + strings.Repeat("a", 1025) + `"}`} {
 		if _, err := s.Do(s.Root, engine.Update, "sys/internal/ui/search", body); err == nil {
 			t.Errorf("accepted %.40s", body)
 		}

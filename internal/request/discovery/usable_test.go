@@ -25,6 +25,7 @@ func TestUsable(t *testing.T) {
 		{"", "transit/+/k1 update|transit/decrypt/k1 deny|transit/sign/* deny", "transit/keys/k1: encrypt, rewrap, verify, compute an HMAC"},
 		{"", "transit/datakey/wrapped/k1 update", "transit/keys/k1: generate a wrapped data key"},
 		{"", "+/issue/web update|pki/* deny", "old/issue/web: update"},
+		{"", "pki/roles/app-* create", "pki/roles/app-*: create"},
 		{"", "auth/approle/role/ci/secret-id update", "auth/approle/role/ci: generate a secret ID"},
 		{"team/", "secret/data/a read|team/secret/data/b read|+/secret/data/c read", "secret/b: read|secret/c: read"},
 	} {

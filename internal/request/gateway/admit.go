@@ -184,8 +184,9 @@ func (v *visit) authorize() error {
 		return nil
 	}
 	v.CheckPolicies = func() error { return v.checkPolicies(v.engReq.Operation) }
-	for _, path := range []string{v.path, v.canonical()} {
-		denied := call.Target{Path: v.path, Route: v.route}.Deniable() && v.ACL.Denies(v.Prefix+path)
+	target := targetOf(v, v.engReq.Operation)
+	denied := target.DeniedBy(v.ACL, v.Prefix)
+	for _, path := range []string{target.Path, target.Canonical} {
 		if denied || v.ACL.ForbidsParameters(v.engReq.Operation, v.Prefix+path, v.parameters) {
 			v.decided = true
 			return ErrForbidden

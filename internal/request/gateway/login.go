@@ -38,11 +38,17 @@ func (l *logins) attempt(ctx context.Context, v *visit) (*engine.Response, error
 	resp, err := v.handler(ctx, v.engReq)
 	switch {
 	case engine.IsBadLogin(err):
-		if l.guard.Failed(name, config) {
+		locked, lockedBefore := l.guard.CountFailure(name, config)
+		if lockedBefore { // by concurrent guesses, as in the cases below
+			return nil, engine.ErrDenied
+		}
+		if locked {
 			l.logger.Warn("a user is locked out after too many failed logins", "mount", v.Mount.Entry.Path, "request_id", v.req.ID)
 		}
+	case err != nil && l.guard.Locked(name, config):
+		return nil, engine.ErrDenied
 	case err == nil && (v.route.Self || resp != nil && resp.Grant != nil) && !l.guard.Passed(name, config):
-		return nil, engine.ErrDenied // concurrent guesses have locked the user meanwhile
+		return nil, engine.ErrDenied
 	}
 	return resp, err
 }

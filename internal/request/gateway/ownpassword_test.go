@@ -3,6 +3,8 @@ package gateway_test
 import (
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
@@ -27,7 +29,7 @@ func TestChangeOwnPassword(t *testing.T) {
 	s.Fails(engine.Invalid, "current_password is wrong", token, engine.Update, ownPassword, passwordChange("wrong", "new"))
 	s.Fails(engine.Invalid, "current_password is required", token, engine.Update, ownPassword, passwordChange("", "new"))
 	s.Fails(engine.Invalid, "password is required", token, engine.Update, ownPassword, passwordChange("right", ""))
-	s.Fails(engine.Invalid, "72 bytes", token, engine.Update, ownPassword, passwordChange("right", strings.Repeat("x", 73)))
+	s.Fails(engine.Invalid, "72 bytes", token, engine.Update, ownPassword, passwordChange("wrong", strings.Repeat("x", 73)))
 
 	s.Must(token, engine.Update, ownPassword, `{"current_password":"right","password":"new","token_policies":"admin"}`)
 	s.Fails(engine.Invalid, "invalid username or password", "", engine.Update, adaLogin, `{"password":"right"}`)
@@ -36,7 +38,7 @@ func TestChangeOwnPassword(t *testing.T) {
 	}
 
 	s.Must(s.Root, engine.Delete, "auth/userpass/users/ada", "")
-	s.Fails(engine.Denied, "belongs to no user", token, engine.Update, ownPassword, passwordChange("new", "newer"))
+	s.Fails(engine.Denied, "user was deleted", token, engine.Update, ownPassword, passwordChange("new", "newer"))
 }
 
 // Otherwise a stolen password could be changed without the second factor.
@@ -46,7 +48,9 @@ func TestOwnPasswordNeedsTheUsersToken(t *testing.T) {
 	s.Must(s.Root, engine.Update, "auth/other/users/ada", `{"password":"other"}`)
 	namesake := s.Must("", engine.Update, "auth/other/login/ada", `{"password":"other"}`).Auth.ClientToken
 	forged, _ := s.Create(s.Root, "create", `{"policies":["default"],"meta":{"username":"ada"},"display_name":"userpass-ada"}`)
-	for _, token := range []string{"", s.Root, namesake, forged} {
+	s.Must(s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "auth/token/create" { capabilities = ["update"] }`)+`}`)
+	child, _ := s.Create(s.Must("", engine.Update, adaLogin, `{"password":"right"}`).Auth.ClientToken, "create", `{"policies":["default"]}`) // it could drop a deny
+	for _, token := range []string{"", s.Root, namesake, forged, child} {
 		s.Fails(engine.Denied, "", token, engine.Update, ownPassword, passwordChange("right", "stolen"))
 	}
 	s.Must("", engine.Update, adaLogin, `{"password":"right"}`)
@@ -77,4 +81,25 @@ func TestWrongCurrentPasswordsLockTheUser(t *testing.T) {
 	}
 	s.Fails(engine.Denied, "permission denied", token, engine.Update, ownPassword, passwordChange("right", "new"))
 	s.Fails(engine.Denied, "permission denied", "", engine.Update, adaLogin, `{"password":"right"}`)
+}
+
+// Guesses that are in flight when the lock begins get the same response as the right password would.
+func TestConcurrentGuessesRevealNothingAfterTheLock(t *testing.T) {
+	for _, path := range []string{ownPassword, adaLogin} {
+		s, _ := activetest.StartMethods(t)
+		token := s.Must("", engine.Update, adaLogin, `{"password":"right"}`).Auth.ClientToken
+		var evaluated atomic.Int32
+		var guesses sync.WaitGroup
+		for range 10 {
+			guesses.Go(func() {
+				if _, err := s.Do(token, engine.Update, path, passwordChange("guess", "guess")); engine.KindOf(err) != engine.Denied {
+					evaluated.Add(1)
+				}
+			})
+		}
+		guesses.Wait()
+		if n := evaluated.Load(); n != 5 {
+			t.Errorf("%s told %d guesses that they are wrong, want 5", path, n)
+		}
+	}
 }

@@ -94,7 +94,7 @@ func (v *visit) caller() engine.Caller {
 	if v.Identity != nil {
 		c.EntityID = v.Identity.Entity.ID
 		c.Fill = func(text string) (string, bool) { return policy.Expand(text, v.Identity.Value) }
-		if v.Mount != nil && v.Mount.Entry.Auth() {
+		if v.Mount != nil && v.Token.Mount == v.Mount.Mount.UUID {
 			alias, _ := v.Identity.Entity.In(v.Mount.Entry.Accessor)
 			c.Alias = alias.Name
 		}

@@ -2,6 +2,8 @@ package mfaapi
 
 import (
 	"context"
+	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mfa"
@@ -24,7 +26,7 @@ func (a *API) authenticatorRoutes() []engine.Route {
 		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. Without secret, it returns a new one and stores nothing.", Self: true,
 		Fields: []engine.Field{
 			methodField(),
-			{Name: "secret", Help: "The secret in the URL that the first request returned."},
+			{Name: "secret", Help: "The new secret, in base32. The first request proposes one in its URL."},
 			{Name: "code", Help: "A code of that secret."},
 			{Name: "current_code", Help: "A code of the app to replace. When adding an app, a code of one that the caller has."},
 			{Name: "current_method_id", Help: "When adding an app: the method of current_code."},
@@ -70,6 +72,9 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 	if !hasEntityHere(c) {
 		return nil, errNoEntityHere
 	}
+	if strings.HasPrefix(c.Token.Path, "auth/token/") {
+		return nil, engine.Errorf(engine.Denied, "a token that another token created cannot set up an authenticator app: use the token of your own login")
+	}
 	m, err := visible(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
@@ -77,6 +82,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 	p, d := c.Person(c.Identity.Entity), req.Data
 	if d.Has("secret") || d.Has("code") {
 		setup := mfa.Setup{Secret: d.String("secret"), Code: d.String("code"), CurrentMethod: d.String("current_method_id"), CurrentCode: d.String("current_code")}
+		setup.LoggedIn = time.Unix(c.Token.Created, 0)
 		return nil, a.guard.SetUpAuthenticator(ctx, p, *m, setup)
 	}
 	enrolment, err := p.ProposeSecret(ctx, *m)

@@ -54,7 +54,7 @@ func TestReplaceAuthenticator(t *testing.T) {
 		s.Fails(engine.Invalid, "current_code is required", token, engine.Update, path, app.setup("", ""))
 		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
 		s.Fails(engine.Invalid, "code is invalid", token, engine.Update, path, fmt.Sprintf(`{"secret":%q,"code":"1","current_code":%q}`, app.secret, old.code(0)))
-		s.Fails(engine.Invalid, "not one of this method", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
+		s.Fails(engine.Invalid, "20 bytes in base32", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
 		s.Fails(engine.Invalid, "in use already", token, engine.Update, path, old.setup("", old.code(0)))
 		old.allowSelfEnrolment(false)
 		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, app.setup("", old.code(0)))
@@ -112,5 +112,22 @@ func TestFirstAuthenticator(t *testing.T) {
 		s.Must(token, engine.Update, authenticators+p.method, app.setup("", ""))
 		time.Sleep(time.Minute)
 		app.signIn()
+	})
+}
+
+// A job's token, or one that leaked later, must not choose the person's second factor.
+func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
+	inBubble(t, func(t *testing.T, p *person) {
+		s, token := p.s, p.signIn()
+		p.reset()
+		p.allowSelfEnrolment(true)
+		s.Must(s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "auth/token/create" { capabilities = ["update"] }`)+`}`)
+		app := p.newApp(token, p.method)
+		for _, kind := range []string{"service", "batch"} {
+			child, _ := s.Create(token, "create", `{"type":"`+kind+`"}`)
+			s.Fails(engine.Denied, "another token created", child, engine.Update, authenticators+p.method, app.setup("", ""))
+		}
+		time.Sleep(15 * time.Minute)
+		s.Fails(engine.Denied, "last 15 minutes", token, engine.Update, authenticators+p.method, app.setup("", ""))
 	})
 }

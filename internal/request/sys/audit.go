@@ -59,7 +59,7 @@ type auditedHeaders struct {
 type deviceInput struct {
 	Path        string            `param:"path" help:"Where the device is in sys/audit."`
 	Type        string            `param:"type" help:"file, socket, syslog or http."`
-	Description string            `param:"description" help:"What this mount is for."`
+	Description string            `param:"description" help:"What this device is for."`
 	Options     map[string]string `param:"options" help:"Options of the device, such as file_path."`
 	Local       bool              `param:"local" help:"Kept for compatibility; there is no replication."`
 }

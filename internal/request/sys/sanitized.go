@@ -31,7 +31,7 @@ type sanitizedConfig struct {
 	MaxLeaseTTL     int64                        `json:"max_lease_ttl" help:"Seconds."`
 	PluginDirectory string                       `json:"plugin_directory"`
 	AllowAudit      bool                         `json:"unsafe_allow_api_audit_creation"`
-	AuditFile       string                       `json:"suggested_audit_file" help:"A file_path in audit_directories. Empty if the API may create no file."`
+	AuditFile       string                       `json:"suggested_audit_file" help:"A file_path in audit_directories. Empty if the server could write none of them when it started."`
 	AllowPrefix     bool                         `json:"allow_audit_log_prefixing"`
 	Listeners       []sanitizedListener          `json:"listeners" api:"null"`
 	Seals           []sanitizedSeal              `json:"seals"`

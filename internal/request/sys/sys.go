@@ -68,10 +68,11 @@ type Node interface {
 
 // Types are the types of the mounts that every namespace has.
 func (c *Config) Types() map[string]mount.Type {
+	search := discovery.Routes() // all namespaces share its limit on concurrent searches
 	return map[string]mount.Type{
 		"cubbyhole": {Personal: true, Factory: cubbyhole.Factory},
 		"identity":  {System: true, Factory: func(engine.Env) (engine.Engine, error) { return newIdentityMount(c.APIAddr, c.Factors), nil }},
-		"system":    {System: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{c.system(), policyRecoveries()}, nil }},
+		"system":    {System: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{append(c.system(), search...), policyRecoveries()}, nil }},
 		"token":     {System: true, Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{tokenapi.Routes(), tokenapi.Recoveries()}, nil }},
 	}
 }
@@ -97,7 +98,6 @@ func (c *Config) system() []engine.Route {
 		accessapi.Routes(unbase64),
 		capabilityRoutes(),
 		uiRoutes(),
-		discovery.Routes(),
 		counterRoutes(),
 		browserRoutes{c.Browser}.routes(),
 		sanitizedRoutes(c.Inspect.Config),

@@ -3316,7 +3316,7 @@ export interface components {
             seals: components["schemas"]["SysSanitizedSeal"][];
             service_registration?: components["schemas"]["SysSanitizedRegistration"];
             storage: components["schemas"]["SysSanitizedStorage"];
-            /** @description A file_path in audit_directories. Empty if the API may create no file. */
+            /** @description A file_path in audit_directories. Empty if the server could write none of them when it started. */
             suggested_audit_file: string;
             unsafe_allow_api_audit_creation: boolean;
             user_lockout: {
