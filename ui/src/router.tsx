@@ -59,8 +59,9 @@ const shell = createRoute({
     </Gate>
   ),
 })
+// A page starts anew for each record, so that input for one can never be saved to another.
 const page = <P extends string>(path: P, load: () => Promise<{ default: () => React.ReactNode }>) =>
-  createRoute({ getParentRoute: () => shell, path, component: lazyRouteComponent(load) })
+  createRoute({ getParentRoute: () => shell, path, component: lazyRouteComponent(load), remountDeps: ({ params }) => params })
 
 const home = page('/', () => import('./pages/start/Start'))
 const unwrap = createRoute({ getParentRoute: () => root, path: '/unwrap', component: lazyRouteComponent(() => import('./pages/secrets/Unwrap')) })

@@ -72,8 +72,10 @@ func (c *Config) Types() map[string]mount.Type {
 	return map[string]mount.Type{
 		"cubbyhole": {Personal: true, Factory: cubbyhole.Factory},
 		"identity":  {System: true, Factory: func(engine.Env) (engine.Engine, error) { return newIdentityMount(c.APIAddr, c.Factors), nil }},
-		"system":    {System: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{append(c.system(), search...), policyRecoveries()}, nil }},
-		"token":     {System: true, Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{tokenapi.Routes(), tokenapi.Recoveries()}, nil }},
+		"system": {System: true, Factory: func(engine.Env) (engine.Engine, error) {
+			return routes{append(c.system(), search...), policyRecoveries()}, nil
+		}},
+		"token": {System: true, Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{tokenapi.Routes(), tokenapi.Recoveries()}, nil }},
 	}
 }
 

@@ -60,6 +60,12 @@ export const shared = inWorld(async () => {
   const outsider = await enter(await adaToken(), `${secret}?namespace=team-a`)
   await outsider.getByText(/This link is for the namespace team-a|There is no such engine/).waitFor()
 
+  for (const malformed of ['team-a,', '日本']) {
+    await page.goto(`${nodes[0]}/ui/?namespace=${malformed}`)
+    await page.getByText(`This link is for the namespace ${malformed}`).waitFor()
+  }
+  await page.getByRole('link', { name: 'Go to the root namespace' }).click()
+
   await page.getByRole('link', { name: 'Cluster', exact: true }).click()
   await page.getByRole('tab', { name: 'Snapshots' }).click()
   await page.reload()

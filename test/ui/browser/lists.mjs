@@ -37,6 +37,10 @@ export const selection = inWorld(async () => {
   await page.getByRole('checkbox', { name: 'Select old-3' }).uncheck()
   await click(page, 'Copy or move…')
   await click(page, 'Move or rename')
+  for (const itself of ['./teams/payments', 'teams/x/../payments', '.']) { // each secret would count as its own copy, and be deleted
+    await page.getByLabel('New folder').fill(itself)
+    equal(await page.getByRole('button', { name: 'Move', exact: true }).isDisabled(), true, `the move to ${itself} is refused`)
+  }
   await page.getByLabel('New folder').fill('archive')
   await click(page, 'Move')
   await confirm(page, 'Move')

@@ -1,7 +1,8 @@
 // A user with seven narrow rules signs in, and uses each right by clicking. She never types a path or a URL.
 import { join } from 'node:path'
+import { confirm } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill } from './forms.mjs'
-import { api, equal } from './lib.mjs'
+import { api, enter, equal, tokenWith } from './lib.mjs'
 import { block, openssl, read } from './pki-lib.mjs'
 import { save } from './secrets.mjs'
 import { download, principals } from './ssh.mjs'
@@ -79,4 +80,31 @@ export const everyRight = inWorld(async () => {
     await click(page, 'link', 'Start')
   }
   equal(await page.locator('.usable a').count(), rights.length, 'entries on her start page')
+})
+
+/** Rights that only write lead to their forms too. */
+export const writeOnly = inWorld(async () => {
+  const page = await enter(await tokenWith({ 'secret/data/teams/payments/stripe': ['update'], 'secret/data/app-*': ['create'], 'pki/roles/app-*': ['create'] }), '/')
+  await click(page, 'link', 'teams/payments/stripe Update')
+  await fill(page, { 'Key 1': 'key', 'Value 1': 'unseen' })
+  await save(page)
+  await confirm(page, 'Replace', 'stripe')
+  await page.getByText('teams/payments/stripe saved.').waitFor()
+  equal((await read('secret/data/teams/payments/stripe')).data, { key: 'unseen' }, 'the replaced secret')
+
+  await click(page, 'link', 'Start')
+  await click(page.getByRole('group', { name: 'secret/' }), 'link', 'app-* Create')
+  await page.getByText('Your policies allow app-*.').waitFor()
+  await click(page, 'link', 'Create secret')
+  await fill(page, { Path: 'app-1', 'Key 1': 'key', 'Value 1': 'new' })
+  await save(page)
+  await page.getByText('app-1 saved.').waitFor()
+
+  await click(page, 'link', 'Start')
+  await click(page.getByRole('group', { name: 'pki/' }), 'link', 'app-* Create')
+  await click(page, 'link', 'Create role')
+  await fill(page, { Name: 'app-1', 'Allowed domains': 'app.example.com' })
+  await click(page, 'button', 'Create')
+  await page.getByText('app-1 created.').waitFor()
+  equal((await read('pki/roles/app-1')).allowed_domains, ['app.example.com'], 'the role')
 })

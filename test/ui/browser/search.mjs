@@ -86,3 +86,18 @@ export const header = inWorld(async () => {
   await phone.getByRole('option', { name: 'secret/teams/payments/stripe' }).click()
   await phone.getByRole('heading', { name: 'stripe', level: 1 }).waitFor()
 })
+
+/** The search leads from one record straight to another of the same name. A discarded password must not follow. */
+export const namesake = inWorld(async () => {
+  await api('POST', 'sys/auth/staff', { type: 'userpass' })
+  await api('POST', 'auth/staff/users/ada', { password: 'hers' })
+  const page = await enter(keys.root, '/auth/userpass/users/edit/ada')
+  await page.getByLabel('Password', { exact: true }).fill('for the first')
+  await page.keyboard.press('Control+k')
+  await page.keyboard.type('staff ada')
+  await page.getByRole('option', { name: 'auth/staff/users/ada' }).click()
+  await page.getByRole('button', { name: 'Leave' }).click()
+  await page.getByRole('link', { name: 'staff/', exact: true }).waitFor()
+  equal(await page.getByLabel('Password', { exact: true }).inputValue(), '', 'the password in the second form')
+  await api('DELETE', 'sys/auth/staff')
+})

@@ -37,12 +37,15 @@ type Method = 'GET' | 'POST' | 'PATCH'
 export const encodePath = (path: string) => path.split('/').map(encodeURIComponent).join('/')
 
 async function send(method: string, path: string, options: Options): Promise<Response> {
+  // The browser would resolve these segments, and so send the request to another record than the one that was named.
+  if (/(^|\/)\.\.?(\/|$)/.test(path)) throw new ApiError(400, [`${path} is not a valid path: it contains “.” or “..”.`], path)
   const query = new URLSearchParams()
   for (const [name, value] of Object.entries(options.query ?? {})) if (value !== undefined) query.set(name, String(value))
   const headers: Record<string, string> = { 'X-Vault-Request': 'true', ...options.headers }
   const token = options.token ?? session.token()
   if (token) headers['X-Vault-Token'] = token
   const namespace = options.namespace ?? session.namespace()
+  if (/[^ -~]/.test(namespace)) throw new ApiError(400, [`${namespace} is not a valid namespace.`], path) // a header cannot hold it
   if (namespace) headers['X-Vault-Namespace'] = namespace
   if (options.wrapSeconds) headers['X-Vault-Wrap-TTL'] = `${options.wrapSeconds}s`
   if (options.body !== undefined) headers['Content-Type'] ??= method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'

@@ -11,7 +11,7 @@ export type { SysHaNode as HaNode, SysSealStatus as SealStatus, SysSeenMount as 
 
 export const sealStatus = queryOptions({
   queryKey: ['seal-status'],
-  queryFn: ({ signal }) => read('sys/seal-status', { token: '', signal }),
+  queryFn: ({ signal }) => read('sys/seal-status', { token: '', namespace: '', signal }),
   refetchInterval: 5000,
   retry: true,
   retryDelay: 2000,

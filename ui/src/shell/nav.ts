@@ -11,6 +11,8 @@ export interface NavEntry {
   /** A path of the API: the entry is offered to those who may do `needs` there. Nothing: to everyone. */
   path?: string
   needs?: 'read' | 'list' | 'update' | 'sudo'
+  /** Reading this path is enough too. */
+  orRead?: string
   /** The page is about the whole cluster, so only the root namespace has it. */
   rootOnly?: boolean
   /** Tabs that the search finds, by ID. */
@@ -64,6 +66,7 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
         key: 'c',
         path: 'sys/storage/raft/configuration',
         needs: 'read',
+        orRead: 'sys/metrics/history',
         rootOnly: true,
         tabs: { health: 'Health', nodes: 'Nodes', snapshots: 'Snapshots and backup', seal: 'Seal and keys', metrics: 'Metrics', browsers: 'CORS' },
       },
@@ -80,6 +83,6 @@ export const navEntries = nav.flatMap((section) => section.entries)
 /** The entries that the token may use in the current namespace. */
 export function useNavEntries() {
   const inRoot = useNamespace() === ''
-  const { data } = useQuery(capabilities(navEntries.flatMap((e) => e.path ?? [])))
-  return navEntries.filter((e) => (inRoot || !e.rootOnly) && (!e.path || allows(data?.[e.path], e.needs ?? 'read')))
+  const { data } = useQuery(capabilities(navEntries.flatMap((e) => [e.path ?? [], e.orRead ?? []].flat())))
+  return navEntries.filter((e) => (inRoot || !e.rootOnly) && (!e.path || allows(data?.[e.path], e.needs ?? 'read') || allows(data?.[e.orRead ?? ''], 'read')))
 }

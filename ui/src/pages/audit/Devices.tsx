@@ -105,6 +105,7 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
     <Dialog title="Enable an audit device" onClose={onClose}>
       <ActForm
         action="Enable"
+        disabled={type === 'file' && !option.trim()}
         cancel={onClose}
         onSubmit={async () => {
           const at = (path.trim() || type).replace(/\/+$/, '')
@@ -128,6 +129,12 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
             }}
             options={Object.keys(first).map((t) => ({ value: t, label: t }))}
           />
+        )}
+        {config?.suggested_audit_file === '' && type === 'file' && (
+          <Note kind="warn">
+            The server could not write any of its audit log directories when it started. On each node, create <code>/var/log/strongroom</code> for the server’s
+            user, or set <code>audit_directories</code> in the configuration.
+          </Note>
         )}
         <TextField label={named.label} hint={named.hint} value={option} onChange={setOption} code />
         <TextField label="Name" hint={`Default: ${type}`} value={path} onChange={setPath} code />

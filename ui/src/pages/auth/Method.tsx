@@ -6,6 +6,7 @@ import { useMay, useNamespace } from '../../api/queries'
 import { Badge, capital, counted, Empty, Icon, Loading, Note, openFirstRow, PageHead, Problem, SearchField, Table } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
 import { Unlisted } from '../usable/Unlisted'
+import { useMayCreate } from '../usable/usable'
 import { Config } from './Config'
 import { LoginTest } from './LoginTest'
 import { type Items, itemNames, kinds, useMethod } from './methods'
@@ -80,7 +81,7 @@ function List({ at, items }: { at: string; items: Items }) {
   const path = `auth/${at}/${items.path}`
   const { data, error, refetch } = useQuery(itemNames(path))
   const [filter, setFilter] = useState('')
-  const mayCreate = useMay(`${path}/new`, 'create')
+  const mayCreate = useMayCreate(`auth/${at}/`, items.path)
   const create = mayCreate && (
     <Link className="button primary" to="/auth/$mount/$of/create" params={{ mount: at, of: items.path }} data-create>
       <Icon name="plus" />

@@ -1,11 +1,10 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { isForbidden } from '../../api/errors'
-import { useMay } from '../../api/queries'
 import { type Column, Empty, Icon, Loading, Problem, Table } from '../../kit'
 import { Card } from '../../kit/parts'
 import { Unlisted } from '../usable/Unlisted'
-import { useUsable } from '../usable/usable'
+import { useMayCreate, useUsable } from '../usable/usable'
 import { type Collection, linksOf, recordNames } from './records'
 
 interface Props<Row> {
@@ -36,7 +35,7 @@ export function RecordTable<Row extends Named>({
   columns = [],
   rows: { data, error, refetch },
 }: Props<Row> & { rows: { data: Row[] | undefined; error: unknown; refetch: () => unknown } }) {
-  const mayCreate = useMay(`${mount}${of.id}/new`, of.createNeeds ?? 'create')
+  const mayCreate = useMayCreate(mount, of.id, of.createNeeds)
   const usable = useUsable(mount, of.id)
   if (optional && isForbidden(error) && !mayCreate && !usable?.length) return null
   const { page } = linksOf(mount, of)

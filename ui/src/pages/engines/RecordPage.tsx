@@ -1,5 +1,5 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useNavigate } from '@tanstack/react-router'
+import { Link, useNavigate } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { remove } from '../../api/client'
 import { isForbidden, isMissing } from '../../api/errors'
@@ -34,10 +34,16 @@ export function RecordPage({ mount, of, name, form, instead, toFields, actions, 
   const navigate = useNavigate()
   const found = useQuery({ ...record(mount, of.id, name), select: toFields })
   const links = linksOf(mount, of)
+  const mayCreate = useMay(isMissing(found.error) ? `${mount}${of.id}/${name}` : '', of.createNeeds ?? 'create')
   if (isMissing(found.error))
     return (
       <Empty icon="server" title={`There is no such ${of.one}`}>
-        <p>It may have been deleted.</p>
+        <p>It was deleted, or has not been created yet.</p>
+        {mayCreate && (
+          <Link className="button primary" {...links.page('')}>
+            Create {of.one}
+          </Link>
+        )}
       </Empty>
     )
   const saved = async (savedName: string, isNew: boolean) => {

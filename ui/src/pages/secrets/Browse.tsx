@@ -34,13 +34,15 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
   const client = useQueryClient()
   const { data, error, refetch, isFetching } = useQuery(namesOf(kv, folder))
   const [transferring, transfer] = useState(false)
-  const mayCreate = useMay(at.data(kv, `${folder}new-secret`), 'create')
+  const anyName = useMay(at.data(kv, `${folder}new-secret`), 'create')
+  const named = useUsable(kv.mount, '')?.some((item) => item.actions.includes('create') && item.literal.replace(/[^/]*$/, '') === folder)
+  const mayCreate = anyName || !!named
   const reload = () => void client.invalidateQueries({ queryKey: ['kv', kv.mount] })
   return (
     <div>
       <PageHead above={<Crumbs mount={kv.mount} path={folder} />} title={folder ? `${folder.split('/').at(-2)}/` : kv.mount} about={!folder && describe(kv)}>
         <Button look="quiet" icon="refresh" aria-label="Reload" isDisabled={isFetching} onPress={reload} />
-        {mayCreate && folder && !!data?.length && (
+        {anyName && folder && !!data?.length && (
           <Menu label="More about this folder" entries={[{ label: 'Copy or move…', icon: 'copy', run: () => transfer(true) }]} />
         )}
         {mayCreate && (
@@ -72,19 +74,30 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
 
 /** Replaces a list that the token may not read with what its own rules name below the folder. */
 function UnlistedFolder({ mount, folder, error }: { mount: string; folder: string; error: unknown }) {
-  const below = useUsable(mount, '')?.filter((item) => item.literal.startsWith(folder) && !(item.wildcard && !item.literal.slice(folder.length).includes('/')))
-  if (!below) return <Loading />
+  const items = useUsable(mount, '')?.filter((item) => item.literal.startsWith(folder))
+  if (!items) return <Loading />
+  // A link for these would lead back to this page.
+  const patterns = items.filter((item) => item.wildcard && !item.literal.slice(folder.length).includes('/'))
+  const below = items.filter((item) => !patterns.includes(item))
+  const byPath = (
+    <p className="break">
+      {patterns.length > 0
+        ? `Your policies allow ${patterns.map((item) => item.name).join(', ')}. Open a secret by its path.`
+        : 'You may still be able to open a secret by its path.'}
+    </p>
+  )
   if (below.length > 0)
     return (
       <Card title="What you can use here">
         <UsableList items={below} />
+        {patterns.length > 0 && byPath}
         <OpenPath mount={mount} folder={folder} />
       </Card>
     )
   return (
     <div className="card">
       <Empty icon="lock" title="Your token may not list this folder">
-        <p>You may still be able to open a secret by its path.</p>
+        {byPath}
         <OpenPath mount={mount} folder={folder} />
         <WhyDenied error={error} />
       </Empty>

@@ -8,7 +8,7 @@ import { Conflict } from './Conflict'
 import { Crumbs } from './Crumbs'
 import { type Draft, dataOf, draftOf } from './draft'
 import { Form } from './Form'
-import { asFolder, type Data, type Kv, same, secret as secretOf, useAddress } from './kv'
+import { asFolder, badPathHint, type Data, isBadPath, type Kv, same, secret as secretOf, useAddress } from './kv'
 import { OtherEngine } from './OtherEngine'
 import { Review, Taken } from './Review'
 import { useSaving } from './saving'
@@ -42,8 +42,6 @@ function Existing({ kv, path }: { kv: Kv; path: string }) {
   return <Loading />
 }
 
-const badPath = (path: string) => /^\/|\/\/|\/$/.test(path) || /(^|\/)\.\.?(\/|$)/.test(path)
-
 /** The form itself. `version` is what `base` was read as; -1 where it may be written but not read. */
 function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?: string; folder?: string; base: Data; version: number }) {
   const navigate = useNavigate()
@@ -54,7 +52,7 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
   const { data, problem: wrong } = dataOf(draft)
   const isNew = fixed === undefined
   const path = fixed ?? name.trim()
-  const bad = isNew && name !== folder && badPath(path)
+  const bad = isNew && name !== folder && isBadPath(path)
   const saving = useSaving(kv, path, isNew, start)
   const { saved, conflict } = saving
   const dirty = !saved && (!data || !same(data, start.data) || (isNew && name !== folder))
@@ -71,7 +69,7 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
       <div className="stack">
         {version < 0 && (
           <Note kind="warn">
-            You may write this secret but not read it. {kv.v2 ? 'An existing secret is not overwritten.' : 'An existing secret is replaced.'}
+            You may write this secret but not read it. {kv.v2 ? 'An existing secret is replaced only after you confirm it.' : 'An existing secret is replaced.'}
           </Note>
         )}
         {isNew && (
@@ -80,7 +78,7 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
             hint={`Relative to ${kv.mount}. Use slashes for folders.`}
             value={name}
             onChange={setName}
-            problem={bad ? 'A path has no empty parts, no “.” or “..”, and no slash at its start or end.' : undefined}
+            problem={bad ? badPathHint : undefined}
             code
             required
             autoFocus

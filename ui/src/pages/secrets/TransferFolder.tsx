@@ -5,7 +5,7 @@ import { Button, counted, Dialog, Problem, Segments, TextField, toast } from '..
 import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
 import { transferFolder } from './folder'
-import { asFolder, type Kv } from './kv'
+import { asFolder, badPathHint, isBadPath, type Kv } from './kv'
 import { moveQuestion } from './transfer'
 
 /** Copies or moves a folder, or `only` some of its secrets. It shows its progress, and can be stopped. */
@@ -19,6 +19,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
   const act = useAct()
   const [guard, dialog] = useGuard()
   const to = asFolder(typed.trim())
+  const bad = to !== '' && isBadPath(to.slice(0, -1))
   const subject = only ? counted(only.length, 'secret') : 'this folder'
   const run = async () => {
     const move = what === 'move' ? await guard.confirm(moveQuestion(only ? subject : folder, to || kv.mount)) : undefined
@@ -59,6 +60,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
         <TextField
           label="New folder"
           hint={`Relative to ${kv.mount}. ${kv.v2 ? 'All readable versions are copied.' : ''}`}
+          problem={bad ? badPathHint : undefined}
           value={typed}
           onChange={setTyped}
           disabled={act.busy}
@@ -73,7 +75,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
         {act.problem !== undefined && <Problem error={act.problem} />}
         <div className="buttons">
           <Button onPress={() => (act.busy ? stop.current?.abort() : onClose())}>{act.busy ? 'Stop' : 'Cancel'}</Button>
-          <Button type="submit" look="primary" busy={act.busy} isDisabled={to === folder || (!to && !only) || /^\/|\/\//.test(to)}>
+          <Button type="submit" look="primary" busy={act.busy} isDisabled={to === folder || (!to && !only) || bad}>
             {what === 'copy' ? 'Copy' : 'Move'}
           </Button>
         </div>

@@ -114,8 +114,8 @@ export async function readSecret(kv: Kv, path: string, version?: number, signal?
   }
 }
 
-/** Writes a secret; `cas` is the version that the writer has seen: any other there now is ApiError.conflict. Engines of version 1 have no versions. */
-export async function writeSecret(kv: Kv, path: string, data: Data, cas: number) {
+/** Writes a secret. In version 2, it fails with ApiError.conflict unless the current version is `cas`. Undefined replaces any version. */
+export async function writeSecret(kv: Kv, path: string, data: Data, cas: number | undefined) {
   await (kv.v2 ? writeIn('kv-v2', kv.mount, `data/${path}`, { data, options: { cas } }) : request('POST', kv.mount + path, { body: data })) // version 1 takes anything
 }
 
@@ -143,3 +143,7 @@ export const removeVersion = (kv: Kv, action: 'delete' | 'destroy', path: string
   writeIn('kv-v2', kv.mount, `${action}/${path}`, { versions: [String(version)] }, confirmed)
 export const removeAll = (kv: Kv, path: string, confirmed: Confirmed) => remove(at.metadata(kv, path), confirmed)
 export const removeLatest = (kv: Kv, path: string, confirmed: Confirmed) => remove(at.data(kv, path), confirmed)
+
+/** Whether a secret cannot have this path. */
+export const isBadPath = (path: string) => path.split('/').some((segment) => ['', '.', '..'].includes(segment))
+export const badPathHint = 'A path has no empty parts, no “.” or “..”, and no slash at its start or end.'

@@ -4,7 +4,7 @@ import { ApiError, isForbidden, isMissing } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { NameTaken } from '../../api/records'
 import { toast } from '../../kit'
-import { useGuard } from '../../kit/guard'
+import { type Guard, useGuard } from '../../kit/guard'
 import { Cancelled } from '../../kit/useAct'
 import { at, changeSecret, type Data, type Kv, readSecret, same, writeSecret } from './kv'
 
@@ -18,6 +18,7 @@ export interface Seen {
 export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
   const client = useQueryClient()
   const mayPatch = useMay(kv.v2 && !isNew ? at.data(kv, path) : '', 'patch')
+  const mayUpdate = useMay(start.version < 0 ? at.data(kv, path) : '', 'update')
   const [guard, dialog] = useGuard()
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
@@ -32,6 +33,7 @@ export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
     }
     if (!kv.v2 && isNew) await guard.create({ kind: 'secret', under: kv.mount, name: path, nested: true }, () => writeSecret(kv, path, data, 0))
     else if (mayPatch && seen.version > 0) await changeSecret(kv, path, seen.data, data, seen.version)
+    else if (kv.v2 && seen.version < 0 && mayUpdate) await writeUnseen(kv, path, data, guard)
     else await writeSecret(kv, path, data, Math.max(seen.version, 0))
     await client.invalidateQueries({ queryKey: ['kv', kv.mount] })
     toast(`${path} saved.`)
@@ -66,6 +68,22 @@ export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
     taken,
     chooseAnother: () => setTaken(false),
     saved,
+  }
+}
+
+/** Writes a secret that the token may update but not read. If it exists, the user must confirm its replacement. */
+async function writeUnseen(kv: Kv, path: string, data: Data, guard: Guard) {
+  try {
+    await writeSecret(kv, path, data, 0)
+  } catch (e) {
+    if (!(e instanceof ApiError && e.conflict)) throw e
+    await guard.confirm({
+      title: `Replace ${path}?`,
+      text: 'This secret exists, and you may not read it. The new version has only the keys that you entered.',
+      action: 'Replace',
+      typed: path.split('/').at(-1),
+    })
+    await writeSecret(kv, path, data, undefined)
   }
 }
 

@@ -2,12 +2,12 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
-import { useMay } from '../../api/queries'
 import { Button, Empty, PageHead, Table } from '../../kit'
 import { Loaded, Trail } from '../../kit/parts'
 import { useRecordAddress } from '../engines/Overview'
 import { pageLink } from '../engines/records'
 import { Unlisted } from '../usable/Unlisted'
+import { useMayCreate } from '../usable/usable'
 import { CreateKey } from './CreateKey'
 import { KeyPage } from './KeyPage'
 import { keys } from './transit'
@@ -21,7 +21,7 @@ export default function Transit({ mount }: { mount: string }) {
 function Keys({ mount }: { mount: string }) {
   const found = useQuery(keys(mount))
   const [creating, create] = useState(false)
-  const mayCreate = useMay(`${mount}keys/new`, 'create')
+  const mayCreate = useMayCreate(mount, 'keys')
   const empty = (
     <Empty icon="key" title="No keys yet">
       <p>Applications use keys to encrypt, decrypt, sign and verify data.</p>

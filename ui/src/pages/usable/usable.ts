@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import type { DiscoveryItem as Item, DiscoveryUsableItem as UsableItem } from '../../api/generated'
+import { type Capability, useMay } from '../../api/queries'
 import { usable } from '../../api/usable'
 
 export type { Item, UsableItem }
@@ -9,6 +10,13 @@ export type { Item, UsableItem }
 export function useUsable(mount: string, collection: string) {
   const { data, isPending } = useQuery(usable)
   return isPending ? undefined : (data?.items ?? []).filter((item) => item.mount === mount && item.collection === collection)
+}
+
+/** Whether the token may create a record with some name. Its rules may allow only certain names. */
+export function useMayCreate(mount: string, collection: string, needs: Capability = 'create') {
+  const anyName = useMay(`${mount}${collection}/new`, needs)
+  const items = useUsable(mount, collection)
+  return anyName || (needs === 'create' && !!items?.some((item) => item.actions.includes('create')))
 }
 
 /** The page of an item. For a pattern, it is the page that lists the matches or asks for a name. */
@@ -30,5 +38,6 @@ export function itemLink(item: Omit<Item, 'kind'> & Partial<UsableItem>): LinkPr
   }
   if (wildcard || item.kind === 'folder')
     return { to: '/secrets/$mount/list/$', params: { mount, _splat: collection ? '' : (item.literal ?? name).replace(/[^/]*$/, '') } }
+  if (!collection && item.actions?.includes('read') === false) return { to: '/secrets/$mount/edit/$', params: { mount, _splat: name } }
   return { to: '/secrets/$mount/show/$', params: { mount, _splat: collection && item.type !== 'transit' ? `${collection}/${name}` : name } }
 }
