@@ -58,7 +58,7 @@ export async function day() {
   const first = await hidden(page)
   await page.getByRole('button', { name: 'Rotate password…' }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Rotate' }).click()
-  await page.getByText('Rotated.').waitFor()
+  await page.getByText('Rotated.', { exact: true }).waitFor()
   await until('another password is shown', async () => (await page.getByRole('button', { name: 'Show the password' }).count()) === 1)
   const second = await hidden(page)
   check(first !== second && second === (await api('GET', 'database/static-creds/billing')).data.password, 'the password that is kept')

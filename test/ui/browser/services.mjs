@@ -138,7 +138,7 @@ export async function ldapEngine() {
   await page.goto(`${nodes[0]}/ui/secrets/accounts%2F/show/config`)
   await click(page, 'button', 'Rotate password…')
   await confirm(page, 'Rotate')
-  await page.getByText('Rotated.').waitFor()
+  await page.getByText('Rotated.', { exact: true }).waitFor()
   check(!await logsIn('ldap', ldap.rotated, ldap.rotatedPassword), 'the old password of the bind account works')
   await api('DELETE', 'sys/mounts/accounts')
 }
