@@ -3,7 +3,7 @@ import { Button } from './Button'
 import { Note } from './status'
 import { WhyDenied } from './WhyDenied'
 
-/** What went wrong and what to do next. Content that the token may not load is no fault, so it is not red. */
+/** Shows an error and the next step. Content that the token may not load is not a failure, so that note is not red. */
 export function Problem({ error, retry }: { error: unknown; retry?: () => void }) {
   const { what, next } = explain(error)
   const unavailable = !!retry && error instanceof ApiError && isForbidden(error)

@@ -6,7 +6,7 @@ import { KeyDetails } from './KeyDetails'
 import type { Kv } from './kv'
 import type { Selection } from './selection'
 
-/** What a list of live secrets has, and a list of a snapshot lacks. */
+/** Only a list of live secrets has these; a snapshot's list does not. */
 interface Live {
   kv: Kv
   selection: Selection
