@@ -28,6 +28,7 @@ export async function own() {
   await page.getByLabel('Value 1').fill('mine')
   await save(page)
   await page.getByRole('heading', { name: 'first', level: 1 }).waitFor()
+  await page.getByRole('tab', { name: 'Data' }).waitFor()
   equal(await page.getByRole('tab').allInnerTexts(), ['Data'], 'what is said of it')
   equal((await api('GET', 'cubbyhole/notes/first', undefined, auth.client_token)).data, { word: 'mine' }, 'what is kept')
   await page.getByRole('link', { name: 'cubbyhole/' }).click()
