@@ -169,7 +169,7 @@ func settings(t *testing.T) []string {
 
 // Every setting of the server has its line in the reference.
 func TestConfigurationIsDocumented(t *testing.T) {
-	text, err := os.ReadFile("docs/configuration.md")
+	text, err := os.ReadFile("docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,14 +179,14 @@ func TestConfigurationIsDocumented(t *testing.T) {
 	}
 	for _, name := range all {
 		if !regexp.MustCompile("[`\"]" + name + "[`\" ]").Match(text) {
-			t.Errorf("docs/configuration.md lacks the setting `%s`", name)
+			t.Errorf("docs/reference/configuration.md lacks the setting `%s`", name)
 		}
 	}
 }
 
 // Every error that the docs explain is one that the programs still print, and every status of a resource is explained.
 func TestErrorsAreAsDocumented(t *testing.T) {
-	text, err := os.ReadFile("docs/troubleshooting.md")
+	text, err := os.ReadFile("docs/operations/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,13 +218,13 @@ func TestErrorsAreAsDocumented(t *testing.T) {
 	for _, row := range rows {
 		for _, part := range strings.FieldsFunc(row[1], func(r rune) bool { return r == '`' || r == '…' }) {
 			if part = strings.TrimSpace(part); part != "," && !strings.Contains(known, part) {
-				t.Errorf("docs/troubleshooting.md explains %q, which nothing prints", part)
+				t.Errorf("docs/operations/troubleshooting.md explains %q, which nothing prints", part)
 			}
 		}
 	}
 	for _, name := range reasons {
 		if !strings.Contains(string(text), "`"+name+"`") {
-			t.Errorf("docs/troubleshooting.md does not explain the status %s", name)
+			t.Errorf("docs/operations/troubleshooting.md does not explain the status %s", name)
 		}
 	}
 }

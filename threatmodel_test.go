@@ -68,7 +68,7 @@ func testsOn(t *testing.T, page string) []string {
 
 // Every test that the threat model and the list of features name exists, and the threat model names every test of a lesson.
 func TestThreatModelNamesItsTests(t *testing.T) {
-	promises, features := testsOn(t, "docs/threat-model.md"), testsOn(t, "docs/features.md")
+	promises, features := testsOn(t, "docs/reference/threat-model.md"), testsOn(t, "docs/reference/features.md")
 	there := map[string]bool{}
 	goFiles(t, func(path string, file *ast.File) {
 		if !strings.HasSuffix(path, "_test.go") {
@@ -82,13 +82,13 @@ func TestThreatModelNamesItsTests(t *testing.T) {
 			key := filepath.ToSlash(filepath.Dir(path)) + " " + f.Name.Name
 			there[key] = true
 			if strings.HasPrefix(f.Name.Name, "TestLesson") && !slices.Contains(promises, key) {
-				t.Errorf("%s shows a lesson that docs/threat-model.md does not name", key)
+				t.Errorf("%s shows a lesson that docs/reference/threat-model.md does not name", key)
 			}
 		}
 	})
 	for _, key := range slices.Concat(promises, features) {
 		if !there[key] {
-			t.Errorf("docs/threat-model.md or docs/features.md names the test %s, which does not exist", key)
+			t.Errorf("docs/reference/threat-model.md or docs/reference/features.md names the test %s, which does not exist", key)
 		}
 	}
 }
@@ -152,11 +152,11 @@ func TestServerRunsNoOtherProgram(t *testing.T) {
 			switch n := n.(type) {
 			case *ast.ImportSpec:
 				if slices.Contains([]string{`"os/exec"`, `"golang.org/x/sys/execabs"`, `"plugin"`}, n.Path.Value) {
-					t.Errorf("%s imports %s, but docs/threat-model.md promises that only pluginhost starts programs", path, n.Path.Value)
+					t.Errorf("%s imports %s, but docs/reference/threat-model.md promises that only pluginhost starts programs", path, n.Path.Value)
 				}
 			case *ast.SelectorExpr:
 				if p, ok := n.X.(*ast.Ident); ok && slices.Contains([]string{"os", "syscall", "unix"}, p.Name) && slices.Contains([]string{"StartProcess", "Exec", "ForkExec"}, n.Sel.Name) {
-					t.Errorf("%s calls %s.%s, but docs/threat-model.md promises that only pluginhost starts programs", path, p.Name, n.Sel.Name)
+					t.Errorf("%s calls %s.%s, but docs/reference/threat-model.md promises that only pluginhost starts programs", path, p.Name, n.Sel.Name)
 				}
 			}
 			return true

@@ -10,9 +10,9 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// testManual applies the manifests of docs/config-resources.md, and tries its tenant's policy.
+// testManual applies the manifests of docs/guides/config-resources.md, and tries its tenant's policy.
 func (w configWorld) testManual(t *testing.T) {
-	page, err := os.ReadFile("../docs/config-resources.md")
+	page, err := os.ReadFile("../docs/guides/config-resources.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@
 #   kubectl delete job -n kube-system helm-install-NAME
 #
 # A HelmChartConfig of the same name and namespace changes the values. Repeat failurePolicy: abort in it, or its default,
-# reinstall, takes precedence. See docs/k3s.md in Strongroom's repository.
+# reinstall, takes precedence. See docs/guides/k3s.md in Strongroom's repository.
 apiVersion: helm.cattle.io/v1
 kind: HelmChart
 metadata:

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-const k3sGuide = "../../docs/k3s.md"
+const k3sGuide = "../../docs/guides/k3s.md"
 
 // helmChart has the fields of K3s' HelmChart and HelmChartConfig that the manifest and the guide use.
 type helmChart struct {

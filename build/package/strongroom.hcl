@@ -1,5 +1,5 @@
 # The server reads every .hcl and .json file in this folder. After a change, restart the service and unseal the server.
-# docs/production-guide.md shows a cluster of three machines.
+# docs/guides/production-guide.md shows a cluster of three machines.
 
 ui = true
 

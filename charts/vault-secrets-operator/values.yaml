@@ -13,7 +13,7 @@ fullnameOverride: ""
 # rights over the cluster, so it is left out then: whoever administers the cluster upgrades them (files/crds/ of this chart).
 watchNamespaces: []
 
-# Turns on VaultPolicy, VaultAuthRole and VaultConfig, which manage policies, roles and mounts with the login of a VaultAuth (docs/config-resources.md).
+# Turns on VaultPolicy, VaultAuthRole and VaultConfig, which manage policies, roles and mounts with the login of a VaultAuth (docs/guides/config-resources.md).
 configResources:
   enabled: false
 

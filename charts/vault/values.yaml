@@ -186,7 +186,7 @@ injector:
   # YAML or a string.
   strategy: {}
 
-# Volumes of secrets. docs/volumes.md explains them. Their pods need folders of the node, so their namespace must allow what Pod Security calls privileged.
+# Volumes of secrets. docs/guides/volumes.md explains them. Their pods need folders of the node, so their namespace must allow what Pod Security calls privileged.
 csi:
   # The provider "vault" for the Secrets Store CSI driver, on each node. Install the driver first: https://secrets-store-csi-driver.sigs.k8s.io
   enabled: false
@@ -283,7 +283,7 @@ server:
   updateStrategyType: ""
 
   # Under Argo CD, set it while you take over a release of HashiCorp's chart: the chart then refuses values with which the takeover would fail.
-  # helm upgrade detects a takeover by itself. See docs/take-over-in-place.md.
+  # helm upgrade detects a takeover by itself. See docs/guides/take-over-in-place.md.
   takeover: false
 
   # trace, debug, info, warn or error; empty leaves it to the configuration.
@@ -292,10 +292,10 @@ server:
   logFormat: ""
 
   # What a new cluster is made of: initialize "…" { request "…" { … } } blocks in HCL, which end the configuration. No template, so that a policy's
-  # {{identity.entity.id}} stays as it is; secrets come from extraSecretEnvironmentVars or mounted files by eval_source. See docs/declarative.md.
+  # {{identity.entity.id}} stays as it is; secrets come from extraSecretEnvironmentVars or mounted files by eval_source. See docs/operations/declarative.md.
   initialize: ""
 
-  # The bucket from which an empty cluster restores itself. Servers that have data ignore it. See docs/backup.md.
+  # The bucket from which an empty cluster restores itself. Servers that have data ignore it. See docs/operations/backup.md.
   restore:
     # s3://BUCKET/PREFIX; empty: no restore.
     url: ""
@@ -589,10 +589,10 @@ server:
     configMapName: service-ca-bundle
 
   # The seals that open the servers, in the order in which they are tried. Empty: key shares, or the seal blocks of the configuration.
-  # To change the seals of an existing cluster, keep the present one in the list, and run "vault operator seals apply". See docs/auto-unseal.md.
+  # To change the seals of an existing cluster, keep the present one in the list, and run "vault operator seals apply". See docs/operations/auto-unseal.md.
   #   type        shamir, tpm, static, transit, awskms, gcpckms, azurekeyvault or pkcs11
   #   name        needed for two of one type
-  #   config      the block's settings (docs/configuration.md); they are stored in a ConfigMap
+  #   config      the block's settings (docs/reference/configuration.md); they are stored in a ConfigMap
   #   secretName  a Secret with the settings that secretKeys lists, each under its own name
   #   disabled    true: it still opens the cluster, which is about to leave it
   seals: []
@@ -628,7 +628,7 @@ server:
     group: 0
 
   # A restarted server is unsealed by the others, as long as one of them is unsealed. A new one still is given its shares once, to join. Read about who gets
-  # the keys by it before: docs/operations.md, "Peer unseal". It needs raft and server.authDelegator.
+  # the keys by it before: docs/operations/README.md, "Peer unseal". It needs raft and server.authDelegator.
   peerUnseal:
     enabled: false
     # Whom the pods' tokens are for, and how long each holds.
@@ -771,12 +771,12 @@ serverTelemetry:
   prometheusRules:
     enabled: false
     selectors: {}
-    # Alerts for missing, failing and stale snapshots. See docs/backup.md.
+    # Alerts for missing, failing and stale snapshots. See docs/operations/backup.md.
     backupAlerts: true
-    # Alerts for an unhealthy seal and for seal changes that wait for consent. See docs/metrics.md.
+    # Alerts for an unhealthy seal and for seal changes that wait for consent. See docs/operations/metrics.md.
     # With server.ha, a second ServiceMonitor scrapes the seal metrics of every server, unless serviceMonitor.matchLabels is set.
     sealAlerts: true
-    # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/stale-secrets.md.
+    # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/guides/stale-secrets.md.
     secretAlerts: true
     # Your own rules, as one more group.
     rules: []

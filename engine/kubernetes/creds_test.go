@@ -53,7 +53,7 @@ func (f *fixture) issueOnceAllowed(request object) (resp *engine.Response) {
 
 // Every mode works with the RBAC of the guide and no more, and revocation deletes each object itself.
 func TestModesWithTheGuidesRBAC(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/kubernetes-engine.md")
+	guide, err := os.ReadFile("../../docs/guides/kubernetes-engine.md")
 	if err != nil {
 		t.Fatal(err)
 	}

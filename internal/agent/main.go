@@ -25,7 +25,7 @@ var help = `Usage: vault %s -config=PATH [options]
 
 %s
   Files and processes stay as they are while the server is unreachable. SIGHUP reloads the configuration.
-  docs/agent.md explains the configuration.
+  docs/guides/agent.md explains the configuration.
 
 Options:
 

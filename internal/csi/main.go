@@ -128,7 +128,7 @@ func Provider(ctx context.Context, args []string, process Process) int {
 		help: `Usage: vault csi-provider [options]
 
   Supplies the Secrets Store CSI driver with secrets: it is the provider "vault" of a SecretProviderClass. The chart runs it on each node.
-  docs/volumes.md explains it.
+  docs/guides/volumes.md explains it.
 
     $ vault csi-provider -endpoint=/provider/vault.sock -vault-addr=https://vault.vault.svc:8200
 
@@ -167,7 +167,7 @@ func Driver(ctx context.Context, args []string, process Process) int {
 		name: "csi-driver",
 		help: `Usage: vault csi-driver -node=NAME [options]
 
-  Mounts secrets into pods as files in memory, which follow every change. The chart runs it on each node. docs/volumes.md explains it.
+  Mounts secrets into pods as files in memory, which follow every change. The chart runs it on each node. docs/guides/volumes.md explains it.
 
     $ vault csi-driver -node=node1 -vault-addr=https://vault.vault.svc:8200
 

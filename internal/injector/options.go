@@ -19,7 +19,7 @@ import (
 const usage = `Usage: vault injector [options]
 
   Gives pods their secrets: a webhook of Kubernetes that adds an agent to every pod with the annotation
-  vault.hashicorp.com/agent-inject. The chart vault installs it, with injector.enabled=true. docs/injector.md lists the annotations.
+  vault.hashicorp.com/agent-inject. The chart vault installs it, with injector.enabled=true. docs/guides/injector.md lists the annotations.
 
   Every option has a variable: AGENT_INJECT_LISTEN for -listen, for example. Options about agents are for pods that do not say it themselves.
 

@@ -26,7 +26,7 @@ func loadText(t *testing.T, name, text string) (*Config, error) {
 
 // TestDeclareDocumented reads the guide's own example.
 func TestDeclareDocumented(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/declarative.md")
+	guide, err := os.ReadFile("../../docs/operations/declarative.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// publicPaths are all paths that need no token. docs/threat-model.md says what they reveal: update it with this list.
+// publicPaths are all paths that need no token. docs/reference/threat-model.md says what they reveal: update it with this list.
 var publicPaths = []string{
 	// The server's state, and what clients ask before they log in.
 	`sys/(health|seal-status|seal-backend-status|leader|experiments|replication/(\{kind\}/)?status|internal/ui/(mounts|feature-flags))`,

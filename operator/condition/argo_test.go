@@ -20,7 +20,7 @@ import (
 // healthScript returns the Lua that the guide's argocd-cm has for the operator's kinds.
 func healthScript(t *testing.T) string {
 	t.Helper()
-	guide, err := os.ReadFile("../../docs/argo-cd-and-flux.md")
+	guide, err := os.ReadFile("../../docs/guides/argo-cd-and-flux.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestPluginsGuide renders the values in docs/plugins-in-kubernetes.md.
+// TestPluginsGuide renders the values in docs/guides/plugins-in-kubernetes.md.
 func TestPluginsGuide(t *testing.T) {
-	page, err := os.ReadFile("../../docs/plugins-in-kubernetes.md")
+	page, err := os.ReadFile("../../docs/guides/plugins-in-kubernetes.md")
 	if err != nil {
 		t.Fatal(err)
 	}

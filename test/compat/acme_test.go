@@ -18,10 +18,10 @@ import (
 	"golang.org/x/crypto/acme"
 )
 
-// TestACMEGuide types the commands of docs/acme.md up to the first that a client types. Go's ACME client then gets a
+// TestACMEGuide types the commands of docs/guides/acme.md up to the first that a client types. Go's ACME client then gets a
 // certificate for an address of loopback, where it has port 80 for itself.
 func TestACMEGuide(t *testing.T) {
-	page := string(must[[]byte](t)(os.ReadFile("../../docs/acme.md")))
+	page := string(must[[]byte](t)(os.ReadFile("../../docs/guides/acme.md")))
 	blocks := regexp.MustCompile("(?ms)^```shell\n(.*?)^```\n").FindAllStringSubmatch(page, -1)
 	if len(blocks) != 3 {
 		t.Fatalf("the guide has %d blocks to type", len(blocks))

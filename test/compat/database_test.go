@@ -157,9 +157,9 @@ func gone(t *testing.T, pg *pgtest.Cluster) {
 	})
 }
 
-// The commands of docs/database.md do what it says, and print what it shows.
+// The commands of docs/guides/database.md do what it says, and print what it shows.
 func TestDatabaseGuide(t *testing.T) {
-	text, err := os.ReadFile("../../docs/database.md")
+	text, err := os.ReadFile("../../docs/guides/database.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -135,9 +135,9 @@ func asksWithoutToken(t *testing.T, active, node *api.Client) {
 	}
 }
 
-const pkiGuide = "../../docs/pki.md"
+const pkiGuide = "../../docs/guides/pki.md"
 
-// TestPKIGuide types the commands of docs/pki.md, one block after the other, and wants
+// TestPKIGuide types the commands of docs/guides/pki.md, one block after the other, and wants
 // each to print what stands below it; … stands for lines that differ from run to run.
 func TestPKIGuide(t *testing.T) {
 	page := string(must[[]byte](t)(os.ReadFile(pkiGuide)))

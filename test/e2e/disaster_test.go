@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/test/s3test"
 )
 
-const backupPath = "../../docs/backup.md"
+const backupPath = "../../docs/operations/backup.md"
 
 // testDisaster follows "Backup and restore" on the production guide's cluster. It then destroys that Kubernetes cluster with
 // all nodes and volumes, and restores on a new one from the bucket's credentials and the unseal keys.

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-const guidePath = "../../docs/production-guide.md"
+const guidePath = "../../docs/guides/production-guide.md"
 
 // guide is a run of a page's commands.
 type guide struct {

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-const operationsPath = "../../docs/operations.md"
+const operationsPath = "../../docs/operations/README.md"
 
 // machine is what stands for `ssh MACHINE sudo COMMAND`: the command runs here,
 // with the machine's folders, and systemctl asks the test, which has the processes.
@@ -29,7 +29,7 @@ fi
 exec "$@"
 `
 
-// operations is the run of docs/operations.md.
+// operations is the run of docs/operations/README.md.
 type operations struct {
 	servers  *cluster.Cluster
 	logs     string // folder of the machines' audit logs

@@ -1,4 +1,4 @@
-// Package gitops tests docs/argo-cd-and-flux.md against a real API server. Argo CD and Flux are not installed:
+// Package gitops tests docs/guides/argo-cd-and-flux.md against a real API server. Argo CD and Flux are not installed:
 // the tests do what their documentation says, helm template and then server-side apply.
 package gitops
 
@@ -29,7 +29,7 @@ func readPage(t *testing.T) page {
 	if err := os.CopyFS(dir, os.DirFS("../../examples/gitops")); err != nil {
 		t.Fatal(err)
 	}
-	for _, match := range regexp.MustCompile("(?ms)^```yaml\n(.*?)^```").FindAllStringSubmatch(readFile(t, "../../docs/argo-cd-and-flux.md"), -1) {
+	for _, match := range regexp.MustCompile("(?ms)^```yaml\n(.*?)^```").FindAllStringSubmatch(readFile(t, "../../docs/guides/argo-cd-and-flux.md"), -1) {
 		switch block := match[1]; {
 		case strings.HasPrefix(block, "# add to values/vault.yaml\n"):
 			p.values = append(p.values, writeFile(t, filepath.Join(t.TempDir(), "values.yaml"), block))

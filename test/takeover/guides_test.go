@@ -16,7 +16,7 @@ type section struct {
 	commands      int
 }
 
-const inPlaceGuide, importGuide = "../../docs/take-over-in-place.md", "../../docs/coming-from-vault.md"
+const inPlaceGuide, importGuide = "../../docs/guides/take-over-in-place.md", "../../docs/guides/coming-from-vault.md"
 
 var (
 	prepare           = section{inPlaceGuide, "Prepare", 3}

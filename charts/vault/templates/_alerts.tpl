@@ -8,7 +8,7 @@
   labels: {severity: warning}
   annotations:
     summary: {{ $release }} writes no snapshots to a bucket
-    description: It has no schedule for a bucket, no active server, or no metrics. See docs/backup.md.
+    description: It has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
 - alert: StrongroomBackupFailing
   expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{ {{- $pods }}}) > 0
   for: 15m

@@ -133,7 +133,7 @@
 {{- $variable := get (.Values.server.extraEnvironmentVars | default dict) "VAULT_SEAL_TYPE" | toString | regexFind $missing -}}
 {{- with include "vault.config.seal" (dict "config" $config "types" $missing) | default $variable -}}
   {{- if not (regexMatch (printf "\\bplugin\\b[\\s\"\\[{:]*kms[\\s\"\\[{:]*%s\\b" .) $config) -}}
-    {{- fail (printf "Strongroom has no seal %q, so its servers would not start. Add a KMS plugin for it (docs/auto-unseal.md), or see docs/take-over-in-place.md, Auto-unseal" .) -}}
+    {{- fail (printf "Strongroom has no seal %q, so its servers would not start. Add a KMS plugin for it (docs/operations/auto-unseal.md), or see docs/guides/take-over-in-place.md, Auto-unseal" .) -}}
   {{- end -}}
 {{- end -}}
 {{- if regexMatch "(?m)^[ \\t]*ha_storage\\b|\"ha_storage\"\\s*:" $config -}}
@@ -141,7 +141,7 @@
 {{- end -}}
 {{- $storage := include "vault.config.storage" $config -}}
 {{- if not (has $storage (list "" "raft" "file" "inmem")) -}}
-  {{- fail (printf "Strongroom has no storage %q, so its servers would not start. Use raft, or file for one server. To move Vault's data, see docs/coming-from-vault.md" $storage) -}}
+  {{- fail (printf "Strongroom has no storage %q, so its servers would not start. Use raft, or file for one server. To move Vault's data, see docs/guides/coming-from-vault.md" $storage) -}}
 {{- end -}}
 {{- if has $storage (list "raft" "file") }}{{ include "vault.config.checkVolume" (dict "config" $config "root" .) }}{{ end -}}
 {{- end -}}

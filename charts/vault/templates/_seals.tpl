@@ -1,4 +1,4 @@
-{{/* server.seals and server.tpm: the seal blocks, their Secrets, and the pod's access to a TPM. See docs/auto-unseal.md. */}}
+{{/* server.seals and server.tpm: the seal blocks, their Secrets, and the pod's access to a TPM. See docs/operations/auto-unseal.md. */}}
 
 {{/* The entries of server.seals as a JSON list, each with its name, and the folder of its Secret. Development mode has none. */}}
 {{- define "vault.seals" -}}
@@ -117,7 +117,7 @@ seal {{ toJson .type }} {
 {{- end -}}
 {{- $tpm := .root.Values.server.tpm -}}
 {{- if and (eq $seal.type "tpm") (not (or $tpm.resource $tpm.privileged $config.device)) -}}
-  {{- fail "server.seals: a pod cannot open /dev/tpmrm0 by default. Set server.tpm.resource to a device plugin's resource, or server.tpm.privileged=true. See docs/auto-unseal.md" -}}
+  {{- fail "server.seals: a pod cannot open /dev/tpmrm0 by default. Set server.tpm.resource to a device plugin's resource, or server.tpm.privileged=true. See docs/operations/auto-unseal.md" -}}
 {{- end -}}
 {{- end -}}
 

@@ -1,5 +1,5 @@
 {{/*
-An upgrade from HashiCorp's chart: docs/take-over-in-place.md. Helm detects it by reading the release's objects from the cluster.
+An upgrade from HashiCorp's chart: docs/guides/take-over-in-place.md. Helm detects it by reading the release's objects from the cluster.
 helm template and Argo CD cannot, so there server.takeover turns on the checks that need only the values.
 */}}
 
@@ -52,7 +52,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- $configMap := lookup "v1" "ConfigMap" (include "vault.namespace" $root) (printf "%s-config" (include "vault.fullname" $root)) -}}
 {{- $storage := include "vault.config.storage" (dig "data" "extraconfig-from-values.hcl" "" $configMap) -}}
 {{- if not (has $storage (list "" "raft" "file")) -}}
-  {{- fail (printf "Vault keeps its data in storage %q, and only raft and file can be taken over in place. Install this chart beside it: see docs/coming-from-vault.md" $storage) -}}
+  {{- fail (printf "Vault keeps its data in storage %q, and only raft and file can be taken over in place. Install this chart beside it: see docs/guides/coming-from-vault.md" $storage) -}}
 {{- end -}}
 {{- $facts := list
   (list "the storage" $storage (include "vault.config.storage" (include "vault.config" $root)))

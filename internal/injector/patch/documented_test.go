@@ -132,7 +132,7 @@ func describe(t *testing.T, c Cluster, sets ...annotations) (text string, warnin
 
 // Each annotation has its effect, has the default of Vault's injector, and is in our guide.
 func TestDocumentedAnnotations(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/injector.md")
+	guide, err := os.ReadFile("../../../docs/guides/injector.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +151,7 @@ func TestDocumentedAnnotations(t *testing.T) {
 			}
 			name := strings.NewReplacer("-DB", "-NAME", "-other", "-NAME", "-token-path", "-SETTING", "-prometheus_retention_time", "-SETTING", "-dogstatsd_tags", "-SETTING").Replace(a.name)
 			if !strings.Contains(string(guide), "`"+name+"`") {
-				t.Errorf("docs/injector.md lacks %s", name)
+				t.Errorf("docs/guides/injector.md lacks %s", name)
 			}
 		})
 	}

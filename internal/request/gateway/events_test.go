@@ -97,9 +97,9 @@ func TestSubscriptionsEndWithTheSession(t *testing.T) {
 	})
 }
 
-// TestDocumentedPolicy: the policy of docs/events.md lets an operator follow what it copies, and nothing else.
+// TestDocumentedPolicy: the policy of docs/guides/events.md lets an operator follow what it copies, and nothing else.
 func TestDocumentedPolicy(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/events.md")
+	guide, err := os.ReadFile("../../../docs/guides/events.md")
 	if err != nil {
 		t.Fatal(err)
 	}

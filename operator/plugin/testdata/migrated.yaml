@@ -69,7 +69,7 @@ spec:
 # NOT CARRIED OVER: dataFrom.rewrite.merge
 # CHECK find in secret/shop/keys: keys are named PATH_KEY here, one for each key of each secret, not one JSON for each secret
 # NOT CARRIED OVER: find.tags
-# CHECK the functions in spec.target.template: docs/operator.md lists those that there are
+# CHECK the functions in spec.target.template: docs/guides/operator.md lists those that there are
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:

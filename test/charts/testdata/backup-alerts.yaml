@@ -30,7 +30,7 @@ tests:
           - exp_labels: {severity: warning, namespace: vault}
             exp_annotations:
               summary: vault/vault writes no snapshots to a bucket
-              description: It has no schedule for a bucket, no active server, or no metrics. See docs/backup.md.
+              description: It has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
 
   - name: the bucket refuses the key
     interval: 1m

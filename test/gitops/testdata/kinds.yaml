@@ -1,4 +1,4 @@
-# The foreign kinds of docs/argo-cd-and-flux.md, reduced to the fields that it uses. The test turns them into definitions.
+# The foreign kinds of docs/guides/argo-cd-and-flux.md, reduced to the fields that it uses. The test turns them into definitions.
 # Check a new field against the project's own definition before you add it here.
 - apiVersion: argoproj.io/v1alpha1
   kind: Application

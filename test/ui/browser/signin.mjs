@@ -298,7 +298,7 @@ export async function storage() {
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
 }
 
-/** What docs/web-ui.md says about the disk: a browser's profile holds the token, unless its user chose "Only this tab". */
+/** What docs/guides/web-ui.md says about the disk: a browser's profile holds the token, unless its user chose "Only this tab". */
 export async function disk() {
   for (const only of [false, true]) {
     const token = (await api('POST', 'auth/token/create', { policies: ['default'] })).auth.client_token

@@ -79,7 +79,7 @@ func (d device) openError(err error) error {
 	case d.socket && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)):
 		return failure(seal.ErrUnreachable, "nothing listens there: start swtpm, or set device to %s", DefaultDevice)
 	case errors.Is(err, fs.ErrNotExist):
-		return failure(seal.ErrUnreachable, "it does not exist: enable the TPM 2.0 in the firmware or the VM, and pass the device into the container or the systemd unit, as docs/auto-unseal.md shows (a TPM 1.2 is not supported)")
+		return failure(seal.ErrUnreachable, "it does not exist: enable the TPM 2.0 in the firmware or the VM, and pass the device into the container or the systemd unit, as docs/operations/auto-unseal.md shows (a TPM 1.2 is not supported)")
 	case errors.Is(err, syscall.EBUSY):
 		return failure(seal.ErrUnreachable, "another process has it open: use %s, which processes can share", DefaultDevice)
 	}

@@ -258,7 +258,7 @@ func TestPCRsThatProtectNothingAreRefused(t *testing.T) {
 	wantUnwrapError(t, s, wrapped, seal.ErrRefused, "no PCR 7 in its SHA-256 bank")
 }
 
-// persistSRK stores a storage root key as docs/auto-unseal.md shows.
+// persistSRK stores a storage root key as docs/operations/auto-unseal.md shows.
 func persistSRK(m *tpmtest.TPM, algorithm, attributes string) {
 	m.Tool("createprimary", "-C", "o", "-P", "owner", "-G", algorithm, "-c", "srk.ctx",
 		"-a", "fixedtpm|fixedparent|sensitivedataorigin|userwithauth|restricted|decrypt"+attributes)

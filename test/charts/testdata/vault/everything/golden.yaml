@@ -974,7 +974,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: vault/vault writes no snapshots to a bucket
-            description: It has no schedule for a bucket, no active server, or no metrics. See docs/backup.md.
+            description: It has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
         - alert: StrongroomBackupFailing
           expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{namespace="vault",pod=~"vault-[0-9]+"}) > 0
           for: 15m
