@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/markdown"
 	"github.com/strongroom/strongroom/test/s3test"
 )
 
@@ -103,11 +104,11 @@ func backupGuide(t *testing.T, p *pods, s3 s3test.Access) *guide {
 // follow types the shell blocks of one section, each with its expectation.
 func (g *guide) follow(t *testing.T, section string, expected []expectation) {
 	t.Helper()
-	blocks, err := parse(readFile(t, g.path))
+	blocks, err := markdown.Parse(readFile(t, g.path))
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks = slices.DeleteFunc(blocks, func(b *block) bool { return b.section != section || !b.shell() })
+	blocks = slices.DeleteFunc(blocks, func(b *markdown.Block) bool { return b.Section != section || !b.IsShell() })
 	if len(blocks) != len(expected) {
 		t.Fatalf("%s: the section %q has %d shell blocks, and the test expects %d", g.path, section, len(blocks), len(expected))
 	}
@@ -134,8 +135,8 @@ func applyGuideManifests(t *testing.T, p *pods) {
 	p.restricted(t, secretSpace)
 	p.helm(t, "install", "vault-secrets-operator", "./charts/vault-secrets-operator", "-n", "vault-secrets-operator", "--create-namespace", "--wait")
 	for _, b := range readGuide(t) {
-		if b.lang == "yaml" && strings.Contains(b.text, "namespace: "+secretSpace) {
-			p.pipe(t, b.text, "apply", "-f", "-")
+		if b.Lang == "yaml" && strings.Contains(b.Text, "namespace: "+secretSpace) {
+			p.pipe(t, b.Text, "apply", "-f", "-")
 		}
 	}
 }

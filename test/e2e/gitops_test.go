@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/markdown"
 	"github.com/strongroom/strongroom/test/s3test"
 )
 
@@ -21,22 +22,22 @@ func TestGitOps(t *testing.T) {
 	}
 	p := newEmptyPods(t)
 	p.restricted(t, "longhorn-system")
-	blocks, err := parse(readFile(t, "../../examples/gitops/README.md"))
+	blocks, err := markdown.Parse(readFile(t, "../../examples/gitops/README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var password string // the output of the last block
 	for _, b := range blocks {
-		if strings.Contains(b.text, " exec ") {
-			t.Fatalf("line %d opens a shell in a pod", b.line)
+		if strings.Contains(b.Text, " exec ") {
+			t.Fatalf("line %d opens a shell in a pod", b.Line)
 		}
-		out, err := p.tool(t.Context(), "bash", "-e", "-o", "pipefail", "-c", b.text).CombinedOutput()
+		out, err := p.tool(t.Context(), "bash", "-e", "-o", "pipefail", "-c", b.Text).CombinedOutput()
 		if err != nil {
 			resources, _ := p.command(t.Context(), "get", "vault,pods", "-A", "-o", "wide").CombinedOutput()
-			t.Fatalf("line %d: %v\n%s\n%s", b.line, err, out, resources)
+			t.Fatalf("line %d: %v\n%s\n%s", b.Line, err, out, resources)
 		}
 		if strings.Contains(string(out), "operator init") {
-			t.Errorf("line %d: the notes ask for an initialization that the servers refuse:\n%s", b.line, out)
+			t.Errorf("line %d: the notes ask for an initialization that the servers refuse:\n%s", b.Line, out)
 		}
 		password = string(out)
 	}

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/markdown"
+	"github.com/strongroom/strongroom/test/terminal"
 )
 
 const guidePath = "../../docs/guides/production-guide.md"
@@ -17,7 +20,7 @@ const guidePath = "../../docs/guides/production-guide.md"
 type guide struct {
 	path     string
 	pods     *pods
-	terminal *terminal
+	terminal *terminal.Terminal
 	session  bool        // `kubectl exec … -- /bin/sh` is open
 	fill     [][2]string // what the reader has to fill in
 }
@@ -29,10 +32,10 @@ func newGuide(t *testing.T, p *pods, path string, fill [][2]string) *guide {
 	if p.cluster != nil {
 		enter = p.cluster.Enter() // where port 8200 is free
 	}
-	g.terminal = openTerminal(t, t.TempDir(), enter, p.access.Env...)
+	g.terminal = terminal.Open(t, t.TempDir(), enter, p.access.Env...)
 	charts, err := filepath.Abs("../../charts")
 	if err == nil {
-		err = os.Symlink(charts, filepath.Join(g.terminal.dir, "charts"))
+		err = os.Symlink(charts, filepath.Join(g.terminal.Dir, "charts"))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -54,17 +57,17 @@ func testGuide(t *testing.T, p *pods) {
 	for _, b := range blocks {
 		var e expectation
 		switch {
-		case b.lang == "yaml":
+		case b.Lang == "yaml":
 			if g.apply(t, b); t.Failed() {
 				t.FailNow() // the rest builds on it
 			}
 			continue
-		case !b.shell():
+		case !b.IsShell():
 			continue
-		case len(expected) > 0 && expected[0].section == b.section && expected[0].first == b.first():
+		case len(expected) > 0 && expected[0].section == b.Section && expected[0].first == b.FirstLine():
 			e, expected = expected[0], expected[1:]
 		default:
-			t.Fatalf("%s:%d: the block %q of section %q is not what expectations() has next: say there what it prints", guidePath, b.line, b.first(), b.section)
+			t.Fatalf("%s:%d: the block %q of section %q is not what expectations() has next: say there what it prints", guidePath, b.Line, b.FirstLine(), b.Section)
 		}
 		if g.run(t, b, e); t.Failed() {
 			t.FailNow()
@@ -75,19 +78,19 @@ func testGuide(t *testing.T, p *pods) {
 	}
 }
 
-func readGuide(t *testing.T) []*block {
+func readGuide(t *testing.T) []*markdown.Block {
 	t.Helper()
 	text, err := os.ReadFile(guidePath)
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks, err := parse(string(text))
+	blocks, err := markdown.Parse(string(text))
 	if err != nil {
 		t.Fatalf("%s: %v", guidePath, err)
 	}
 	for _, b := range blocks {
-		if !b.shell() && !slices.Contains([]string{"text", "yaml", "hcl"}, b.lang) {
-			t.Errorf("%s:%d: no rule for a block of language %q", guidePath, b.line, b.lang)
+		if !b.IsShell() && !slices.Contains([]string{"text", "yaml", "hcl"}, b.Lang) {
+			t.Errorf("%s:%d: no rule for a block of language %q", guidePath, b.Line, b.Lang)
 		}
 	}
 	return blocks
@@ -95,10 +98,10 @@ func readGuide(t *testing.T) []*block {
 
 // run types a block, and wants it to print what it should. What only looks at
 // the cluster is typed again for a while, as a reader would.
-func (g *guide) run(t *testing.T, b *block, e expectation) {
+func (g *guide) run(t *testing.T, b *markdown.Block, e expectation) {
 	t.Helper()
-	where := fmt.Sprintf("%s:%d", g.path, b.line)
-	if g.session && (strings.Contains(b.prose, "`exit`") || strings.HasPrefix(b.first(), "kubectl ") || strings.HasPrefix(b.first(), "helm ")) {
+	where := fmt.Sprintf("%s:%d", g.path, b.Line)
+	if g.session && (strings.Contains(b.Prose, "`exit`") || strings.HasPrefix(b.FirstLine(), "kubectl ") || strings.HasPrefix(b.FirstLine(), "helm ")) {
 		g.does(t, "exit")
 		g.session = false
 	}
@@ -123,16 +126,16 @@ func (g *guide) run(t *testing.T, b *block, e expectation) {
 		t.Errorf("%s: %s\n--- typed\n%s--- printed\n%s", where, wrong, text, output)
 		return
 	}
-	t.Logf("%s: %s", where, b.first())
-	g.session = g.session || strings.Contains(b.text, "-- /bin/sh\n")
+	t.Logf("%s: %s", where, b.FirstLine())
+	g.session = g.session || strings.Contains(b.Text, "-- /bin/sh\n")
 	if e.after != nil {
 		e.after(t, g, output)
 	}
 }
 
 // onlyLooks tells whether a block may be typed twice.
-func onlyLooks(b *block) bool {
-	for _, command := range commands(b.text) {
+func onlyLooks(b *markdown.Block) bool {
+	for _, command := range markdown.Commands(b.Text) {
 		if !strings.HasPrefix(command, "kubectl get ") && !strings.HasPrefix(command, "kubectl describe ") {
 			return false
 		}
@@ -141,7 +144,7 @@ func onlyLooks(b *block) bool {
 }
 
 // differs says what is wrong with the output of a block.
-func differs(output string, b *block, e expectation) string {
+func differs(output string, b *markdown.Block, e expectation) string {
 	if len(e.prints) == 0 {
 		return "expectations() says nothing of what this block prints"
 	}
@@ -150,17 +153,17 @@ func differs(output string, b *block, e expectation) string {
 			return fmt.Sprintf("the output does not match %q", pattern)
 		}
 	}
-	if b.output == nil {
+	if b.Output == nil {
 		return ""
 	}
 	lines := strings.Split(output, "\n")
-	for shown := range strings.Lines(b.output.text) {
+	for shown := range strings.Lines(b.Output.Text) {
 		if strings.TrimSpace(shown) == "" {
 			continue
 		}
 		i := slices.IndexFunc(lines, likeness(shown).MatchString)
 		if i < 0 {
-			return fmt.Sprintf("the guide shows, in the block of line %d, what is not printed (or not there): %q", b.output.line, strings.TrimSpace(shown))
+			return fmt.Sprintf("the guide shows, in the block of line %d, what is not printed (or not there): %q", b.Output.Line, strings.TrimSpace(shown))
 		}
 		lines = lines[i+1:]
 	}
@@ -200,29 +203,29 @@ func likeness(shown string) *regexp.Regexp {
 
 // apply saves a manifest under the name the guide gives it, for the block that
 // applies it, and sees that the API server takes it to the letter.
-func (g *guide) apply(t *testing.T, b *block) {
+func (g *guide) apply(t *testing.T, b *markdown.Block) {
 	t.Helper()
 	name := "manifest.yaml"
 	dry := "--dry-run=none"
-	if m := regexp.MustCompile("`([\\w./-]+\\.yaml)`").FindStringSubmatch(b.prose); m != nil {
+	if m := regexp.MustCompile("`([\\w./-]+\\.yaml)`").FindStringSubmatch(b.Prose); m != nil {
 		name, dry = m[1], "--dry-run=server"
 	}
-	path := filepath.Join(g.terminal.dir, name)
-	write(t, path, b.text)
+	path := filepath.Join(g.terminal.Dir, name)
+	write(t, path, b.Text)
 	if out := g.pods.kubectl(t, "apply", "--validate=strict", dry, "-f", path); !strings.Contains(out, "created") {
-		t.Errorf("%s:%d: kubectl apply prints %q", guidePath, b.line, out)
+		t.Errorf("%s:%d: kubectl apply prints %q", guidePath, b.Line, out)
 	}
 }
 
 // substitute fills in what the reader would, and changes nothing else of a block.
-func (g *guide) substitute(t *testing.T, b *block) string {
+func (g *guide) substitute(t *testing.T, b *markdown.Block) string {
 	t.Helper()
-	text := b.text
+	text := b.Text
 	for _, pair := range g.fill {
 		text = strings.ReplaceAll(text, pair[0], pair[1])
 	}
 	if left := regexp.MustCompile(`<[A-Za-z][A-Za-z0-9_-]*>`).FindString(text); left != "" {
-		t.Fatalf("%s:%d: nothing to fill in for %s", g.path, b.line, left)
+		t.Fatalf("%s:%d: nothing to fill in for %s", g.path, b.Line, left)
 	}
 	return text
 }
@@ -230,15 +233,15 @@ func (g *guide) substitute(t *testing.T, b *block) string {
 // types enters text, and interrupts it after meanwhile, if there is one: it would not end by itself.
 func (g *guide) types(t *testing.T, text string, meanwhile func(t *testing.T, g *guide)) (output string, err error) {
 	if meanwhile == nil {
-		return g.terminal.typed(t.Context(), text)
+		return g.terminal.Type(t.Context(), text)
 	}
-	return g.terminal.hold(t.Context(), strings.TrimSpace(text), regexp.MustCompile(`(?m)^Forwarding from \S+ -> \d+$`), func() { meanwhile(t, g) })
+	return g.terminal.RunUntil(t.Context(), strings.TrimSpace(text), regexp.MustCompile(`(?m)^Forwarding from \S+ -> \d+$`), func() { meanwhile(t, g) })
 }
 
 // does enters text that is not the guide's.
 func (g *guide) does(t *testing.T, text string) {
 	t.Helper()
-	if out, err := g.terminal.typed(t.Context(), text); err != nil {
+	if out, err := g.terminal.Type(t.Context(), text); err != nil {
 		t.Fatalf("%s: %v\n%s", text, err, out)
 	}
 }
@@ -261,14 +264,14 @@ func keepKeys(t *testing.T, g *guide, output string) {
 func TestGuideIsWhole(t *testing.T) {
 	var typed, manifests []string
 	for _, b := range readGuide(t) {
-		if b.shell() {
-			typed = append(typed, commands(b.text)...)
+		if b.IsShell() {
+			typed = append(typed, markdown.Commands(b.Text)...)
 		}
-		if b.lang == "yaml" {
-			manifests = append(manifests, b.text)
+		if b.Lang == "yaml" {
+			manifests = append(manifests, b.Text)
 		}
 	}
-	for _, command := range commands(readFile(t, "testdata/commands.sh")) {
+	for _, command := range markdown.Commands(readFile(t, "testdata/commands.sh")) {
 		i := slices.Index(typed, command)
 		if i < 0 {
 			t.Errorf("the guide lacks, or has elsewhere: %s", command)

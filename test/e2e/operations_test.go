@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/markdown"
+	"github.com/strongroom/strongroom/test/terminal"
 )
 
 const operationsPath = "../../docs/operations/README.md"
@@ -33,7 +35,7 @@ exec "$@"
 type operations struct {
 	servers  *cluster.Cluster
 	logs     string // folder of the machines' audit logs
-	terminal *terminal
+	terminal *terminal.Terminal
 	pairs    []string // what the document says, and what it is here; the first that fits counts
 }
 
@@ -43,23 +45,23 @@ type operations struct {
 func TestOperations(t *testing.T) {
 	t.Parallel()
 	o := newOperations(t)
-	blocks, err := parse(readFile(t, operationsPath))
+	blocks, err := markdown.Parse(readFile(t, operationsPath))
 	if err != nil {
 		t.Fatal(err)
 	}
 	expected := operationsExpected()
 	for _, b := range blocks {
-		if !b.shell() {
-			if b.lang != "text" && notRun[b.section] == "" {
-				t.Errorf("%s:%d: no rule for a block of language %q", operationsPath, b.line, b.lang)
+		if !b.IsShell() {
+			if b.Lang != "text" && notRun[b.Section] == "" {
+				t.Errorf("%s:%d: no rule for a block of language %q", operationsPath, b.Line, b.Lang)
 			}
 			continue
 		}
-		if notRun[b.section] != "" {
+		if notRun[b.Section] != "" {
 			continue
 		}
-		if len(expected) == 0 || expected[0].section != b.section || expected[0].first != b.first() {
-			t.Fatalf("%s:%d: the block %q of section %q is not what operationsExpected() has next", operationsPath, b.line, b.first(), b.section)
+		if len(expected) == 0 || expected[0].section != b.Section || expected[0].first != b.FirstLine() {
+			t.Fatalf("%s:%d: the block %q of section %q is not what operationsExpected() has next", operationsPath, b.Line, b.FirstLine(), b.Section)
 		}
 		e := expected[0]
 		expected = expected[1:]
@@ -128,7 +130,7 @@ func newOperations(t *testing.T) *operations {
 	if err := os.WriteFile(filepath.Join(bin, "ssh"), []byte(machine), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	o.terminal = openTerminal(t, dir, nil, "PATH="+bin+":"+o.servers.BinDir+":"+os.Getenv("PATH"), "HOME="+filepath.Join(dir, "home"), "CONTROL="+control.URL)
+	o.terminal = terminal.Open(t, dir, nil, "PATH="+bin+":"+o.servers.BinDir+":"+os.Getenv("PATH"), "HOME="+filepath.Join(dir, "home"), "CONTROL="+control.URL)
 	for i, n := range o.servers.Nodes {
 		name := machineName(i)
 		o.pairs = append(o.pairs, "https://"+name+".example.com:8200", n.Addr, name+".example.com:8201", n.ClusterAddr)
@@ -186,9 +188,9 @@ func (o *operations) systemctl(w http.ResponseWriter, r *http.Request) {
 // looks are the commands that may be typed again until they show what they should.
 var looks = regexp.MustCompile(`^(vault operator (members|raft (list-peers|autopilot (state|get-config)|rotate-ca -status))|vault (read|kv get) |ssh vault-\d sudo ls |curl )`)
 
-func (o *operations) run(t *testing.T, b *block, e seen) {
+func (o *operations) run(t *testing.T, b *markdown.Block, e seen) {
 	t.Helper()
-	text := b.text
+	text := b.Text
 	text = regexp.MustCompile(`ssh (vault-\d) (.*)/var/(lib|log)/strongroom`).ReplaceAllStringFunc(text, func(s string) string {
 		m := regexp.MustCompile(`ssh vault-(\d)`).FindStringSubmatch(s)
 		i := int(m[1][0] - '0')
@@ -196,16 +198,16 @@ func (o *operations) run(t *testing.T, b *block, e seen) {
 	})
 	text = strings.NewReplacer(o.pairs...).Replace(text)
 	if left := regexp.MustCompile(`<[A-Z][A-Z0-9_]*>`).FindString(text); left != "" {
-		t.Fatalf("%s:%d: nothing to fill in for %s", operationsPath, b.line, left)
+		t.Fatalf("%s:%d: nothing to fill in for %s", operationsPath, b.Line, left)
 	}
 	again := true
-	for _, c := range commands(b.text) {
+	for _, c := range markdown.Commands(b.Text) {
 		again = again && looks.MatchString(c)
 	}
 	var output, wrong string
 	for deadline := time.Now().Add(15 * time.Second); ; time.Sleep(200 * time.Millisecond) {
 		var err error
-		output, err = o.terminal.typed(t.Context(), text)
+		output, err = o.terminal.Type(t.Context(), text)
 		for i := len(o.pairs) - 2; i >= 0; i -= 2 { // as the reader sees it
 			if strings.Contains(o.pairs[i], "example.com") || strings.HasPrefix(o.pairs[i], "/var") {
 				output = strings.ReplaceAll(output, o.pairs[i+1], o.pairs[i])
@@ -218,9 +220,9 @@ func (o *operations) run(t *testing.T, b *block, e seen) {
 			break
 		}
 	}
-	t.Logf("%s:%d\n%s", operationsPath, b.line, output)
+	t.Logf("%s:%d\n%s", operationsPath, b.Line, output)
 	if wrong != "" {
-		t.Errorf("%s:%d: %s\n--- typed\n%s", operationsPath, b.line, wrong, text)
+		t.Errorf("%s:%d: %s\n--- typed\n%s", operationsPath, b.Line, wrong, text)
 		return
 	}
 	if e.learn != nil {
@@ -276,7 +278,7 @@ func operationsExpected() []seen {
 	}
 	types := func(command, prints string) func(*testing.T, *operations, string) {
 		return func(t *testing.T, o *operations, _ string) {
-			out, err := o.terminal.typed(t.Context(), command)
+			out, err := o.terminal.Type(t.Context(), command)
 			if err != nil || len(find("("+prints+")", out)) == 0 {
 				t.Errorf("%s: %v\n%s", command, err, out)
 			}

@@ -1,14 +1,17 @@
-package e2e_test
+// Package terminal types commands into a shell at a pseudo-terminal, as a reader of the manual does.
+package terminal
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,46 +25,46 @@ import (
 const (
 	ctrlC      = "\x03"
 	blockLimit = 90 * time.Second
-	columns    = 500 // so that no shell breaks a line while it is typed
+	columns    = 500 // wide enough that no shell wraps a typed line
 
-	// prompts are set in every shell, a pod's too: they say that the shell is
-	// done, and how the last command ended.
+	// prompts are set in every shell, including a pod's. They show that the shell is idle, and the last exit code.
 	prompts = `PS1='[$? ready] ' PS2='[more] '`
 )
 
 var (
 	ready  = regexp.MustCompile(`\[(\d+) ready\] $`)
 	more   = regexp.MustCompile(`\[more\] $`)
-	inPod  = regexp.MustCompile(`(?m)^[~/]\S* \$ $`) // what the shell of a pod begins with
+	inPod  = regexp.MustCompile(`(?m)^[~/]\S* \$ $`) // the first prompt of a pod's shell
 	escape = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 )
 
-// terminal is a shell at a pseudo-terminal, into which blocks are typed as a
-// person does: a line, and the next when the shell asks for it. What
-// `kubectl exec -it … -- /bin/sh` opens reads the same lines, until `exit`.
-type terminal struct {
-	dir  string // its working directory
-	tty  *os.File
-	read chan []byte
-	fail []string // the commands of the block that failed
+// Terminal is a shell at a pseudo-terminal. It gets one line at a time, each after a prompt.
+// A shell that `kubectl exec -it … -- /bin/sh` opens reads the following lines, until `exit`.
+type Terminal struct {
+	Dir string // the shell's initial working directory
+
+	tty     *os.File
+	read    chan []byte
+	fail    []string // the failed commands of the current block
+	replies map[*regexp.Regexp]func() string
 }
 
-// openTerminal starts bash in dir/work with the variables. What enter has, if
-// anything, is a command line that runs it elsewhere.
-func openTerminal(t *testing.T, dir string, enter []string, variables ...string) *terminal {
+// Open starts bash in dir/work, with additional environment variables.
+// If enter is not empty, it is a command prefix that runs bash elsewhere, such as in a network namespace.
+func Open(t *testing.T, dir string, enter []string, variables ...string) *Terminal {
 	t.Helper()
 	master, slave, err := openTTY()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer slave.Close()
-	term := &terminal{dir: filepath.Join(dir, "work"), tty: master, read: make(chan []byte)}
-	if err := os.MkdirAll(term.dir, 0o700); err != nil {
+	term := &Terminal{Dir: filepath.Join(dir, "work"), tty: master, read: make(chan []byte), replies: map[*regexp.Regexp]func() string{}}
+	if err := os.MkdirAll(term.Dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	line := append(enter[:len(enter):len(enter)], "bash", "--norc", "--noprofile", "--noediting")
 	cmd := exec.Command(line[0], line[1:]...)
-	cmd.Dir = term.dir
+	cmd.Dir = term.Dir
 	cmd.Env = append(append(cluster.CleanEnv(), variables...), "TERM=xterm", "PS1=[starts] ")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = slave, slave, slave
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
@@ -111,8 +114,8 @@ func openTTY() (master, slave *os.File, err error) {
 	return master, slave, nil
 }
 
-// copy ends with the shell.
-func (t *terminal) copy(ended <-chan struct{}) {
+// copy sends the output to t.read until the shell exits.
+func (t *Terminal) copy(ended <-chan struct{}) {
 	defer close(t.read)
 	for {
 		buffer := make([]byte, 4096)
@@ -130,8 +133,8 @@ func (t *terminal) copy(ended <-chan struct{}) {
 	}
 }
 
-// await returns what is printed until it matches.
-func (t *terminal) await(ctx context.Context, until ...*regexp.Regexp) (output string, err error) {
+// await returns the output as soon as it matches one of the patterns.
+func (t *Terminal) await(ctx context.Context, until ...*regexp.Regexp) (output string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, blockLimit)
 	defer cancel()
 	var raw []byte
@@ -139,10 +142,10 @@ func (t *terminal) await(ctx context.Context, until ...*regexp.Regexp) (output s
 		select {
 		case chunk, ok := <-t.read:
 			if !ok {
-				return shown(raw), errors.New("the shell ended")
+				return render(raw), errors.New("the shell exited")
 			}
 			raw = append(raw, chunk...)
-			output = shown(raw)
+			output = render(raw)
 			for _, pattern := range until {
 				if pattern.MatchString(output) {
 					return output, nil
@@ -154,9 +157,8 @@ func (t *terminal) await(ctx context.Context, until ...*regexp.Regexp) (output s
 	}
 }
 
-// shown is what a person sees: no control sequences, and of a line that was
-// written twice the second.
-func shown(raw []byte) string {
+// render returns what a person sees: no control sequences, and only the last version of an overwritten line.
+func render(raw []byte) string {
 	text := strings.ReplaceAll(escape.ReplaceAllString(string(raw), ""), "\r\n", "\n")
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
@@ -167,9 +169,11 @@ func shown(raw []byte) string {
 	return strings.Join(lines, "\n")
 }
 
-// typed enters text and returns what it prints. The error names the first
-// command that failed, or says that the text did not end.
-func (t *terminal) typed(ctx context.Context, text string) (output string, err error) {
+// ReplyTo types a line whenever a command's output ends with the prompt, such as that for a password.
+func (t *Terminal) ReplyTo(prompt *regexp.Regexp, line func() string) { t.replies[prompt] = line }
+
+// Type enters text and returns its output. The error names the first command that failed or timed out.
+func (t *Terminal) Type(ctx context.Context, text string) (output string, err error) {
 	var all strings.Builder
 	t.fail = nil
 	for line := range strings.Lines(strings.TrimRight(text, "\n")) {
@@ -188,15 +192,15 @@ func (t *terminal) typed(ctx context.Context, text string) (output string, err e
 }
 
 // line types one line, and waits for the prompt.
-func (t *terminal) line(ctx context.Context, line string) (output string, err error) {
+func (t *Terminal) line(ctx context.Context, line string) (output string, err error) {
 	if _, err := io.WriteString(t.tty, line+"\n"); err != nil {
-		return "", fmt.Errorf("the shell is gone: %w", err)
+		return "", fmt.Errorf("the shell has exited: %w", err)
 	}
-	output, err = t.await(ctx, ready, more, inPod)
+	output, err = t.awaitShell(ctx)
 	if err != nil {
 		return output, fmt.Errorf("%w: %s", err, line)
 	}
-	output = strings.TrimPrefix(output, line+"\n") // a pod's shell shows what is typed
+	output = strings.TrimPrefix(output, line+"\n") // a pod's shell echoes its input
 	switch {
 	case more.MatchString(output):
 		return more.ReplaceAllString(output, ""), nil
@@ -218,14 +222,31 @@ func (t *terminal) line(ctx context.Context, line string) (output string, err er
 	return output, nil
 }
 
-// hold types a command that goes on until it is interrupted, waits until what it
-// prints matches, and calls meanwhile.
-func (t *terminal) hold(ctx context.Context, line string, until *regexp.Regexp, meanwhile func()) (output string, err error) {
+// awaitShell returns the output up to the shell's next prompt, and replies to the prompts of commands.
+func (t *Terminal) awaitShell(ctx context.Context) (output string, err error) {
+	const maxReplies = 20 // A command that rejects the reply could ask forever.
+	questions := slices.Collect(maps.Keys(t.replies))
+	for range maxReplies {
+		part, err := t.await(ctx, append(questions, ready, more, inPod)...)
+		output += part
+		asked := slices.IndexFunc(questions, func(q *regexp.Regexp) bool { return q.MatchString(part) })
+		if err != nil || asked < 0 {
+			return output, err
+		}
+		if _, err := io.WriteString(t.tty, t.replies[questions[asked]]()+"\n"); err != nil {
+			return output, err
+		}
+	}
+	return output, fmt.Errorf("still prompting after %d replies", maxReplies)
+}
+
+// RunUntil types a command that does not exit. When its output matches, RunUntil calls meanwhile and presses Ctrl-C.
+func (t *Terminal) RunUntil(ctx context.Context, line string, until *regexp.Regexp, meanwhile func()) (output string, err error) {
 	if _, err := io.WriteString(t.tty, line+"\n"); err != nil {
 		return "", err
 	}
 	if output, err = t.await(ctx, until, ready); err != nil || ready.MatchString(output) {
-		return output, errors.Join(err, errors.New("it ended before it was interrupted"))
+		return output, errors.Join(err, errors.New("the command exited before Ctrl-C"))
 	}
 	meanwhile()
 	if _, err := io.WriteString(t.tty, ctrlC); err != nil {
@@ -233,31 +254,4 @@ func (t *terminal) hold(ctx context.Context, line string, until *regexp.Regexp, 
 	}
 	rest, err := t.await(ctx, ready)
 	return output + ready.ReplaceAllString(rest, ""), err
-}
-
-// TestTerminal has a shell in a shell, as that of a pod is.
-func TestTerminal(t *testing.T) {
-	term := openTerminal(t, t.TempDir(), nil)
-	const pod = `PS1='~ $ ' bash --norc --noprofile --noediting -i`
-	for _, test := range []struct{ text, prints, problem string }{
-		{"echo a; echo b >&2\necho c", "a\nb\nc\n", ""},
-		{"cat - <<EOF\n  x $((1 + 1))\nEOF", "  x 2\n", ""},
-		{"echo a \\\n  b", "a b\n", ""},
-		{"printf a", "a\n", ""},
-		{"false | cat\necho on", "on\n", "a command failed: [exit 1: false | cat]"},
-		{"test -t 0 && echo a terminal", "a terminal\n", ""},
-		{pod + "\necho $((6 * 7))", "42\n", ""},
-		{"(exit 3)", "\n", "a command failed: [exit 3: (exit 3)]"},
-		{"true\nexit", "\n", ""},
-		{"echo back", "back\n", ""},
-	} {
-		output, err := term.typed(t.Context(), test.text)
-		if output != test.prints || fmt.Sprint(err) != test.problem && (err != nil || test.problem != "") {
-			t.Errorf("%q prints %q, %v; want %q, %v", test.text, output, err, test.prints, test.problem)
-		}
-	}
-	held := false
-	if output, err := term.hold(t.Context(), "sh -c 'echo begun; exec sleep 600'", regexp.MustCompile(`begun\n`), func() { held = true }); err != nil || !held {
-		t.Errorf("%q, %v", output, err)
-	}
 }

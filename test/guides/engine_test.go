@@ -1,0 +1,5 @@
+package guides_test
+
+func engineFixtures() map[string]fixture {
+	return map[string]fixture{}
+}

@@ -1,0 +1,5 @@
+package guides_test
+
+func kubernetesFixtures() map[string]fixture {
+	return map[string]fixture{}
+}

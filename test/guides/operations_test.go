@@ -1,0 +1,5 @@
+package guides_test
+
+func operationsFixtures() map[string]fixture {
+	return map[string]fixture{}
+}
