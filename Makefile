@@ -99,8 +99,8 @@ fmt: ## format the Go code
 generate: ## what is generated: deep copies, CRDs, RBAC
 	go generate ./...
 
-bench: build ## measure against a bare net/http server
-	go run ./test/bench
+bench: build ## measure beside a bare net/http server, or with VAULT=FILE beside that Vault
+	go run ./test/bench $(if $(VAULT),-length 10s -vault "$(abspath $(VAULT))")
 
 # CHAOS_SEED=N repeats a run's choices; test/chaos/chaos_test.go says what else can be set.
 chaos: ## break a cluster for CHAOS_MINUTES (10) while clients work, and check what they saw; needs root

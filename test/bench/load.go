@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +21,8 @@ import (
 // load is one measurement: every connection sends its requests in turn, each after the answer to the last, for warmup plus length; longer,
 // up to patience, until one request a connection and at least fewest were measured: on a busy machine none may begin in a short length.
 type load struct {
-	addr     string // host:port
+	addr     string      // host:port
+	tls      *tls.Config // nil for plain HTTP
 	conns    int
 	warmup   time.Duration
 	length   time.Duration
@@ -127,6 +129,9 @@ func (l load) worker(ctx context.Context, i int, phase *atomic.Int32, answered f
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", l.addr)
 	if err != nil {
 		return nil, 0, err
+	}
+	if l.tls != nil {
+		conn = tls.Client(conn, l.tls)
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })

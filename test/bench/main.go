@@ -2,6 +2,7 @@
 // a bare net/http handler answers the same bytes. It starts everything it needs on loopback, writes to a real disk and takes about five minutes.
 //
 //	go run ./test/bench            a Markdown table
+//	go run ./test/bench -vault FILE  Strongroom beside that Vault: requests, failover and memory; six minutes
 //	go run ./test/bench -costs     the CPU time of common requests only, without and with audit; three minutes
 //	go run ./test/bench -writes    what a write costs on one node and on three, and where the time goes; a minute
 //	go run ./test/bench -growth N  what requests cost with N secrets, beside a tenth as much data
@@ -52,6 +53,7 @@ type options struct {
 	log    io.Writer
 
 	before   string // folder with another version's programs, to compare costs with; "": none
+	vault    string // Vault's binary, to compare with; "" skips the comparison
 	profiles string // folder that gets profiles; "": none
 
 	patience     int // performance_multiplier of servers at rest; 0: the default
@@ -73,7 +75,8 @@ func main() {
 	flag.BoolVar(&o.backup, "backup", false, "measure only how soon a write is in a bucket, and what on_change costs requests (five minutes)")
 	flag.IntVar(&o.patience, "patience", 0, "with -idle, the performance_multiplier of the servers")
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
-	flag.IntVar(&o.conns, "connections", 0, "with -costs, -writes or -growth, the `number` of clients (default 64)")
+	flag.IntVar(&o.conns, "connections", 0, "with -vault, -costs, -writes or -growth, the `number` of clients (default 64)")
+	flag.StringVar(&o.vault, "vault", "", "compare with this `binary` of Vault, on three nodes with TLS and audit")
 	flag.StringVar(&o.only, "only", "", "measure only the requests whose `name` holds this")
 	flag.StringVar(&o.before, "before", "", "with -costs, also measure the programs in this `folder`: bin/ of another version")
 	flag.StringVar(&o.profiles, "profiles", "", "with -costs, -writes or -growth, write a CPU and an allocation profile of each request to this `folder`")
@@ -125,6 +128,8 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	defer stopReview()
 	b := &bench{options: o, review: &review, dir: dir}
 	switch {
+	case o.vault != "":
+		rep.Versus, err = b.measureVersus(ctx)
 	case o.leases > 0:
 		err = b.scale(ctx, &rep)
 	case o.certificates > 0:

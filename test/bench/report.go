@@ -38,6 +38,7 @@ type report struct {
 	Backups *backups `json:"backups,omitempty"`
 
 	Access []accessTiming `json:"access,omitempty"`
+	Versus []product      `json:"versus,omitempty"`
 }
 
 // raftRow sets the server's KV writes beside what Raft, its log and the state can do at most.
@@ -51,8 +52,11 @@ type raftRow struct {
 
 // markdown writes the report as a table, for a page or a terminal.
 func (r report) markdown(w io.Writer) {
-	fmt.Fprintf(w, "%s, %d cores, all processes on this machine. The disk says \"safe\" %.0f times per second (4 KiB and fsync, one writer).\n", r.Go, r.Cores, r.SyncsPerS)
+	fmt.Fprintf(w, "%s, %d cores, all processes on this machine. The disk completes %.0f fsyncs per second (4 KiB each, one writer).\n", r.Go, r.Cores, r.SyncsPerS)
 	switch {
+	case len(r.Versus) > 0:
+		r.versus(w)
+		return
 	case len(r.Scale) > 0:
 		r.scale(w)
 		return

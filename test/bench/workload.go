@@ -260,7 +260,7 @@ func mounts(ctx context.Context, client *api.Client) error {
 
 // clients prepares the workloads that need more than a token.
 func (t *target) clients(ctx context.Context, client *api.Client) error {
-	t.approle = `{"role_id":"bench","secret_id":"bench-secret"}`
+	t.approle = appRoleLogin
 	login, err := client.Logical().WriteWithContext(ctx, "auth/approle/login", map[string]any{"role_id": "bench", "secret_id": "bench-secret"})
 	if err != nil {
 		return err

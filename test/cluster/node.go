@@ -62,10 +62,13 @@ func (n *Node) configure(level, extra string) error {
 		trust = fmt.Sprintf("    leader_ca_cert_file = %q\n", n.certificate())
 	}
 	_, address, _ := strings.Cut(n.Addr, "://")
-	var others strings.Builder
+	var raftSettings strings.Builder
+	if n.patience != 0 { // Vault does not treat 0 as its default.
+		fmt.Fprintf(&raftSettings, "  performance_multiplier = %d\n", n.patience)
+	}
 	for _, o := range n.c.Nodes {
 		if o != n {
-			fmt.Fprintf(&others, "\n  retry_join {\n    leader_api_addr = %q\n%s  }\n", o.Addr, trust)
+			fmt.Fprintf(&raftSettings, "\n  retry_join {\n    leader_api_addr = %q\n%s  }\n", o.Addr, trust)
 		}
 	}
 	text := fmt.Sprintf(`listener "tcp" {
@@ -77,7 +80,6 @@ func (n *Node) configure(level, extra string) error {
 storage "raft" {
   path    = %q
   node_id = %q
-  performance_multiplier = %d
 %s}
 
 api_addr      = %q
@@ -85,7 +87,7 @@ cluster_addr  = %q
 log_level     = %q
 disable_mlock = true
 %s
-`, address, n.ClusterAddr, security, n.Data, n.Name, n.patience, others.String(), n.Addr, "https://"+n.ClusterAddr, level, extra)
+`, address, n.ClusterAddr, security, n.Data, n.Name, raftSettings.String(), n.Addr, "https://"+n.ClusterAddr, level, extra)
 	return os.WriteFile(n.Config, []byte(text), 0o600)
 }
 

@@ -1,0 +1,204 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/cluster"
+)
+
+const appRoleLogin = `{"role_id":"bench","secret_id":"bench-secret"}`
+
+// versusCluster is three nodes of Strongroom or Vault, with the same configuration and data.
+type versusCluster struct {
+	*cluster.Cluster
+	tls      *tls.Config
+	token    string // may read and write secrets
+	auditLog string
+}
+
+func startVersusCluster(ctx context.Context, p *product, dir string, log io.Writer) (*versusCluster, error) {
+	if err := errors.Join(os.MkdirAll(dir, 0o700), cluster.WriteCertificate(dir, "bench")); err != nil {
+		return nil, err
+	}
+	options := cluster.Options{Nodes: 3, TLSDir: dir, Patience: p.multiplier, Stderr: log, Config: fmt.Sprintf("audit_directories = [%q]", dir)}
+	if p.binary != "" {
+		options.Wrap = func(_ int, command []string) []string { return append([]string{p.binary}, command[1:]...) }
+	}
+	started, err := cluster.Start(ctx, dir, options)
+	if err != nil {
+		return nil, err
+	}
+	c := &versusCluster{Cluster: started, auditLog: filepath.Join(dir, "audit.log")}
+	if err := c.initialize(ctx); err != nil {
+		return nil, errors.Join(err, c.Stop())
+	}
+	return c, nil
+}
+
+// initialize unseals all nodes, and stores what the workloads need. It retries, because Vault finishes some steps in the background.
+func (c *versusCluster) initialize(ctx context.Context) error {
+	if _, err := c.Init(ctx, 1, 1); err != nil {
+		return err
+	}
+	for _, n := range c.Nodes {
+		if err := c.rejoin(ctx, n); err != nil {
+			return err
+		}
+	}
+	if err := retry(ctx, func() error { return c.AwaitVoters(ctx, len(c.Nodes)) }); err != nil {
+		return err
+	}
+	client, err := c.Nodes[0].Client(c.Keys.Root)
+	if err != nil {
+		return err
+	}
+	c.tls = client.CloneConfig().TLSConfig()
+	c.tls.ServerName, c.tls.NextProtos = "127.0.0.1", nil // The load speaks HTTP/1.1.
+	type write struct {
+		path string
+		data map[string]any
+	}
+	writes := []write{
+		{"sys/audit/file", map[string]any{"type": "file", "options": map[string]any{"file_path": c.auditLog}}},
+		{"sys/mounts/secret", map[string]any{"type": "kv-v2"}},
+		{"sys/auth/approle", map[string]any{"type": "approle"}},
+		{"sys/policies/acl/bench", map[string]any{"policy": `path "secret/data/*" { capabilities = ["create", "read", "update"] }`}},
+		{"auth/approle/role/bench", map[string]any{"policies": "bench", "ttl": "1h"}},
+		{"auth/approle/role/bench/role-id", map[string]any{"role_id": "bench"}},
+		{"auth/approle/role/bench/custom-secret-id", map[string]any{"secret_id": "bench-secret"}},
+	}
+	for i := range keysPerConn {
+		writes = append(writes, write{fmt.Sprintf("secret/data/r/%d", i), map[string]any{"data": secretData}})
+	}
+	for _, w := range writes {
+		if err := retry(ctx, func() error { _, err := client.Logical().WriteWithContext(ctx, w.path, w.data); return err }); err != nil {
+			return err
+		}
+	}
+	created, err := client.Auth().Token().CreateWithContext(ctx, &api.TokenCreateRequest{Policies: []string{"bench"}, TTL: "1h"})
+	if err != nil {
+		return err
+	}
+	c.token = created.Auth.ClientToken
+	return nil
+}
+
+// rejoin unseals a node, and waits until it serves requests.
+func (c *versusCluster) rejoin(ctx context.Context, n *cluster.Node) error {
+	client, err := n.Client(c.Keys.Root)
+	if err != nil {
+		return err
+	}
+	return retry(ctx, func() error {
+		if err := c.Unseal(ctx, n); err != nil {
+			return err
+		}
+		_, err := client.Auth().Token().LookupSelfWithContext(ctx)
+		return err
+	})
+}
+
+// failover kills the active node, and returns the time until a write through another node succeeds. It then restarts the node.
+func (c *versusCluster) failover(ctx context.Context) (time.Duration, error) {
+	active, err := c.Leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+	start := time.Now()
+	active.Kill()
+	recovered, err := c.firstWrite(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if err := active.Restart(ctx); err != nil {
+		return 0, err
+	}
+	if err := c.rejoin(ctx, active); err != nil {
+		return 0, err
+	}
+	// The restarted node must catch up and become healthy, or the next failover would include that time.
+	client, err := active.Client(c.Keys.Root)
+	if err != nil {
+		return 0, err
+	}
+	return recovered.Sub(start), retry(ctx, func() error {
+		state, err := client.Sys().RaftAutopilotStateWithContext(ctx)
+		if err == nil && (state == nil || !state.Healthy || state.FailureTolerance < 1) {
+			return errors.New("autopilot does not report a healthy cluster")
+		}
+		return err
+	})
+}
+
+// firstWrite starts a write on each running node every 50 ms, and returns the time of the first success.
+// The attempts overlap, so a request that hangs on the dead node does not delay the result.
+func (c *versusCluster) firstWrite(ctx context.Context) (time.Time, error) {
+	var attempts sync.WaitGroup
+	defer attempts.Wait()
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: c.tls}}
+	defer client.CloseIdleConnections()
+	succeeded := make(chan time.Time, 1)
+	write := func(n *cluster.Node) {
+		req, _ := http.NewRequestWithContext(ctx, http.MethodPost, n.Addr+"/v1/secret/data/failover", bytes.NewBufferString(`{"data":{"a":"b"}}`))
+		req.Header.Set("X-Vault-Token", c.token)
+		if resp, err := client.Do(req); err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK {
+			select {
+			case succeeded <- time.Now():
+			default:
+			}
+		}
+	}
+	for {
+		for _, n := range c.Nodes {
+			if n.Running() {
+				attempts.Go(func() { write(n) })
+			}
+		}
+		select {
+		case at := <-succeeded:
+			return at, nil
+		case <-ctx.Done():
+			return time.Time{}, fmt.Errorf("no write succeeded: %w", ctx.Err())
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+// checkAudited makes sure that the audit log has grown by at least 500 bytes per request, and empties it.
+func (c *versusCluster) checkAudited(requests int) error {
+	info, err := os.Stat(c.auditLog)
+	if err != nil {
+		return err
+	}
+	if info.Size() < int64(requests)*500 {
+		return fmt.Errorf("the audit log has only %d bytes for %d requests", info.Size(), requests)
+	}
+	return os.Truncate(c.auditLog, 0)
+}
+
+// retry calls try until it succeeds, for up to a minute.
+func retry(ctx context.Context, try func() error) error {
+	for deadline := time.Now().Add(patience); ; {
+		err := try()
+		if err == nil || time.Now().After(deadline) {
+			return err
+		}
+		if err := sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+}
