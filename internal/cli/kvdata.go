@@ -197,7 +197,7 @@ func mountType(ctx context.Context, client *api.Client, path string) string {
 	if err != nil || mount == nil {
 		return ""
 	}
-	return textField(mount, "type")
+	return stringField(mount, "type")
 }
 
 func parseData(c *call, n int, isSecret func() bool) (map[string]any, error) {

@@ -127,7 +127,7 @@ func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error 
 		printRefusal(c, secret)
 		return apiError("Error writing data to "+path, err)
 	}
-	if secret, err = c.secondFactor(ctx, client, secret); err != nil {
+	if secret, err = c.completeMFA(ctx, client, secret); err != nil {
 		return err
 	}
 	return printWritten(c, secret, path)

@@ -10,22 +10,22 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// secondFactor prompts for the codes and passkeys that a login needs, and returns the login's token.
+// completeMFA prompts for the codes and passkeys that a login needs, and returns the login's token.
 // If it cannot prompt, it returns secret unchanged, which says what to send to sys/mfa/validate.
-func (c *call) secondFactor(ctx context.Context, client *api.Client, secret *api.Secret) (*api.Secret, error) {
+func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.Secret) (*api.Secret, error) {
 	methods := methodsToPrompt(secret)
 	if len(methods) == 0 || c.ReadPassword == nil || c.options.nonInteractive {
 		return secret, nil
 	}
-	payload, request := map[string]any{}, secret.Auth.MFARequirement.MFARequestID
+	payload, requestID := map[string]any{}, secret.Auth.MFARequirement.MFARequestID
 	for _, method := range methods {
-		code, err := c.promptFactor(ctx, client, request, method)
+		code, err := c.promptFactor(ctx, client, requestID, method)
 		if err != nil {
 			return nil, err
 		}
 		payload[method.ID] = []string{code}
 	}
-	validated, err := client.Sys().MFAValidateWithContext(ctx, request, payload)
+	validated, err := client.Sys().MFAValidateWithContext(ctx, requestID, payload)
 	if err != nil {
 		return nil, apiError("Error validating the second factor", err)
 	}
@@ -36,9 +36,9 @@ func (c *call) secondFactor(ctx context.Context, client *api.Client, secret *api
 }
 
 // promptFactor returns the proof for one method. It is empty for a method that sends a push notification.
-func (c *call) promptFactor(ctx context.Context, client *api.Client, request string, method *api.MFAMethodID) (string, error) {
+func (c *call) promptFactor(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	if isPasskey(method) {
-		return c.passkey(ctx, client, request, method)
+		return c.promptPasskey(ctx, client, requestID, method)
 	}
 	if !method.UsesPasscode {
 		return "", nil
@@ -83,10 +83,10 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 }
 
 // mfaFields say what a login needs before there is a token.
-func mfaFields(needs *api.MFARequirement) []namedField {
-	fields := []namedField{field("mfa_request_id", needs.MFARequestID)}
-	for _, name := range sortedKeys(needs.MFAConstraints) {
-		for _, m := range needs.MFAConstraints[name].Any {
+func mfaFields(requirement *api.MFARequirement) []namedField {
+	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
+	for _, name := range sortedKeys(requirement.MFAConstraints) {
+		for _, m := range requirement.MFAConstraints[name].Any {
 			prefix := "mfa_constraint_" + name + "_" + m.Type + "_"
 			fields = append(fields, field(prefix+"id", m.ID), field(prefix+"uses_passcode", m.UsesPasscode))
 			if m.Name != "" {

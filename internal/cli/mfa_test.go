@@ -10,10 +10,10 @@ const needsCode = `{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id
 
 // A login that needs a code asks for it, as `vault login` and `vault write` do; where nobody can be asked, it prints what to send.
 func TestSecondFactor(t *testing.T) {
-	answers := map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": ok(methodLogin)}
+	responses := map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": ok(methodLogin)}
 	typed := " 123456\n"
 	for _, args := range [][]string{{"login", "-method=jwt", "role=r"}, {"write", "auth/jwt/login", "role=r"}} {
-		server := serve(t, answers)
+		server := serve(t, responses)
 		term := newTerminal(t, server)
 		delete(term.env, "VAULT_TOKEN")
 		term.password = &typed
@@ -24,8 +24,8 @@ func TestSecondFactor(t *testing.T) {
 		if sent := server.lines(); len(sent) != 2 || sent[1] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["123456"]},"mfa_request_id":"r-1"}` {
 			t.Errorf("%v sends %q", args, sent)
 		}
-		if kept, _ := os.ReadFile(term.tokenPath()); args[0] == "login" && string(kept) != "hvs.new" {
-			t.Errorf("login keeps %q", kept)
+		if saved, _ := os.ReadFile(term.tokenPath()); args[0] == "login" && string(saved) != "hvs.new" {
+			t.Errorf("login keeps %q", saved)
 		}
 
 		term.password = nil

@@ -28,9 +28,9 @@ sudo on sys/storage/export.`,
 			var recipients, keyFiles list
 			f.Var(&recipients, "age", "Public `key` of age (age1…) that can open the file. May be repeated.")
 			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key that can open the file. May be repeated.")
-			open := f.Bool("unencrypted", false, "Write every secret in plain text: whoever reads the file has them all.")
+			unencrypted := f.Bool("unencrypted", false, "Write every secret in plain text: whoever reads the file has them all.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if len(recipients)+len(keyFiles) == 0 && !*open {
+				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
 					return usagef("The file would hold every secret in plain text: give -age or -pgp-key, or ask for that with -unencrypted")
 				}
 				keys, err := pgpKeys(keyFiles)
@@ -38,7 +38,7 @@ sudo on sys/storage/export.`,
 					return err
 				}
 				return saveWhole(c.args[0], "export", func(file *os.File) error {
-					return apiError("Error exporting", receiveExport(ctx, client, file, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *open}))
+					return apiError("Error exporting", receiveExport(ctx, client, file, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
 				})
 			}).action()
 		},
@@ -46,7 +46,7 @@ sudo on sys/storage/export.`,
 }
 
 // receiveExport writes what the server exports to w.
-func receiveExport(ctx context.Context, client *api.Client, w io.Writer, asked map[string]any) error {
+func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
 	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
 	client, err := client.CloneWithHeaders()
 	if err != nil {
@@ -55,7 +55,7 @@ func receiveExport(ctx context.Context, client *api.Client, w io.Writer, asked m
 	client.SetClientTimeout(0) // it takes as long as there is data
 	client.SetMaxRetries(0)
 	req := client.NewRequest(http.MethodPost, "/v1/sys/storage/export")
-	if err := req.SetJSONBody(asked); err != nil {
+	if err := req.SetJSONBody(body); err != nil {
 		return err
 	}
 	//lint:ignore SA1019 the client has nothing else for streams

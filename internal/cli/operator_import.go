@@ -61,8 +61,8 @@ func importCommand() *command {
 		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
-			dry := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
-			strict := f.Bool("fail-on-loss", false, "Change nothing if anything would be lost.")
+			dryRun := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
+			failOnLoss := f.Bool("fail-on-loss", false, "Change nothing if anything would be lost.")
 			identity := f.String("identity", "", "`File` with the private key of age that opens an export.")
 			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, whose seal stanza opens the data.")
 			var old oldServer
@@ -72,10 +72,10 @@ func importCommand() *command {
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				switch {
 				case inPlace.given():
-					return c.importInPlace(ctx, client, &inPlace, *dry, *strict)
+					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
 					return usagef("Name a snapshot, a data directory or an export, or a running server with -from")
-				case old.address != "" && (*dry || *strict):
+				case old.address != "" && (*dryRun || *failOnLoss):
 					return usagef("-dry-run and -fail-on-loss are for files: with -from, copy to a server that you can throw away")
 				case old.address != "" && *sealConfig != "":
 					return usagef("-seal-config is for a snapshot or a data directory, not for -from")
@@ -86,7 +86,7 @@ func importCommand() *command {
 					}
 					return c.print(report, func() string { return describeImport(report) })
 				}
-				options := url.Values{"dry_run": {strconv.FormatBool(*dry)}, "fail_on_loss": {strconv.FormatBool(*strict)}, "namespace": {client.Namespace()}}
+				options := url.Values{"dry_run": {strconv.FormatBool(*dryRun)}, "fail_on_loss": {strconv.FormatBool(*failOnLoss)}, "namespace": {client.Namespace()}}
 				return c.importFile(ctx, client, *identity, *sealConfig, options)
 			}).action()
 		},
@@ -105,8 +105,8 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 		return err
 	}
 	defer file.Close()
-	if !file.export() {
-		keys, err := c.foreignKeys(ctx, file, sealConfig)
+	if !file.isExport() {
+		keys, err := c.collectKeyFields(ctx, file, sealConfig)
 		if err != nil {
 			return err
 		}
@@ -121,13 +121,13 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 
 // importError describes a failed request to import. If the server's response was lost, it adds how to learn the outcome.
 func importError(err error, howToCheck string) error {
-	_, unknown := errors.AsType[*url.Error](err)
+	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
-		unknown = false
+		outcomeUnknown = false
 	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // these come from a proxy
-		unknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
+		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
-	if unknown || errors.Is(err, context.Canceled) {
+	if outcomeUnknown || errors.Is(err, context.Canceled) {
 		err = fmt.Errorf("%w\n\nThe server did not report the outcome. An import is all or nothing. %s", err, howToCheck)
 	}
 	return apiError("Error importing", err)
@@ -163,11 +163,11 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 		return nil, err
 	}
 	defer resp.Body.Close()
-	var answer struct{ Data *takeover.Report }
-	if err := resp.DecodeJSON(&answer); err != nil || answer.Data == nil {
+	var imported struct{ Data *takeover.Report }
+	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
 		return nil, fmt.Errorf("the server's answer is not understood; see what it has with 'vault secrets list': %w", err)
 	}
-	return answer.Data, nil
+	return imported.Data, nil
 }
 
 // formBody is the parts one after the other. It can be sent again, as the client demands.
@@ -178,13 +178,13 @@ type formBody struct {
 
 // Seek goes back to the beginning, whatever is asked.
 func (f *formBody) Seek(int64, int) (int64, error) {
-	var all []io.Reader
+	var readers []io.Reader
 	for _, p := range f.parts {
 		if _, err := p.Seek(0, io.SeekStart); err != nil {
 			return 0, err
 		}
-		all = append(all, p)
+		readers = append(readers, p)
 	}
-	f.Reader = io.MultiReader(all...)
+	f.Reader = io.MultiReader(readers...)
 	return 0, nil
 }

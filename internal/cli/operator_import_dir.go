@@ -32,7 +32,7 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	for _, warning := range dirWarnings(dir.Info) {
 		fmt.Fprintln(c.Stderr, "Warning: "+warning)
 	}
-	return &importFile{ReadSeeker: records, opened: records, dir: dir}, nil
+	return &importFile{ReadSeeker: records, closer: records, dir: dir}, nil
 }
 
 func readDataDir(name string) (*foreign.Dir, error) {
@@ -76,27 +76,27 @@ func dirWarnings(info foreign.Info) (warnings []string) {
 
 // dirSnapshot reads a data directory as a snapshot.
 type dirSnapshot struct {
-	dir    *foreign.Dir
-	stream io.ReadCloser
-	used   bool
+	dir     *foreign.Dir
+	stream  io.ReadCloser
+	started bool
 }
 
 func (d *dirSnapshot) Read(b []byte) (int, error) {
-	d.used = true
+	d.started = true
 	return d.stream.Read(b)
 }
 
 // Seek always rewinds.
 func (d *dirSnapshot) Seek(int64, int) (int64, error) {
 	if d.stream != nil {
-		if !d.used {
+		if !d.started {
 			return 0, nil
 		}
 		d.stream.Close()
 	}
 	stream, err := d.dir.Stream()
 	if err == nil {
-		d.stream, d.used = stream, false
+		d.stream, d.started = stream, false
 	}
 	return 0, err
 }

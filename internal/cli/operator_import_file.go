@@ -16,18 +16,18 @@ import (
 
 // The first bytes of the files that an import accepts.
 const (
-	ageHead      = "age-encryption.org/"
-	ageArmorHead = armor.Header
-	pgpArmorHead = "-----BEGIN PGP MESSAGE"
+	ageHeader      = "age-encryption.org/"
+	ageArmorHeader = armor.Header
+	pgpArmorHeader = "-----BEGIN PGP MESSAGE"
 )
 
 // importFile is what an import reads: a file, a data directory, or stdin.
 type importFile struct {
 	io.ReadSeeker
-	head    []byte       // its first bytes
-	opened  io.Closer    // nil for stdin
-	dir     *foreign.Dir // nil unless it is a data directory
-	decrypt []age.Identity
+	head       []byte       // its first bytes
+	closer     io.Closer    // nil for stdin
+	dir        *foreign.Dir // nil unless it is a data directory
+	identities []age.Identity
 }
 
 // openImport opens the file called name ("-": stdin), which the identities in the file called identity open if it is encrypted.
@@ -36,7 +36,7 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 	if name == "-" {
 		buffered := bufio.NewReader(c.Stdin)
 		f.head, _ = buffered.Peek(64)
-		f.ReadSeeker = &pipe{from: buffered}
+		f.ReadSeeker = &oneShotReader{source: buffered}
 	} else if dir, err := c.openDataDir(name); dir != nil || err != nil {
 		return dir, err
 	} else {
@@ -44,7 +44,7 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 		if err != nil {
 			return nil, usagef("Error opening the file: %w", err)
 		}
-		f.opened, f.ReadSeeker, f.head = file, file, make([]byte, 64)
+		f.closer, f.ReadSeeker, f.head = file, file, make([]byte, 64)
 		n, err := io.ReadFull(file, f.head)
 		f.head = f.head[:n]
 		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
@@ -54,38 +54,40 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 			return nil, usagef("Error reading the file: %w", err)
 		}
 	}
-	return f, f.open(identity)
+	return f, f.setUpDecryption(identity)
 }
 
-// open has f give what is in it, if it is encrypted.
-func (f *importFile) open(identity string) error {
-	armored := bytes.HasPrefix(f.head, []byte(ageArmorHead))
+// setUpDecryption has f give what is in it, if it is encrypted.
+func (f *importFile) setUpDecryption(identity string) error {
+	armored := bytes.HasPrefix(f.head, []byte(ageArmorHeader))
 	switch {
-	case bytes.HasPrefix(f.head, []byte(pgpArmorHead)), len(f.head) > 0 && f.head[0]&0x80 != 0: // every packet of OpenPGP begins so
+	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // every packet of OpenPGP begins so
 		return usagef("The file is encrypted for a PGP key: decrypt it on the way, 'gpg -d FILE | vault operator import -'")
-	case !armored && !bytes.HasPrefix(f.head, []byte(ageHead)):
+	case !armored && !bytes.HasPrefix(f.head, []byte(ageHeader)):
 		return nil
 	case identity == "":
 		return usagef("The file is encrypted for an age key: name the file with the private key, -identity=FILE")
 	}
-	text, err := os.Open(identity)
+	identityFile, err := os.Open(identity)
 	if err != nil {
 		return usagef("Error opening the private key: %w", err)
 	}
-	defer text.Close()
-	if f.decrypt, err = age.ParseIdentities(text); err != nil {
+	defer identityFile.Close()
+	if f.identities, err = age.ParseIdentities(identityFile); err != nil {
 		return usagef("Error reading the private key: %s holds no key of age", identity)
 	}
-	f.ReadSeeker = &decrypted{from: f.ReadSeeker, keys: f.decrypt, armored: armored}
+	f.ReadSeeker = &ageReader{source: f.ReadSeeker, identities: f.identities, armored: armored}
 	_, err = f.Seek(0, io.SeekStart)
 	return err
 }
 
-// export says whether the file is an export, and not a snapshot.
-func (f *importFile) export() bool { return f.decrypt != nil || bytes.HasPrefix(f.head, []byte("{")) }
+// isExport says whether the file is an isExport, and not a snapshot.
+func (f *importFile) isExport() bool {
+	return f.identities != nil || bytes.HasPrefix(f.head, []byte("{"))
+}
 
-// sealing reads how a snapshot or data directory is sealed.
-func (f *importFile) sealing() (foreign.Sealing, error) {
+// readSealing reads how a snapshot or data directory is sealed.
+func (f *importFile) readSealing() (foreign.Sealing, error) {
 	if f.dir != nil {
 		return f.dir.Sealing()
 	}
@@ -94,64 +96,64 @@ func (f *importFile) sealing() (foreign.Sealing, error) {
 
 // Close closes the file.
 func (f *importFile) Close() error {
-	if f.opened == nil {
+	if f.closer == nil {
 		return nil
 	}
-	return f.opened.Close()
+	return f.closer.Close()
 }
 
-// pipe is a stream that can be read once.
-type pipe struct {
-	from io.Reader
-	read bool
+// oneShotReader is a stream that can be read once.
+type oneShotReader struct {
+	source  io.Reader
+	started bool
 }
 
-func (p *pipe) Read(b []byte) (int, error) {
-	p.read = true
-	return p.from.Read(b)
+func (p *oneShotReader) Read(b []byte) (int, error) {
+	p.started = true
+	return p.source.Read(b)
 }
 
 // Seek succeeds until something was read.
-func (p *pipe) Seek(int64, int) (int64, error) {
-	if p.read {
+func (p *oneShotReader) Seek(int64, int) (int64, error) {
+	if p.started {
 		return 0, errors.New("stdin cannot be read twice: name a file")
 	}
 	return 0, nil
 }
 
-// decrypted is the content of a file of age.
-type decrypted struct {
-	from    io.ReadSeeker
-	keys    []age.Identity
-	armored bool
-	plain   io.Reader
-	used    bool
+// ageReader is the content of a file of age.
+type ageReader struct {
+	source     io.ReadSeeker
+	identities []age.Identity
+	armored    bool
+	plaintext  io.Reader
+	started    bool
 }
 
-func (d *decrypted) Read(b []byte) (int, error) {
-	d.used = true
-	return d.plain.Read(b)
+func (d *ageReader) Read(b []byte) (int, error) {
+	d.started = true
+	return d.plaintext.Read(b)
 }
 
 // Seek goes back to the beginning, whatever is asked.
-func (d *decrypted) Seek(int64, int) (int64, error) {
-	if d.plain != nil && !d.used {
+func (d *ageReader) Seek(int64, int) (int64, error) {
+	if d.plaintext != nil && !d.started {
 		return 0, nil
 	}
-	if _, err := d.from.Seek(0, io.SeekStart); err != nil {
+	if _, err := d.source.Seek(0, io.SeekStart); err != nil {
 		return 0, err
 	}
-	var from io.Reader = d.from
+	var ciphertext io.Reader = d.source
 	if d.armored {
-		from = armor.NewReader(from)
+		ciphertext = armor.NewReader(ciphertext)
 	}
-	plain, err := age.Decrypt(from, d.keys...)
+	plaintext, err := age.Decrypt(ciphertext, d.identities...)
 	if err != nil {
 		if strings.Contains(err.Error(), "no identity matched") {
 			return 0, usagef("The private key does not open the file: it was encrypted for another")
 		}
 		return 0, usagef("Error decrypting the file: %w", err)
 	}
-	d.plain, d.used = plain, false
+	d.plaintext, d.started = plaintext, false
 	return 0, nil
 }

@@ -16,15 +16,15 @@ import (
 
 // oldServer is a running server that an import copies.
 type oldServer struct {
-	address, namespace, ca string
-	once                   bool
-	interval               ttl
+	address, namespace, caFile string
+	once                       bool
+	interval                   ttl
 }
 
 func (o *oldServer) declare(f *flag.FlagSet) {
 	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200, which is copied through its API instead of a file.")
 	f.StringVar(&o.namespace, "from-namespace", "", "Namespace there, of which only what is in it and below is copied.")
-	f.StringVar(&o.ca, "from-ca-cert", "", "`File` with the CA certificate of that server.")
+	f.StringVar(&o.caFile, "from-ca-cert", "", "`File` with the CA certificate of that server.")
 	f.BoolVar(&o.once, "once", false, "With -from: copy once and exit, without syncing later changes.")
 	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
@@ -33,8 +33,8 @@ func (o *oldServer) declare(f *flag.FlagSet) {
 func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	config := trust.DefaultConfig()
 	config.Address = o.address
-	if o.ca != "" {
-		if err := trust.ConfigureTLS(config, api.TLSConfig{CACert: o.ca}); err != nil {
+	if o.caFile != "" {
+		if err := trust.ConfigureTLS(config, api.TLSConfig{CACert: o.caFile}); err != nil {
 			return nil, usagef("Error reading the CA certificate of the old server: %w", err)
 		}
 	}

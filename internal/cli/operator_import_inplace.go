@@ -45,7 +45,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	}
 	var keys []string
 	if status.VaultData != "" && status.T > 0 { // otherwise the server refuses, and says why
-		if keys, err = c.vaultKeys(ctx, status); err != nil {
+		if keys, err = c.readVaultKeys(ctx, status); err != nil {
 			return err
 		}
 	}
@@ -56,13 +56,13 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
 
-// vaultKeys gets as many of Vault's unseal or recovery keys as the server needs.
-func (c *call) vaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
-	what := "Unseal Key"
+// readVaultKeys gets as many of Vault's unseal or recovery keys as the server needs.
+func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
+	label := "Unseal Key"
 	if status.RecoverySeal {
-		what = "Recovery Key"
+		label = "Recovery Key"
 	}
-	return c.sharesInput(ctx, what, status.T)
+	return c.readShares(ctx, label, status.T)
 }
 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {

@@ -13,12 +13,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// foreignKeys returns the form fields that open file: its unseal keys, or the key that its auto seal has unwrapped.
-func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
-	if file.opened == nil {
+// collectKeyFields returns the form fields that open file: its unseal keys, or the key that its auto seal has unwrapped.
+func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
+	if file.closer == nil {
 		return nil, usagef("The data on stdin is not an export. Name the file of a snapshot: stdin may have its keys")
 	}
-	sealing, err := file.sealing()
+	sealing, err := file.readSealing()
 	if err != nil {
 		return nil, usagef("Error reading the snapshot: %w", err)
 	}
@@ -26,10 +26,10 @@ func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig str
 		if sealConfig != "" {
 			return nil, usagef("This data is not under an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys", sealing.Threshold)
 		}
-		keys, err := c.sharesInput(ctx, "Unseal Key", sealing.Threshold)
+		keys, err := c.readShares(ctx, "Unseal Key", sealing.Threshold)
 		return url.Values{"key": keys}, err
 	}
-	key, err := c.oldSealKey(ctx, sealConfig, sealing.Root)
+	key, err := c.unwrapOldSealKey(ctx, sealConfig, sealing.Root)
 	if err != nil {
 		return nil, err
 	}
@@ -37,31 +37,31 @@ func (c *call) foreignKeys(ctx context.Context, file *importFile, sealConfig str
 	return url.Values{"unwrapped_key": {base64.StdEncoding.EncodeToString(key)}}, nil
 }
 
-// oldSealKey returns the plaintext of root.Sealed, from the configured seal or else from the user.
-func (c *call) oldSealKey(ctx context.Context, sealConfig string, root foreign.Wrapped) ([]byte, error) {
+// unwrapOldSealKey returns the plaintext of root.Sealed, from the configured seal or else from the user.
+func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root foreign.Wrapped) ([]byte, error) {
 	if sealConfig == "" {
-		return c.unwrappedKey(ctx, root)
+		return c.readUnwrappedKey(ctx, root)
 	}
 	key, err := c.UnwrapOldSeal(ctx, sealConfig, root)
 	switch {
 	case err == errors.ErrUnsupported:
-		return c.unwrappedKey(ctx, root)
+		return c.readUnwrappedKey(ctx, root)
 	case err != nil:
 		return nil, usagef("Error opening the old cluster's %s seal: %w", root.SealType, err)
 	}
 	return key, nil
 }
 
-// sharesInput prompts for threshold key shares, or reads them from stdin. what is "Unseal Key" or "Recovery Key".
-func (c *call) sharesInput(ctx context.Context, what string, threshold int) ([]string, error) {
+// readShares prompts for threshold key shares, or reads them from stdin. what is "Unseal Key" or "Recovery Key".
+func (c *call) readShares(ctx context.Context, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
-		text, err := c.pipedSecret(what)
+		text, err := c.pipedSecret(label)
 		if err != nil {
 			return nil, usagef("Cannot read the old cluster's keys from stdin. Pipe them in, one per line, or run the command in a terminal")
 		}
-		return pipedKeys(text)
+		return parsePipedKeys(text)
 	}
-	return promptShares(ctx, c, what+" %d of %d of the old cluster", threshold)
+	return promptShares(ctx, c, label+" %d of %d of the old cluster", threshold)
 }
 
 // promptShares asks for threshold key shares on the terminal. label is a format with the share's number and the threshold.
@@ -77,12 +77,12 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 	return keys, nil
 }
 
-// pipedKeys returns the keys in what was read from stdin.
-func pipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
+// parsePipedKeys returns the keys in what was read from stdin.
+func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
 // parseKeys returns the keys in text: one per line, or the output of an init or rekey in any format. where says where text is, for errors.
 // It takes recovery keys too, because a migration away from an auto seal turns them into unseal keys.
-func parseKeys(text, where string) ([]string, error) {
+func parseKeys(text, location string) ([]string, error) {
 	var response map[string]json.RawMessage
 	if json.Unmarshal([]byte(text), &response) == nil {
 		for _, name := range []string{"unseal_keys_b64", "keys_base64", "recovery_keys_b64", "recovery_keys_base64"} {
@@ -101,24 +101,24 @@ func parseKeys(text, where string) ([]string, error) {
 		return keys, nil
 	}
 	if strings.Contains(text, "{") {
-		return nil, usagef("The JSON %s is malformed or has no keys. Give the unchanged output of 'operator init', or one key per line", where)
+		return nil, usagef("The JSON %s is malformed or has no keys. Give the unchanged output of 'operator init', or one key per line", location)
 	}
 	return strings.Fields(text), nil
 }
 
-// unwrappedKey reads the result of the command that unwrapHelp prints, and checks it.
-func (c *call) unwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, error) {
+// readUnwrappedKey reads the result of the command that unwrapHelp prints, and checks it.
+func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {
 		return nil, usagef("%s", help)
 	}
-	prompts := c.ReadPassword != nil && !c.options.nonInteractive
-	if prompts {
+	interactive := c.ReadPassword != nil && !c.options.nonInteractive
+	if interactive {
 		fmt.Fprintf(c.Stderr, "%s\n\n", help)
 	}
 	text, err := c.secretInput(ctx, "Unwrapped Key")
 	if err != nil {
-		if prompts {
+		if interactive {
 			return nil, err
 		}
 		return nil, usagef("%s", help)
@@ -128,11 +128,11 @@ func (c *call) unwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, 
 		return key, nil
 	}
 	clear(key)
-	const wrong = "That is not the unwrapped key of this data. Recovery keys and unseal keys cannot open an auto seal."
-	if prompts {
-		return nil, usagef("%s", wrong)
+	const wrongKey = "That is not the unwrapped key of this data. Recovery keys and unseal keys cannot open an auto seal."
+	if interactive {
+		return nil, usagef("%s", wrongKey)
 	}
-	return nil, usagef("%s\n\n%s", wrong, help)
+	return nil, usagef("%s\n\n%s", wrongKey, help)
 }
 
 // decodeAnyBase64 takes both alphabets, with or without padding and line breaks. It returns nil for anything else.

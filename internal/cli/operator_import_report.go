@@ -26,8 +26,8 @@ func describeImport(r *takeover.Report) string {
 	}
 	parts = append(parts, table(rows))
 	var counts []string
-	for _, what := range slices.Sorted(maps.Keys(r.Counts)) {
-		counts = append(counts, fmt.Sprintf("%s: %d", cmp.Or(countLabels[what], what), r.Counts[what]))
+	for _, name := range slices.Sorted(maps.Keys(r.Counts)) {
+		counts = append(counts, fmt.Sprintf("%s: %d", cmp.Or(countLabels[name], name), r.Counts[name]))
 	}
 	if len(counts) > 0 {
 		parts = append(parts, strings.Join(counts, "\n"))

@@ -22,7 +22,7 @@ func unwrapHelp(root foreign.Wrapped) string {
 	intro := fmt.Sprintf("This data is under an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
-		then       = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
+		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
 	)
 	command, placeholders := kmsCommand(root)
 	switch {
@@ -33,7 +33,7 @@ func unwrapHelp(root foreign.Wrapped) string {
 			intro += withConfig + "\nOr do it by hand. "
 		}
 		return fmt.Sprintf("%sHave its key service decrypt this value, shown in base64, with the key %q, and encode the result in base64:\n\n    %s%s",
-			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), then)
+			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
 		intro += withConfig + "\nOr unwrap its key on the transit server"
 	default:
@@ -42,7 +42,7 @@ func unwrapHelp(root foreign.Wrapped) string {
 	if placeholders != "" {
 		intro += ". Replace " + placeholders + " with the values of the seal stanza"
 	}
-	return intro + ":\n\n    " + command + then
+	return intro + ":\n\n    " + command + nextStep
 }
 
 // kmsCommand returns the shell command that prints the unwrapped key in base64, and the words in it that the user must replace.

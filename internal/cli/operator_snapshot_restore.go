@@ -129,7 +129,7 @@ func stepsAfterRestore(status *sealStatus) string {
 func postSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) (resp *api.Response, complete bool, err error) {
 	body := &uploadBody{from: source.file, progress: newProgress(c.IO, "Uploading", source.size, !source.downloaded)}
 	if !source.seekable {
-		body.from = &pipe{from: source.file}
+		body.from = &oneShotReader{source: source.file}
 	}
 	defer client.SetClientTimeout(client.ClientTimeout())
 	defer client.SetMaxRetries(client.MaxRetries())

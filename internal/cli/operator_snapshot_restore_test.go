@@ -103,7 +103,7 @@ func TestKeysAsPeopleSaveThem(t *testing.T) {
 		"%s,%s",
 		"WARNING! Trying https://127.0.0.1:8200.\n{\"unseal_keys_b64\":[\"%s\",\"%s\"]}",
 	} {
-		if got, err := pipedKeys(fmt.Sprintf(format, a, b)); err != nil || !slices.Equal(got, []string{a, b}) {
+		if got, err := parsePipedKeys(fmt.Sprintf(format, a, b)); err != nil || !slices.Equal(got, []string{a, b}) {
 			t.Errorf("%q gives %q, %v", format, got, err)
 		}
 	}

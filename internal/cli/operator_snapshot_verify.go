@@ -167,7 +167,7 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 		if err != nil {
 			return nil, usagef("No keys on stdin. The snapshot needs %s: pipe them in, name a -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
 		}
-		if shares, err = pipedKeys(text); err != nil {
+		if shares, err = parsePipedKeys(text); err != nil {
 			return nil, err
 		}
 	case c.options.nonInteractive:

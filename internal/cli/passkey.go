@@ -17,22 +17,22 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// passkey has the user's browser prove a passkey, or make one, for a login that waits. It returns what to send to sys/mfa/validate.
+// promptPasskey has the user's browser prove a promptPasskey, or make one, for a login that waits. It returns what to send to sys/mfa/validate.
 //
 // The browser brings its answer to this machine alone. So nobody gains by sending people a link to the page.
-func (c *call) passkey(ctx context.Context, client *api.Client, request string, method *api.MFAMethodID) (string, error) {
+func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	step := "challenge"
 	if method.SelfEnrollmentEnabled {
 		step = "self-enroll"
 	}
-	asked, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{"mfa_request_id": request, "mfa_method_id": method.ID})
+	challenge, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{"mfa_request_id": requestID, "mfa_method_id": method.ID})
 	if err != nil {
 		return "", apiError("Error asking for a passkey", err)
 	}
-	if asked == nil || asked.Data["publicKey"] == nil {
+	if challenge == nil || challenge.Data["publicKey"] == nil {
 		return "", answerf("Vault does not say what to ask the browser for")
 	}
-	options, err := json.Marshal(asked.Data["publicKey"])
+	options, err := json.Marshal(challenge.Data["publicKey"])
 	if err != nil {
 		return "", err
 	}
@@ -49,13 +49,13 @@ func (c *call) passkey(ctx context.Context, client *api.Client, request string, 
 		return "", err
 	}
 	state := rand.Text()
-	page := siteOf(client.Address(), asked.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
+	page := passkeyOrigin(client.Address(), challenge.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
 	openBrowser(ctx, c, "This login needs your passkey.", page)
 	return awaitPasskey(ctx, listener, state)
 }
 
-// siteOf is where the browser opens the web UI: at the server's address if passkeys are for that, otherwise at the first origin that they are for.
-func siteOf(address string, origins any) string {
+// passkeyOrigin is where the browser opens the web UI: at the server's address if passkeys are for that, otherwise at the first origin that they are for.
+func passkeyOrigin(address string, origins any) string {
 	address = strings.TrimRight(address, "/")
 	list, _ := origins.([]any)
 	if len(list) == 0 || slices.Contains(list, any(address)) {
@@ -85,11 +85,11 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
 	defer cancel()
 	select {
-	case answer := <-done:
-		last, cancel := context.WithTimeout(ctx, time.Second) // the browser is still reading its page
+	case credential := <-done:
+		shutdownCtx, cancel := context.WithTimeout(ctx, time.Second) // the browser is still reading its page
 		defer cancel()
-		_ = server.Shutdown(last)
-		return answer, nil
+		_ = server.Shutdown(shutdownCtx)
+		return credential, nil
 	case <-ctx.Done():
 		server.Close()
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {

@@ -37,15 +37,15 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	said := make(chan string, 2)
+	responses := make(chan string, 2)
 	go func() { // the browser
 		page, err := os.ReadFile(pipe)
 		if err != nil {
 			t.Error(err)
 		}
-		where, fragment, _ := strings.Cut(string(page), "#")
+		pageURL, fragment, _ := strings.Cut(string(page), "#")
 		q, err := url.ParseQuery(fragment)
-		if err != nil || where != "https://vault.example.com/ui/passkey" || q.Get("do") != "challenge" || q.Get("options") != `{"challenge":"c \u0026 d","timeout":300000}` {
+		if err != nil || pageURL != "https://vault.example.com/ui/passkey" || q.Get("do") != "challenge" || q.Get("options") != `{"challenge":"c \u0026 d","timeout":300000}` {
 			t.Errorf("the browser opens %s, %v", page, err)
 		}
 		for _, state := range []string{"other", q.Get("state")} {
@@ -56,7 +56,7 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 			}
 			text, _ := io.ReadAll(resp.Body)
 			resp.Body.Close()
-			said <- string(text)
+			responses <- string(text)
 		}
 	}()
 	term := newTerminal(t, server)
@@ -66,7 +66,7 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 	if got.code != 0 || !strings.HasPrefix(got.stderr, "This login needs your passkey. Opening a browser at:\n") || !strings.Contains(got.stdout, "hvs.new") {
 		t.Fatalf("%+v", got)
 	}
-	if first, second := <-said, <-said; !strings.Contains(first, "not the answer") || !strings.Contains(second, "Go back to the terminal") {
+	if first, second := <-responses, <-responses; !strings.Contains(first, "not the answer") || !strings.Contains(second, "Go back to the terminal") {
 		t.Errorf("the browser is told %q, then %q", first, second)
 	}
 	if sent := server.lines(); len(sent) != 3 || sent[2] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["{\"id\":\"k\"}"]`+codes+`},"mfa_request_id":"r-1"}` {

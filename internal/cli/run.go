@@ -41,16 +41,16 @@ runs, and revoked when it exits:
 
     $ {cmd} -env=PGUSER=database/creds/app#username -env=PGPASSWORD=database/creds/app#password -- psql`,
 		setup: func(f *flag.FlagSet) action {
-			var wanted values
-			f.Var(&wanted, "env", "A variable and the field of a secret that it holds, as `NAME=PATH#FIELD`. May be repeated.")
+			var envFlags values
+			f.Var(&envFlags, "env", "A variable and the field of a secret that it holds, as `NAME=PATH#FIELD`. May be repeated.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if len(wanted) == 0 {
+				if len(envFlags) == 0 {
 					return usagef("No secret is named: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
 				}
 				r := &runner{call: c, client: client, secrets: map[string]*api.Secret{}, variables: map[string]string{}}
-				for _, text := range wanted {
-					if err := r.add(ctx, text); err != nil {
-						r.revoke()
+				for _, text := range envFlags {
+					if err := r.addVariables(ctx, text); err != nil {
+						r.revokeLeases()
 						return err
 					}
 				}
@@ -68,49 +68,49 @@ type runner struct {
 	variables map[string]string
 }
 
-// variable is a name that every shell and program understands.
-var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+// variableName is a name that every shell and program understands.
+var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// add reads what the text of one -env flag names.
-func (r *runner) add(ctx context.Context, text string) error {
-	name, from, named := strings.Cut(text, "=")
-	if !named || !variable.MatchString(name) {
-		name, from = "", text
+// addVariables reads what the text of one -env flag names.
+func (r *runner) addVariables(ctx context.Context, text string) error {
+	name, source, hasName := strings.Cut(text, "=")
+	if !hasName || !variableName.MatchString(name) {
+		name, source = "", text
 	}
-	path, field, picked := strings.Cut(from, "#")
-	if path = cleanPath(path); path == "" || picked && field == "" {
+	path, field, hasField := strings.Cut(source, "#")
+	if path = cleanPath(path); path == "" || hasField && field == "" {
 		return usagef("-env=%s names no secret: write it as NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
 	}
-	fields, err := r.read(ctx, path)
+	fields, err := r.readSecret(ctx, path)
 	if err != nil {
 		return err
 	}
 	switch {
-	case name == "" && !picked:
+	case name == "" && !hasField:
 		for key, value := range fields {
-			if !variable.MatchString(key) {
+			if !variableName.MatchString(key) {
 				return answerf("The field %q of %s cannot be the name of a variable: name one, with -env=NAME=%s#%s", key, path, path, key)
 			}
-			if err := r.set(key, value, path); err != nil {
+			if err := r.setVariable(key, value, path); err != nil {
 				return err
 			}
 		}
 		return nil
 	case name == "":
 		name = field
-	case !picked && len(fields) == 1:
+	case !hasField && len(fields) == 1:
 		field = sortedKeys(fields)[0]
-	case !picked:
+	case !hasField:
 		return usagef("%s has the fields %s: choose one, with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
 	}
-	value, there := fields[field]
-	if !there {
+	value, ok := fields[field]
+	if !ok {
 		return answerf("%s has no field %q: it has %s", path, field, strings.Join(sortedKeys(fields), ", "))
 	}
-	return r.set(name, value, path)
+	return r.setVariable(name, value, path)
 }
 
-func (r *runner) set(name string, value any, path string) error {
+func (r *runner) setVariable(name string, value any, path string) error {
 	text, ok := value.(string)
 	if !ok {
 		encoded, err := json.Marshal(value)
@@ -122,30 +122,30 @@ func (r *runner) set(name string, value any, path string) error {
 	if strings.ContainsRune(text, 0) {
 		return answerf("The value for %s from %s holds a NUL byte, which no variable can hold", name, path)
 	}
-	if _, twice := r.variables[name]; twice {
+	if _, exists := r.variables[name]; exists {
 		return usagef("The variable %s is set twice: remove one -env", name)
 	}
 	r.variables[name] = text
 	return nil
 }
 
-// read gives the fields of the secret at a path, which it reads once.
-func (r *runner) read(ctx context.Context, path string) (map[string]any, error) {
+// readSecret gives the fields of the secret at a path, which it reads once.
+func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, error) {
 	secret := r.secrets[path]
 	if secret == nil {
 		target, err := resolveKV(ctx, r.call, r.client, "", path)
 		if err != nil {
 			return nil, apiError("Error reading "+path, err)
 		}
-		where := path
+		apiPath := path
 		if target.v2 && !strings.HasPrefix(target.key, "data/") {
-			where = target.path("data")
+			apiPath = target.path("data")
 		}
-		if secret, err = r.client.Logical().ReadWithContext(ctx, where); err != nil {
+		if secret, err = r.client.Logical().ReadWithContext(ctx, apiPath); err != nil {
 			return nil, apiError("Error reading "+path, err)
 		}
 		if secret == nil {
-			return nil, answerf("No value found at %s", where)
+			return nil, answerf("No value found at %s", apiPath)
 		}
 		if target.v2 {
 			if secret.Data, _ = secret.Data["data"].(map[string]any); secret.Data == nil {
@@ -165,7 +165,7 @@ func (r *runner) run(ctx context.Context) error {
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
 			code = exitUnknown
 		}
-		r.revoke()
+		r.revokeLeases()
 		return &failure{code, fmt.Errorf("the command cannot be run: %w", err)}
 	}
 	leased := false
@@ -180,10 +180,10 @@ func (r *runner) run(ctx context.Context) error {
 	defer release()
 	process, err := child.Start(r.args, r.variables)
 	if err != nil {
-		r.revoke()
+		r.revokeLeases()
 		return &failure{exitCannotRun, err}
 	}
-	stop := r.renew(ctx)
+	stop := r.startRenewals(ctx)
 	for {
 		select {
 		case s := <-signals:
@@ -192,14 +192,14 @@ func (r *runner) run(ctx context.Context) error {
 			}
 		case <-process.Done():
 			stop()
-			r.revoke()
+			r.revokeLeases()
 			return silent(process.Code())
 		}
 	}
 }
 
-// renew keeps the leases alive, and the token that they hang on, until stop is called.
-func (r *runner) renew(ctx context.Context) (stop func()) {
+// startRenewals keeps the leases alive, and the token that they hang on, until stop is called.
+func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 	var watched []*api.Secret
 	if self, err := r.client.Auth().Token().LookupSelfWithContext(ctx); err == nil && self != nil {
 		if auth, err := tokenAsAuth(self, r.client.Token()); err == nil && auth.Auth.Renewable {
@@ -229,11 +229,11 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	if secret.LeaseID == "" {
 		renew = func() (*api.Secret, error) { return client.Auth().Token().RenewSelfWithContext(ctx, 0) }
 	}
-	ttl, renewable := granted(secret)
+	ttl, renewable := leaseTerms(secret)
 	for expiry := time.Now().Add(ttl); renewable; {
 		wait := min(time.Second+ttl/20, 10*time.Second)
 		if renewed, err := renew(); err == nil && renewed != nil {
-			ttl, renewable = granted(renewed)
+			ttl, renewable = leaseTerms(renewed)
 			expiry, wait = time.Now().Add(ttl), ttl*2/3
 		}
 		if time.Until(expiry) <= wait {
@@ -247,16 +247,16 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	}
 }
 
-// granted returns the TTL of the token or lease in a response, and whether it can be renewed.
-func granted(secret *api.Secret) (ttl time.Duration, renewable bool) {
+// leaseTerms returns the TTL of the token or lease in a response, and whether it can be renewed.
+func leaseTerms(secret *api.Secret) (ttl time.Duration, renewable bool) {
 	if secret.Auth != nil {
 		return throttle.Seconds(secret.Auth.LeaseDuration), secret.Auth.Renewable
 	}
 	return throttle.Seconds(secret.LeaseDuration), secret.Renewable
 }
 
-// revoke ends what was leased.
-func (r *runner) revoke() {
+// revokeLeases ends what was leased.
+func (r *runner) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	for path, secret := range r.secrets {

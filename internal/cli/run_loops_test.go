@@ -28,7 +28,7 @@ func TestRunNeverLoops(t *testing.T) {
 				if secret, _ := client.Logical().Read("db/app"); secret != nil {
 					r.secrets["db/app"] = secret
 				}
-				stop := r.renew(t.Context())
+				stop := r.startRenewals(t.Context())
 				time.Sleep(agenttest.Duration)
 				stop()
 				if logins, secrets, renewals := server.Counts(); logins != 0 || secrets != 1 || renewals > 600 || fault.Renew != nil && r.secrets["db/app"] != nil && renewals == 0 {

@@ -37,12 +37,12 @@ Log in by a one-time password. Where sshpass is installed it types the password 
 			f.StringVar(&s.role, "role", "", "Role of the SSH engine to log in by.")
 			f.StringVar(&s.mount, "mount-point", "ssh/", "Path of the SSH engine.")
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
-			f.StringVar(&s.checking, "strict-host-key-checking", "", "StrictHostKeyChecking of ssh: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration applies.")
+			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "StrictHostKeyChecking of ssh: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration applies.")
 			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "UserKnownHostsFile of ssh (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without it, ssh's own configuration applies.")
 			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs the keys of hosts (VAULT_SSH_HOST_KEY_MOUNT_POINT). Only hosts with its signature are then accepted. For -mode=ca.")
 			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Hosts that -host-key-mount-point may sign for, separated by commas (VAULT_SSH_HOST_KEY_HOSTNAMES). The default is \"*\".")
-			f.StringVar(&s.private, "private-key-path", "", "`File` of your private key. The default is ~/.ssh/id_rsa, or else id_ed25519 or id_ecdsa there. For -mode=ca.")
-			f.StringVar(&s.public, "public-key-path", "", "`File` of its public key. The default is the private key's name with .pub. For -mode=ca.")
+			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` of your private key. The default is ~/.ssh/id_rsa, or else id_ed25519 or id_ecdsa there. For -mode=ca.")
+			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` of its public key. The default is the private key's name with .pub. For -mode=ca.")
 			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. The default is the user who logs in. For -mode=ca.")
 			f.StringVar(&s.executable, "ssh-executable", "", "`Path` of the ssh binary to run (VAULT_SSH_EXECUTABLE). The default is ssh.")
 			return s.run
@@ -52,20 +52,20 @@ Log in by a one-time password. Where sshpass is installed it types the password 
 
 // sshLogin is a login by ssh.
 type sshLogin struct {
-	mode, role, mount    string
-	noExec               bool
-	checking, knownHosts string
-	hostMount, hostNames string
-	private, public      string
-	principals           string
-	executable           string
+	mode, role, mount             string
+	noExec                        bool
+	hostKeyChecking, knownHosts   string
+	hostMount, hostNames          string
+	privateKeyPath, publicKeyPath string
+	principals                    string
+	executable                    string
 }
 
 // sshTarget is where ssh would connect to.
 type sshTarget struct{ user, host, port string }
 
 func (s *sshLogin) run(ctx context.Context, c *call) error {
-	login := map[string]func(context.Context, *call, *api.Client, sshTarget) error{"ca": s.byKey, "otp": s.byPassword}[s.mode]
+	login := map[string]func(context.Context, *call, *api.Client, sshTarget) error{"ca": s.loginWithCertificate, "otp": s.loginWithOTP}[s.mode]
 	switch {
 	case s.mode == "dynamic":
 		return usagef("-mode=dynamic is not supported: use ca or otp, with a role of that type")
@@ -78,7 +78,7 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	}
 	s.executable = cmp.Or(s.executable, c.env("VAULT_SSH_EXECUTABLE"), "ssh")
 	s.mount = cleanPath(s.mount)
-	s.checking = cmp.Or(s.checking, c.env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
+	s.hostKeyChecking = cmp.Or(s.hostKeyChecking, c.env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
 	s.knownHosts = cmp.Or(s.knownHosts, c.env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
 	s.hostMount = cleanPath(cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT")))
 	s.hostNames = cmp.Or(s.hostNames, c.env("VAULT_SSH_HOST_KEY_HOSTNAMES"), "*")
@@ -86,44 +86,44 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	to, err := askSSH(ctx, s.executable, c.args)
+	target, err := resolveSSHTarget(ctx, s.executable, c.args)
 	if err != nil {
 		return err
 	}
-	return login(ctx, c, client, to)
+	return login(ctx, c, client, target)
 }
 
-// askSSH has ssh itself say where args lead: it knows its options, and its configuration may rename hosts and users.
-func askSSH(ctx context.Context, executable string, args []string) (to sshTarget, err error) {
-	var said, complaint bytes.Buffer
+// resolveSSHTarget has ssh itself say where args lead: it knows its options, and its configuration may rename hosts and users.
+func resolveSSHTarget(ctx context.Context, executable string, args []string) (target sshTarget, err error) {
+	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, executable, append([]string{"-G"}, args...)...)
-	cmd.Stdout, cmd.Stderr = &said, &complaint
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
-		return to, usagef("Cannot run ssh: %w. Install OpenSSH's client, or name it with -ssh-executable", err)
+		return target, usagef("Cannot run ssh: %w. Install OpenSSH's client, or name it with -ssh-executable", err)
 	} else if err != nil {
-		return to, usagef("ssh does not understand %q: %s", strings.Join(args, " "), strings.TrimSpace(complaint.String()))
+		return target, usagef("ssh does not understand %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}
-	for line := range strings.Lines(said.String()) {
+	for line := range strings.Lines(stdout.String()) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		switch name {
 		case "user":
-			to.user = value
+			target.user = value
 		case "hostname":
-			to.host = value
+			target.host = value
 		case "port":
-			to.port = value
+			target.port = value
 		}
 	}
-	if to.user == "" || to.host == "" {
-		return to, usagef("ssh -G does not say where %q leads: OpenSSH 6.8 or later is needed", strings.Join(args, " "))
+	if target.user == "" || target.host == "" {
+		return target, usagef("ssh -G does not say where %q leads: OpenSSH 6.8 or later is needed", strings.Join(args, " "))
 	}
-	return to, nil
+	return target, nil
 }
 
-// checks are the options of ssh that say which keys of hosts are accepted.
-func (s *sshLogin) checks() (options []string) {
-	if s.checking != "" {
-		options = append(options, "-o", "StrictHostKeyChecking="+s.checking)
+// hostKeyOptions are the options of ssh that say which keys of hosts are accepted.
+func (s *sshLogin) hostKeyOptions() (options []string) {
+	if s.hostKeyChecking != "" {
+		options = append(options, "-o", "StrictHostKeyChecking="+s.hostKeyChecking)
 	}
 	if s.knownHosts != "" {
 		options = append(options, "-o", "UserKnownHostsFile="+s.knownHosts)
@@ -131,11 +131,11 @@ func (s *sshLogin) checks() (options []string) {
 	return options
 }
 
-// byPassword logs in by a one-time password, which the user types in unless sshpass does.
-func (s *sshLogin) byPassword(ctx context.Context, c *call, client *api.Client, to sshTarget) error {
-	addr, err := net.DefaultResolver.LookupIPAddr(ctx, to.host)
+// loginWithOTP logs in by a one-time password, which the user types in unless sshpass does.
+func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
+	addr, err := net.DefaultResolver.LookupIPAddr(ctx, target.host)
 	if err != nil || len(addr) == 0 {
-		return usagef("The address of %s is not known, and one-time passwords are for an address: %w", to.host, err)
+		return usagef("The address of %s is not known, and one-time passwords are for an address: %w", target.host, err)
 	}
 	ip := addr[0].IP
 	for _, a := range addr {
@@ -145,7 +145,7 @@ func (s *sshLogin) byPassword(ctx context.Context, c *call, client *api.Client, 
 		}
 	}
 	path := s.mount + "/creds/" + s.role
-	secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"ip": ip.String(), "username": to.user})
+	secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"ip": ip.String(), "username": target.user})
 	if err != nil {
 		return apiError("Error getting a one-time password from "+path, err)
 	}
@@ -156,26 +156,26 @@ func (s *sshLogin) byPassword(ctx context.Context, c *call, client *api.Client, 
 	if password == "" {
 		return answerf("%s answered no password: is the role of type otp?", path)
 	}
-	options := append(s.checks(), "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
-	if port := textField(secret, "port"); port != "" && to.port == "22" {
+	options := append(s.hostKeyOptions(), "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
+	if port := stringField(secret, "port"); port != "" && target.port == "22" {
 		options = append(options, "-o", "Port="+port)
 	}
 	options = append(options, c.args...)
-	program, err := exec.LookPath("sshpass")
+	sshpass, err := exec.LookPath("sshpass")
 	if err != nil {
 		c.println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, it is entered for you.")
 		return runSSH(ctx, c, nil, s.executable, options)
 	}
-	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, program, append([]string{"-e", s.executable}, options...))
-	var ended *failure
-	if errors.As(err, &ended) && ended.code == 6 && s.checking == "" {
+	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, sshpass, append([]string{"-e", s.executable}, options...))
+	var exit *failure
+	if errors.As(err, &exit) && exit.code == 6 && s.hostKeyChecking == "" {
 		c.complain(ansiYellow, "If the key of the host is not known yet, sshpass gives up with code 6: connect once with ssh, or add -strict-host-key-checking=accept-new.")
 	}
 	return err
 }
 
-// textField is a field of an answer as text; "" if there is none.
-func textField(secret *api.Secret, name string) string {
+// stringField is a field of an answer as text; "" if there is none.
+func stringField(secret *api.Secret, name string) string {
 	if value, ok := secret.Data[name].(interface{ String() string }); ok {
 		return value.String()
 	}
@@ -195,8 +195,8 @@ func runSSH(ctx context.Context, c *call, environment []string, program string, 
 		return nil
 	}
 	err := cmd.Run()
-	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
-		return silent(max(ended.ExitCode(), exitUsage))
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return silent(max(exit.ExitCode(), exitUsage))
 	}
 	if err != nil {
 		return usagef("Failed to run %s: %w", filepath.Base(program), err)

@@ -15,7 +15,7 @@ func TestSSHRefuses(t *testing.T) {
 // A path is one value of an option of ssh, whatever is in it.
 func TestSSHPath(t *testing.T) {
 	for path, want := range map[string]string{`/a b/c`: `"/a b/c"`, `/100%/"q"\`: `"/100%%/\"q\"\\"`} {
-		if got := sshPath(path); got != want {
+		if got := quoteSSHPath(path); got != want {
 			t.Errorf("%s is %s", path, got)
 		}
 	}
