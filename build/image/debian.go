@@ -45,13 +45,13 @@ const listsAge = 24 * time.Hour
 func openApt(architectures []string) (a apt, close func() error, err error) {
 	for _, program := range []string{"apt-get", "dpkg-deb"} {
 		if _, err := exec.LookPath(program); err != nil {
-			return a, nil, fmt.Errorf("%w: busybox and the CA certificates of the image are Debian packages; build on Debian or Ubuntu, "+
-				"or with docker build, which does", err)
+			return a, nil, fmt.Errorf("%w: the image's busybox and CA certificates come from Debian packages; build on Debian or Ubuntu, "+
+				"or with docker build, which uses Debian", err)
 		}
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return a, nil, fmt.Errorf("where to keep Debian packages: %w; set HOME or XDG_CACHE_HOME", err)
+		return a, nil, fmt.Errorf("find a cache directory for Debian packages: %w; set HOME or XDG_CACHE_HOME", err)
 	}
 	architectures = slices.Sorted(slices.Values(architectures))
 	a.dir = filepath.Join(cache, "strongroom", "debian", strings.Join(architectures, "-"))
@@ -119,8 +119,8 @@ func (a apt) fetch(ctx context.Context, names ...string) ([]deb, error) {
 			d, err = a.download(ctx, name)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w\nDo the apt sources of this machine serve the package %s? Their mirror may not carry that architecture "+
-				"(Ubuntu's is at another address): build for this machine's only, or add a source", err, name)
+			return nil, fmt.Errorf("%w\nCheck that this machine's apt sources provide the package %s. The mirror may not carry that architecture "+
+				"(Ubuntu uses a separate mirror): build only for this machine's architecture, or add a source", err, name)
 		}
 		debs = append(debs, d)
 	}
@@ -137,7 +137,7 @@ func (a apt) download(ctx context.Context, name string) (deb, error) {
 	}
 	uri := aptURI.FindStringSubmatch(listed)
 	if uri == nil {
-		return deb{}, fmt.Errorf("apt-get does not say where to get %s, but:\n%s", name, listed)
+		return deb{}, fmt.Errorf("apt-get printed no download URL for %s; its output was:\n%s", name, listed)
 	}
 	packages := filepath.Join(a.dir, "packages")
 	file := filepath.Join(packages, uri[1])
@@ -152,7 +152,7 @@ func (a apt) download(ctx context.Context, name string) (deb, error) {
 		return deb{}, err
 	}
 	if sum(content) != uri[2] {
-		return deb{}, fmt.Errorf("%s is not what the signed package list says: remove it and try again", file)
+		return deb{}, fmt.Errorf("%s does not match the signed package list: remove it and try again", file)
 	}
 	return unpack(ctx, file)
 }
@@ -201,7 +201,7 @@ func (d deb) file(paths ...string) ([]byte, error) {
 			return content, nil
 		}
 	}
-	return nil, fmt.Errorf("package %s %s of Debian has no /%s", d.name, d.version, strings.Join(paths, " and no /"))
+	return nil, fmt.Errorf("the Debian package %s %s has no /%s", d.name, d.version, strings.Join(paths, " and no /"))
 }
 
 // certificates are the certificate authorities of the package ca-certificates,
@@ -216,7 +216,7 @@ func (d deb) certificates() ([]byte, error) {
 		}
 	}
 	if bundle.Len() == 0 {
-		return nil, fmt.Errorf("package %s %s of Debian holds no certificates", d.name, d.version)
+		return nil, fmt.Errorf("the Debian package %s %s contains no certificates", d.name, d.version)
 	}
 	return bundle.Bytes(), nil
 }

@@ -1,17 +1,17 @@
 #!/bin/sh
-# Starts what the container is asked to run. As the well-known image has it:
+# Starts the container's command. The arguments work as in Vault's image:
 #
 #   server …         the server, with the configuration in /vault/config
 #   vault server …   the server, with the configuration that the arguments name
-#   agent, status …  any other command of the program
+#   agent, status …  any other Strongroom command
 #   /bin/sh …        any other program
 #
-# VAULT_LOCAL_CONFIG          JSON or HCL, becomes a file of /vault/config
+# VAULT_LOCAL_CONFIG          JSON or HCL that is written to a file in /vault/config
 # VAULT_REDIRECT_INTERFACE    network interface whose address goes into VAULT_API_ADDR
 # VAULT_CLUSTER_INTERFACE     network interface whose address goes into VAULT_CLUSTER_ADDR
 #
-# SKIP_CHOWN and SKIP_SETCAP are accepted: the image runs as user 100 from the start, so there is no ownership to
-# change and no capability to give. What runs takes this shell's place, so it is process 1 and gets the signals.
+# SKIP_CHOWN and SKIP_SETCAP are ignored: the image runs as user 100 from the start, so there is no ownership to
+# change and no capability to grant. The command replaces this shell, so it is process 1 and receives the signals.
 set -e
 
 config_dir=${VAULT_CONFIG_DIR:-/vault/config}
@@ -37,7 +37,7 @@ if [ -n "$VAULT_CLUSTER_INTERFACE" ]; then
 	echo "Using $VAULT_CLUSTER_INTERFACE for VAULT_CLUSTER_ADDR: $VAULT_CLUSTER_ADDR"
 fi
 
-# The server reads *.json and *.hcl; HCL in a file called .json is not JSON.
+# The server reads *.json and *.hcl; it cannot parse HCL in a .json file.
 if [ -n "$VAULT_LOCAL_CONFIG" ]; then
 	case $VAULT_LOCAL_CONFIG in
 	\{*) printf '%s\n' "$VAULT_LOCAL_CONFIG" >"$config_dir/local.json" ;;
@@ -50,7 +50,7 @@ case $1 in
 esac
 if [ "$1" = server ]; then
 	shift
-	# A container's port is reached from outside it only when the server listens on all addresses.
+	# The port is reachable from outside the container only if the server listens on all addresses.
 	export VAULT_DEV_LISTEN_ADDRESS="${VAULT_DEV_LISTEN_ADDRESS:-0.0.0.0:8200}"
 	for argument; do
 		case $argument in
@@ -59,7 +59,7 @@ if [ "$1" = server ]; then
 	done
 	exec vault server -config="$config_dir" "$@"
 fi
-# What is no program on the PATH is a command of vault's.
+# An argument that is not a binary on the PATH is a vault subcommand.
 if [ -n "$1" ] && ! which "$1" >/dev/null; then
 	set -- vault "$@"
 fi

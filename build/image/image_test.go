@@ -529,11 +529,11 @@ func TestAppletsAreBusyboxs(t *testing.T) {
 
 func TestFlags(t *testing.T) {
 	for args, want := range map[string]string{
-		"":                                     "say which version: -version 0.1.0",
+		"":                                     "a version is required, such as -version 0.1.0",
 		"-version=1 -arch=riscv64":             `-arch "riscv64" is not amd64 or arm64`,
-		"-version=1 -arch=amd64,amd64":         "-arch amd64,amd64 names one twice",
+		"-version=1 -arch=amd64,amd64":         "-arch amd64,amd64 lists an architecture twice",
 		"-version=1 x":                         `unexpected argument "x"; see -h`,
-		"-version=1 -rootfs":                   "-rootfs is for one architecture: give it by -arch",
+		"-version=1 -rootfs":                   "-rootfs supports only one architecture: choose it with -arch",
 		"-version=1 -rootfs -arch arm64":       "<nil>",
 		"-version=1 -arch arm64,amd64 -out=/x": "<nil>",
 	} {

@@ -51,11 +51,11 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	var architectures string
 	flags := flag.NewFlagSet("image", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	flags.StringVar(&o.version, "version", "", "`version` of the programs, and tag of the images")
+	flags.StringVar(&o.version, "version", "", "`version` of the binaries, and tag of the images")
 	flags.StringVar(&architectures, "arch", "amd64,arm64", "`architectures` to build for, separated by commas")
 	flags.StringVar(&o.out, "out", "dist", "`directory` to write to")
-	flags.StringVar(&o.programs, "programs", "", "`directory` that keeps the programs, so that the next run links only those that have changed")
-	flags.BoolVar(&o.rootfs, "rootfs", false, "write the images' files as plain tar files instead, of one architecture; the Dockerfile does")
+	flags.StringVar(&o.programs, "programs", "", "`directory` that caches the binaries, so that the next run links only those that have changed")
+	flags.BoolVar(&o.rootfs, "rootfs", false, "write each image's files as a plain tar file instead, for one architecture; the Dockerfile uses this")
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
@@ -68,13 +68,13 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 	switch {
 	case o.version == "":
-		return o, errors.New("say which version: -version 0.1.0")
+		return o, errors.New("a version is required, such as -version 0.1.0")
 	case flags.NArg() > 0:
 		return o, fmt.Errorf("unexpected argument %q; see -h", flags.Arg(0))
 	case len(slices.Compact(slices.Clone(o.architectures))) != len(o.architectures):
-		return o, fmt.Errorf("-arch %s names one twice", architectures)
+		return o, fmt.Errorf("-arch %s lists an architecture twice", architectures)
 	case o.rootfs && len(o.architectures) != 1:
-		return o, errors.New("-rootfs is for one architecture: give it by -arch")
+		return o, errors.New("-rootfs supports only one architecture: choose it with -arch")
 	}
 	return o, nil
 }

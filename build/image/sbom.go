@@ -65,7 +65,7 @@ func newBill(k kind, version string, at time.Time, programs []program.Program, d
 		switch d.name {
 		case "busybox-static":
 			c.Type, c.Licenses = "application", licensed("GPL-2.0-only")
-			c.Description += "; linked into it: " + d.builtUsing
+			c.Description += "; linked with: " + d.builtUsing
 		case "ca-certificates":
 			c.Type, c.Licenses = "data", licensed("MPL-2.0")
 		}

@@ -3,7 +3,7 @@
 #   1. On every node, first: copy strongroom.tar and strongroom-operator.tar to /var/lib/rancher/k3s/agent/images/
 #   2. On one server node: copy this file to /var/lib/rancher/k3s/server/manifests/
 #   3. kubectl exec -it -n vault vault-0 -- vault operator init
-#   4. With three of its keys, on each pod: kubectl exec -it -n vault vault-0 -- vault operator unseal
+#   4. On each pod, once for each of three unseal keys: kubectl exec -it -n vault vault-0 -- vault operator unseal
 #
 # Each server needs its own node. With fewer than three nodes, the other pods stay Pending until more nodes join.
 #
@@ -12,8 +12,8 @@
 #   kubectl delete secret -n NAME -l owner=helm,name=NAME,status=failed
 #   kubectl delete job -n kube-system helm-install-NAME
 #
-# A HelmChartConfig of the same name and namespace changes the values. Repeat failurePolicy: abort in it, or its default,
-# reinstall, takes precedence. See docs/guides/k3s.md in Strongroom's repository.
+# To change the values, create a HelmChartConfig with the same name and namespace. Set failurePolicy: abort there too, because
+# its default, reinstall, takes precedence. See docs/guides/k3s.md in Strongroom's repository.
 apiVersion: helm.cattle.io/v1
 kind: HelmChart
 metadata:

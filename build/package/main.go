@@ -51,7 +51,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	var architectures, systems string
 	flags := flag.NewFlagSet("package", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	flags.StringVar(&o.version, "version", "", "`version` of everything")
+	flags.StringVar(&o.version, "version", "", "`version` of all release files")
 	flags.StringVar(&architectures, "arch", "amd64,arm64", "`architectures` to build for, separated by commas")
 	flags.StringVar(&systems, "system", "linux,darwin", "operating `systems` to build for, separated by commas")
 	flags.StringVar(&o.out, "out", "dist", "`directory` to write to")
@@ -62,7 +62,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		return o, fmt.Errorf("unexpected argument %q; see -h", flags.Arg(0))
 	}
 	if !semantic.MatchString(o.version) {
-		return o, fmt.Errorf("-version %q is no version like 1.2.3 or 1.2.3-rc.1", o.version)
+		return o, fmt.Errorf("-version %q is not a version like 1.2.3 or 1.2.3-rc.1", o.version)
 	}
 	var err error
 	if o.architectures, err = choose("-arch", architectures, "amd64", "arm64"); err != nil {
@@ -80,7 +80,7 @@ func choose(name, list string, known ...string) ([]string, error) {
 			return nil, fmt.Errorf("%s %q is not %s", name, word, strings.Join(known, " or "))
 		}
 		if slices.Contains(words[:i], word) {
-			return nil, fmt.Errorf("%s %s names one twice", name, list)
+			return nil, fmt.Errorf("%s %s lists a value twice", name, list)
 		}
 	}
 	return words, nil

@@ -9,8 +9,8 @@ priority: optional
 license: MPL-2.0
 homepage: https://github.com/strongroom/strongroom
 description: |
-  Secrets server that speaks Vault's HTTP API and command line.
-  It encrypts what it stores and replicates it with Raft.
+  Secrets server compatible with Vault's HTTP API and command line.
+  It encrypts its data and replicates it with Raft.
 overrides:
   deb:
     depends: [openssl, passwd]

@@ -251,13 +251,13 @@ func TestAlpinePrerelease(t *testing.T) {
 
 func TestFlags(t *testing.T) {
 	for args, want := range map[string]string{
-		"":                                 `-version "" is no version like 1.2.3 or 1.2.3-rc.1`,
-		"-version=v1.0.0":                  `-version "v1.0.0" is no version like 1.2.3 or 1.2.3-rc.1`,
+		"":                                 `-version "" is not a version like 1.2.3 or 1.2.3-rc.1`,
+		"-version=v1.0.0":                  `-version "v1.0.0" is not a version like 1.2.3 or 1.2.3-rc.1`,
 		"-version=1.0.0 -arch=riscv64":     `-arch "riscv64" is not amd64 or arm64`,
 		"-version=1.0.0 -system=plan9":     `-system "plan9" is not linux or darwin`,
 		"-version=1.0.0 -arch=arm64,":      `-arch "" is not amd64 or arm64`,
 		"-version=1.0.0 x":                 `unexpected argument "x"; see -h`,
-		"-version=1.0.0 -arch=arm64,arm64": "-arch arm64,arm64 names one twice",
+		"-version=1.0.0 -arch=arm64,arm64": "-arch arm64,arm64 lists a value twice",
 		"-version=1.0.0 -system=linux":     "<nil>",
 	} {
 		if _, err := parse(strings.Fields(args), io.Discard); fmt.Sprint(err) != want {

@@ -30,7 +30,7 @@ func (o options) packages(ctx context.Context, src program.Source, arch, dir str
 		cmd.Dir = src.Root
 		cmd.Env = append(os.Environ(), "VERSION="+version[1], "PRERELEASE="+prerelease, "ARCH="+arch, "FILES="+dir, epoch(src.Created))
 		if text, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("the %s package: %w\n%s", kind, err, text)
+			return fmt.Errorf("build the %s package: %w\n%s", kind, err, text)
 		}
 	}
 	return nil

@@ -92,7 +92,7 @@ func writeBill(ctx context.Context, path string, src program.Source, version str
 		}
 	}
 	if err := d.addUI(src.Root); err != nil {
-		return fmt.Errorf("the parts of the web UI: %w", err)
+		return fmt.Errorf("list the web UI's dependencies: %w", err)
 	}
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {

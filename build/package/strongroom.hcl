@@ -1,16 +1,16 @@
-# The server reads every .hcl and .json file in this folder. After a change, restart the service and unseal the server.
+# The server reads every .hcl and .json file in this directory. After a change, restart the service and unseal the server.
 # docs/guides/production-guide.md shows a cluster of three machines.
 
 ui = true
 
-# How other machines reach this one.
+# The addresses that other machines use to reach this server.
 api_addr     = "https://127.0.0.1:8200"
 cluster_addr = "https://127.0.0.1:8201"
 
-# Only this machine reaches the server. To serve others, initialize it first, and then write "0.0.0.0:8200".
+# The server listens only on localhost. To serve other machines, initialize it first, then set address to "0.0.0.0:8200".
 listener "tcp" {
   address       = "127.0.0.1:8200"
-  tls_cert_file = "/etc/strongroom/tls/cert.pem" # made by the installation; put your own in its place
+  tls_cert_file = "/etc/strongroom/tls/cert.pem" # generated during installation; replace it with your own
   tls_key_file  = "/etc/strongroom/tls/key.pem"
 }
 
@@ -18,4 +18,4 @@ storage "raft" {
   path = "/var/lib/strongroom"
 }
 
-disable_mlock = true # systemd keeps the server out of swap; elsewhere turn swap off or encrypt it
+disable_mlock = true # systemd keeps the server out of swap; without systemd, turn swap off or encrypt it

@@ -64,7 +64,7 @@ func (s Source) Compile(ctx context.Context, system, arch, dir string, names ...
 	// The Dockerfile brings the web UI built, and make has made it: this is for whoever runs the command alone.
 	if _, err := os.Stat(filepath.Join(s.Root, "ui", "dist", "app", "index.html.gz")); err != nil {
 		if _, err := Output(ctx, s.Root, "make", "ui"); err != nil {
-			return nil, fmt.Errorf("the web UI, which is part of the server: %w", err)
+			return nil, fmt.Errorf("build the web UI, which the server embeds: %w", err)
 		}
 	}
 	return s.compile(ctx, system, arch, dir, []string{"CGO_ENABLED=0"}, names)
@@ -168,7 +168,7 @@ func addLicences(text *bytes.Buffer, module, dir string) error {
 		fmt.Fprintf(text, "==== %s, %s\n\n%s\n\n", module, entry.Name(), bytes.TrimSpace(content))
 	}
 	if !found {
-		return fmt.Errorf("no licence file of %s in %s: see whether it may be passed on, and teach build/program where its text is", module, dir)
+		return fmt.Errorf("found no licence file for %s in %s: check whether it may be redistributed, and add the location of its licence to build/program", module, dir)
 	}
 	return nil
 }

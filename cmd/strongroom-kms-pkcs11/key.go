@@ -65,7 +65,7 @@ func (s *session) findObject(name hsmconfig.KeyName, class, keyType uint) (pkcs1
 	case err != nil:
 		return 0, false, tokenError("search for the key", err)
 	case len(found) > 1:
-		return 0, false, status.Errorf(codeSettings, "the token has several keys with %s: give the newer ones another label", name.Describe())
+		return 0, false, status.Errorf(codeSettings, "the token has several keys with %s: give the newer keys a different label", name.Describe())
 	case len(found) == 0:
 		return 0, false, nil
 	}
@@ -186,7 +186,7 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 		return nil, tokenError("decrypt", err)
 	}
 	if string(back) != probe {
-		return nil, status.Error(codeUnreachable, "the token does not decrypt what it has encrypted: check the token and its library")
+		return nil, status.Error(codeUnreachable, "the token cannot decrypt data that it has just encrypted: check the token and its library")
 	}
 	// The first failure may have been a brief one.
 	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {

@@ -72,7 +72,7 @@ func TestRotationByLabel(t *testing.T) {
 	rewrapped := mustWrap(t, s)
 	k.tool("--delete-object --type privkey --label old:key")
 	mustUnwrap(t, s, rewrapped)
-	mustFail(t, s, wrapped, secret.ErrOpen, `label "old:key", which is not on the token`)
+	mustFail(t, s, wrapped, secret.ErrOpen, `(label "old:key") is not on the token`)
 }
 
 func TestTokenThatGeneratesTheNonce(t *testing.T) {
@@ -92,7 +92,7 @@ func TestTokenFaults(t *testing.T) {
 	wrapped := mustWrap(t, s)
 
 	k.check(errors.Join(os.Rename(k.path("tokens"), k.path("removed")), os.Mkdir(k.path("tokens"), 0o700)))
-	mustFail(t, s, wrapped, seal.ErrUnreachable, "finds no token")
+	mustFail(t, s, wrapped, seal.ErrUnreachable, "found no token")
 	k.check(errors.Join(os.Remove(k.path("tokens")), os.Rename(k.path("removed"), k.path("tokens"))))
 	mustUnwrap(t, s, wrapped)
 
@@ -123,7 +123,7 @@ func TestMistakes(t *testing.T) {
 	k.tool("--keypairgen --key-type rsa:1024 --label weak")
 	mustFail(t, k.seal(params{"lib": "/no/such.so"}), nil, seal.ErrUnreachable, "correct lib")
 	mustFail(t, k.seal(params{"lib": "testdata/faulty.c"}), nil, seal.ErrUnreachable, "cannot be loaded")
-	mustFail(t, k.seal(params{"token_label": "other"}), nil, seal.ErrUnreachable, `finds "vault" in slot`)
+	mustFail(t, k.seal(params{"token_label": "other"}), nil, seal.ErrUnreachable, `found "vault" in slot`)
 	mustFail(t, k.seal(params{"serial": "0"}), nil, seal.ErrUnreachable, "not present")
 	mustFail(t, k.seal(params{"mechanism": "RSA_PKCS_OAEP"}), nil, seal.ErrNoKey, "no RSA key")
 	mustFail(t, k.seal(params{"key_label": "weak"}), nil, seal.ErrSettings, "1024 bits")

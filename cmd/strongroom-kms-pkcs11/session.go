@@ -32,7 +32,7 @@ func (l *libraries) load(path string) (*pkcs11.Ctx, error) {
 		if _, err := os.Stat(path); err != nil {
 			return nil, status.Errorf(codeUnreachable, "%v: install the token's PKCS#11 library, or correct lib", err)
 		}
-		return nil, status.Errorf(codeUnreachable, "%s cannot be loaded as a PKCS#11 library: check its architecture, and with ldd that its dependencies are installed", path)
+		return nil, status.Errorf(codeUnreachable, "%s cannot be loaded as a PKCS#11 library: check its architecture, and use ldd to check that its dependencies are installed", path)
 	}
 	if l.loaded == nil {
 		l.loaded = map[string]*pkcs11.Ctx{}
@@ -124,9 +124,9 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 	case matches > 1:
 		return 0, token, status.Errorf(codeSettings, "%d tokens match: add slot or serial to choose among %s", matches, strings.Join(present, ", "))
 	case len(present) == 0:
-		return 0, token, status.Error(codeUnreachable, "the library finds no token: connect it, and check that the server's user may access it")
+		return 0, token, status.Error(codeUnreachable, "the library found no token: connect it, and check that the server's user may access it")
 	case matches == 0:
-		return 0, token, status.Errorf(codeUnreachable, "the configured token is not present: connect it, or correct token_label, slot or serial. The library finds %s", strings.Join(present, ", "))
+		return 0, token, status.Errorf(codeUnreachable, "the configured token is not present: connect it, or correct token_label, slot or serial. The library found %s", strings.Join(present, ", "))
 	}
 	return slot, token, nil
 }
@@ -144,7 +144,7 @@ func tokenError(action string, err error) error {
 	case is(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_USER_NOT_LOGGED_IN, pkcs11.CKR_FUNCTION_REJECTED):
 		return status.Errorf(codeRefused, "%s: %v; the key must allow this user to encrypt and decrypt", action, err)
 	case is(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID, pkcs11.CKR_ARGUMENTS_BAD, pkcs11.CKR_KEY_TYPE_INCONSISTENT):
-		return status.Errorf(codeSettings, "%s: %v; check that the token supports the mechanism. Some support RSA only with rsa_oaep_hash = \"sha1\"", action, err)
+		return status.Errorf(codeSettings, "%s: %v; check that the token supports the mechanism. Some tokens support RSA only with rsa_oaep_hash = \"sha1\"", action, err)
 	}
 	return status.Errorf(codeUnreachable, "%s: %v; check the token and its connection", action, err)
 }

@@ -101,5 +101,5 @@ func (w *wrapper) decrypt(s *session, blob *wrapping.BlobInfo, aad []byte) ([]by
 			return plaintext, err
 		}
 	}
-	return nil, status.Errorf(codeOtherKey, "the data was encrypted with the key with %s, which is not on the token: restore that key, or use its token", name.Describe())
+	return nil, status.Errorf(codeOtherKey, "the key that encrypted the data (%s) is not on the token: restore that key, or use the token that has it", name.Describe())
 }

@@ -18,32 +18,32 @@ import (
 // agentCommand is in the table for its help, like serverCommand; what writes its configuration is a client like the others.
 func agentCommand() *command {
 	return &command{
-		name: "agent", synopsis: "Keep files and processes supplied with secrets", program: true,
+		name: "agent", synopsis: "Run an agent that supplies secrets to files and processes", program: true,
 		sub: []*command{generateConfigCommand()},
 	}
 }
 
 func generateConfigCommand() *command {
 	return &command{
-		name: "generate-config", synopsis: "Write a configuration for the agent",
+		name: "generate-config", synopsis: "Generate an agent configuration",
 		usage: "-type=env-template [options] [FILE]", max: 1, output: plain,
 		help: `
-Writes a configuration with which the agent runs a program that has secrets as environment variables: one for each key
-of the secrets that -path names. It uses the token of this command line, so it is for trying things out.
+Generates an agent configuration that runs a program with secrets as environment variables. Each key of the secrets
+in -path becomes one variable. The configuration uses your current token, so use it only for testing.
 
     $ {cmd} -type=env-template -exec="./app --port=80" -path=secret/app -path="secret/team/*" agent.hcl`,
 		setup: func(f *flag.FlagSet) action {
 			var kind, program string
 			var paths values
-			f.StringVar(&kind, "type", "", "What to write: \"env-template\".")
-			f.StringVar(&program, "exec", "env", "The `command` that gets the variables.")
-			f.Var(&paths, "path", "A secret, or with /* at its end all secrets below a folder. May be repeated.")
+			f.StringVar(&kind, "type", "", "Type of configuration to generate: \"env-template\".")
+			f.StringVar(&program, "exec", "env", "The `command` to run with the variables.")
+			f.Var(&paths, "path", "Path of a secret. A path that ends in /* selects all secrets below a folder. May be repeated.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if kind != "env-template" {
-					return usagef("-type=env-template is needed: there is no other type")
+					return usagef("-type=env-template is required: it is the only supported type")
 				}
 				if len(paths) == 0 {
-					return usagef("No secret is named: add -path=secret/app")
+					return usagef("No secret was given: add a path, such as -path=secret/app")
 				}
 				g := &generator{call: c, client: client, names: map[string]string{}}
 				for _, path := range paths {
@@ -120,7 +120,7 @@ func (g *generator) secret(ctx context.Context, target kvTarget) error {
 	for _, key := range sortedKeys(data) {
 		name := unfit.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
 		if other, twice := g.names[name]; twice {
-			return answerf("%s and %s would both become the variable %s: name one of them, and add the other to the file", other, path, name)
+			return answerf("%s and %s would both become the variable %s: pass only one of them, and add the other to the file by hand", other, path, name)
 		}
 		g.names[name] = path
 		value := holder + "." + key
@@ -168,7 +168,7 @@ exec {
 `, string(tokenFileIn(home)), g.client.Address(), g.blocks.String(), strings.Join(command, ", "))
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return usagef("%s is there already: name another file, or remove it", path)
+		return usagef("%s already exists: choose another file name, or remove the file", path)
 	}
 	if err != nil {
 		return usagef("Error writing the configuration: %w", err)

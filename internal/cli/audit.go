@@ -22,16 +22,16 @@ func auditEnableCommand() *command {
 		name: "enable", synopsis: "Enable an audit device",
 		usage: "[options] TYPE [CONFIG K=V...]", min: 1, max: -1, output: plain,
 		help: `
-Enables an audit device at a path, its type unless -path says otherwise. The server must allow it
-(unsafe_allow_api_audit_creation); otherwise devices are declared in its configuration.
+Enables an audit device. Its path defaults to its type; use -path to change it. The server must have
+unsafe_allow_api_audit_creation set. Otherwise, declare audit devices in the server's configuration.
 
     $ {cmd} file file_path=/var/log/strongroom/audit.log`,
 		setup: func(f *flag.FlagSet) action {
 			var path, description string
 			var local bool
-			f.StringVar(&path, "path", "", "Where to put the audit device. The default is its type.")
-			f.StringVar(&description, "description", "", "What the audit device is for, in words.")
-			f.BoolVar(&local, "local", false, "Keep the audit device out of replication.")
+			f.StringVar(&path, "path", "", "Path of the audit device. The default is its type.")
+			f.StringVar(&description, "description", "", "Description of the audit device.")
+			f.BoolVar(&local, "local", false, "Exclude the audit device from replication.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind := strings.TrimSpace(c.args[0])
 				if path == "" {
@@ -59,7 +59,7 @@ func auditDisableCommand() *command {
 	return &command{
 		name: "disable", synopsis: "Disable an audit device",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
-		help: "Disables the audit device at a path. What it has recorded stays where it is.",
+		help: "Disables the audit device at a path. Its existing logs are not deleted.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
 			if err := client.Sys().DisableAuditWithContext(ctx, cleanPath(path)); err != nil {
@@ -75,10 +75,10 @@ func auditListCommand() *command {
 	return &command{
 		name: "list", synopsis: "List enabled audit devices",
 		usage: "[options]", output: formatted,
-		help: "Lists the audit devices and where they are.",
+		help: "Lists the enabled audit devices and their paths.",
 		setup: func(f *flag.FlagSet) action {
 			var detailed bool
-			f.BoolVar(&detailed, "detailed", false, "Print more about each, such as its options.")
+			f.BoolVar(&detailed, "detailed", false, "Print more details, such as each device's options.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				devices, err := client.Sys().ListAuditWithContext(ctx)
 				if err != nil {

@@ -29,7 +29,7 @@ func authEnableCommand() *command {
 		name: "enable", synopsis: "Mount an auth method",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Enables an auth method at a path below auth/, its type unless -path says otherwise.
+Enables an auth method below auth/. Its path defaults to its type; use -path to change it.
 
     $ {cmd} kubernetes`,
 		setup: func(f *flag.FlagSet) action {
@@ -55,7 +55,7 @@ Enables an auth method at a path below auth/, its type unless -path says otherwi
 }
 
 func (m *mountFlags) declareTokenType(f *flag.FlagSet) {
-	f.StringVar(&m.tokenType, "token-type", "", "Type of the tokens it issues: default-service, default-batch, service or batch.")
+	f.StringVar(&m.tokenType, "token-type", "", "Type of the tokens that the auth method issues: default-service, default-batch, service or batch.")
 }
 
 func authDisableCommand() *command {
@@ -78,10 +78,10 @@ func authListCommand() *command {
 	return &command{
 		name: "list", synopsis: "List the mounted auth methods",
 		usage: "[options]", output: formatted,
-		help: "Lists the auth methods and where they are. A TTL of \"system\" is the server's default.",
+		help: "Lists the enabled auth methods and their paths. A TTL of \"system\" means the server's default.",
 		setup: func(f *flag.FlagSet) action {
 			var detailed bool
-			f.BoolVar(&detailed, "detailed", false, "Print more about each, such as its TTLs and options.")
+			f.BoolVar(&detailed, "detailed", false, "Print more details, such as each method's TTLs and options.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				methods, err := client.Sys().ListAuthWithContext(ctx)
 				if err != nil {
@@ -114,7 +114,7 @@ func authTuneCommand() *command {
 		name: "tune", synopsis: "Change an auth method's settings",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
-Changes the settings of the auth method at a path. What is not named stays as it is.
+Changes the settings of the auth method at a path. Settings that you leave out do not change.
 
     $ {cmd} -default-lease-ttl=72h kubernetes/
     $ {cmd} -user-lockout-threshold=10 -user-lockout-duration=10m userpass/`,
@@ -144,7 +144,7 @@ func authMoveCommand() *command {
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
 Moves an auth method with its roles and settings to a new path. Its service tokens are revoked, because they
-name the old one. Batch tokens stay valid until they expire.
+refer to the old path. Batch tokens stay valid until they expire.
 
     $ {cmd} auth/approle auth/machines`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -158,7 +158,7 @@ func authHelpCommand() *command {
 		name: "help", synopsis: "Explain how to log in with an auth method",
 		usage: "[options] TYPE | PATH", min: 1, max: 1, output: plain,
 		help: `
-Explains how to log in with an auth method: with a type, or with what is enabled at a path.
+Explains how to log in with an auth method. The argument is a type, or the path of an enabled auth method.
 
     $ {cmd} userpass
     $ {cmd} my-method/`,
@@ -180,10 +180,10 @@ Explains how to log in with an auth method: with a type, or with what is enabled
 				}
 				method := methods[authMountPath(kind)]
 				if method == nil {
-					return usagef("Error retrieving help: unknown auth method %q: it is neither a type nor the path of one that is enabled", kind)
+					return usagef("Error retrieving help: unknown auth method %q: it is neither a type nor the path of an enabled auth method", kind)
 				}
 				if text, known = loginHelp(method.Type); !known {
-					return usagef("No help is known for the auth method %q: \"vault path-help auth/%s\" lists its paths", method.Type, authMountPath(kind))
+					return usagef("No help is available for the auth method %q: \"vault path-help auth/%s\" lists its paths", method.Type, authMountPath(kind))
 				}
 				c.println(text)
 				return nil
@@ -195,20 +195,20 @@ Explains how to log in with an auth method: with a type, or with what is enabled
 // loginHelp says how `login` is used with a type of auth method.
 func loginHelp(kind string) (text string, known bool) {
 	help := map[string]string{
-		"approle":    "role_id=ID secret_id=ID\n\n  Logs a machine in with its role id and, unless the role goes without, a secret id.",
-		"cert":       "[name=ROLE]\n\n  Logs in with the certificate of -client-cert and -client-key.\n\n  name=ROLE\n      The role to use; without it the first that the certificate fits.",
-		"github":     "[token=TOKEN] [mount=PATH]\n\n  Logs in with a GitHub personal access token that has the scope read:org. Without token=,\n  it is read from VAULT_AUTH_GITHUB_TOKEN, or at a prompt. mount= overrides -path.",
-		"jwt":        "role=ROLE jwt=TOKEN\n\n  Logs in with a signed token; jwt=@file takes it from a file.",
-		"kubernetes": "role=ROLE jwt=TOKEN\n\n  Logs in with the token of a service account; jwt=@file takes it from a file.",
-		"ldap":       "[username=NAME] [password=PASSWORD]\n\n  Logs in as somebody a directory knows. The name is $USER unless it is given; a missing\n  password is VAULT_LDAP_PASSWORD, or asked for.",
-		"oidc": "[role=ROLE]\n\n  Logs in with a browser, which comes back to a listener on this machine.\n\n" +
-			"  role=ROLE\n      The role to use; without it the default of the method.\n" +
-			"  listenaddress=ADDRESS, port=PORT\n      Where to wait for the browser: localhost and 8250.\n" +
-			"  callbackhost=HOST, callbackport=PORT, callbackmethod=SCHEME\n      How the browser reaches that: localhost, the same port, and http.\n" +
-			"  callbackmode=direct\n      Have the browser, which may be elsewhere, go to the server, and ask that for the outcome.\n" +
-			"  skip_browser=true\n      Print the address only, and open no browser.",
-		"token":    "[TOKEN]\n\n  Logs in with a token that is there already: an argument, or typed when asked.",
-		"userpass": "username=NAME [password=PASSWORD]\n\n  Logs in with a name and a password, which is asked for if it is missing.",
+		"approle":    "role_id=ID secret_id=ID\n\n  Logs in with a role ID and, if the role requires one, a secret ID.",
+		"cert":       "[name=ROLE]\n\n  Logs in with the certificate in -client-cert and -client-key.\n\n  name=ROLE\n      The role to use. The default is the first role that matches the certificate.",
+		"github":     "[token=TOKEN] [mount=PATH]\n\n  Logs in with a GitHub personal access token that has the scope read:org. Without token=,\n  the command reads VAULT_AUTH_GITHUB_TOKEN, or prompts for the token. mount= overrides -path.",
+		"jwt":        "role=ROLE jwt=TOKEN\n\n  Logs in with a signed token. jwt=@file reads the token from a file.",
+		"kubernetes": "role=ROLE jwt=TOKEN\n\n  Logs in with a service account token. jwt=@file reads the token from a file.",
+		"ldap":       "[username=NAME] [password=PASSWORD]\n\n  Logs in as an LDAP user. The user name defaults to $USER. Without password=, the command\n  reads VAULT_LDAP_PASSWORD, or prompts for the password.",
+		"oidc": "[role=ROLE]\n\n  Logs in with a browser, which is then redirected to a listener on this machine.\n\n" +
+			"  role=ROLE\n      The role to use. The default is the auth method's default role.\n" +
+			"  listenaddress=ADDRESS, port=PORT\n      Where to listen for the redirect. The defaults are localhost and 8250.\n" +
+			"  callbackhost=HOST, callbackport=PORT, callbackmethod=SCHEME\n      How the browser reaches the listener. The defaults are localhost, the listener's port, and http.\n" +
+			"  callbackmode=direct\n      Redirect the browser to the server, and poll for the result. The browser can be on another machine.\n" +
+			"  skip_browser=true\n      Print the login URL without opening a browser.",
+		"token":    "[TOKEN]\n\n  Logs in with an existing token. Pass it as the argument, or enter it at the prompt.",
+		"userpass": "username=NAME [password=PASSWORD]\n\n  Logs in with a user name and password. The command prompts for a missing password.",
 	}
 	body, known := help[kind]
 	return "Usage: vault login -method=" + kind + " " + body, known

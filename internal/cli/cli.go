@@ -152,7 +152,7 @@ func Run(ctx context.Context, args []string, sys IO, build Build, programs map[s
 	case found.program:
 		run := programs[found.name]
 		if run == nil {
-			fmt.Fprintf(sys.Stderr, "This build has no %s in it.\n", found.name)
+			fmt.Fprintf(sys.Stderr, "This build does not include the %s command.\n", found.name)
 			return exitUsage
 		}
 		return run(ctx, rest)
@@ -230,17 +230,17 @@ func hint(err error) string {
 	text := err.Error()
 	switch {
 	case errors.As(err, &authority):
-		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: name its CA with -ca-cert or VAULT_CACERT."
+		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: pass the CA certificate with -ca-cert or VAULT_CACERT."
 	case strings.Contains(text, "server gave HTTP response to HTTPS client"):
-		return "\n\nThe server speaks plain HTTP: give its address as http://, with -address or VAULT_ADDR."
+		return "\n\nThe server uses plain HTTP: use an http:// address in -address or VAULT_ADDR."
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "\n\nNothing listens there: start the server, or give its address with -address or VAULT_ADDR."
+		return "\n\nNothing is listening at that address: start the server, or set its address with -address or VAULT_ADDR."
 	case strings.Contains(text, "unsupported protocol scheme"), strings.Contains(text, "first path segment in URL cannot contain colon"):
-		return "\n\nAn address begins with https:// or http://: correct -address or VAULT_ADDR."
+		return "\n\nThe address must begin with https:// or http://: correct -address or VAULT_ADDR."
 	case errors.As(err, &nobody):
-		return "\n\nNo token was sent: log in first (the command is login), or set VAULT_TOKEN."
+		return "\n\nNo token was sent: run the login command first, or set VAULT_TOKEN."
 	case errors.As(err, &name) && name.IsNotFound:
-		return "\n\nNo host has that name: correct -address or VAULT_ADDR."
+		return "\n\nThe host name was not found: correct -address or VAULT_ADDR."
 	}
 	return ""
 }

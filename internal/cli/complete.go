@@ -173,11 +173,11 @@ func mountNames(ctx context.Context, client *api.Client, kind, prefix string) []
 func installCompletion(sys IO, program string, install bool) error {
 	home := sys.env("HOME")
 	if home == "" {
-		return usagef("Error finding the shells' start-up files: HOME is not set")
+		return usagef("Error finding the shell startup files: HOME is not set")
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return usagef("Error finding this program: %w", err)
+		return usagef("Error finding the path of this binary: %w", err)
 	}
 	done := 0
 	for _, shell := range []struct{ file, line string }{
@@ -201,7 +201,7 @@ func installCompletion(sys IO, program string, install bool) error {
 		done++
 	}
 	if done == 0 && install {
-		return usagef("Nothing was installed: it is there already, or there is no ~/.bashrc, ~/.bash_profile, ~/.zshrc or ~/.config/fish")
+		return usagef("Nothing was installed: completion is already set up, or there is no ~/.bashrc, ~/.bash_profile, ~/.zshrc or ~/.config/fish")
 	}
 	return nil
 }

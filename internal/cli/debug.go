@@ -24,22 +24,22 @@ func debugTargets() []string {
 
 func debugCommand() *command {
 	return &command{
-		name: "debug", synopsis: "Collect information about a server for a while",
+		name: "debug", synopsis: "Collect diagnostics from a server",
 		usage: "[options]", output: plain,
 		help: `
-Watches one server, the one at -address, for a while, and leaves what it has seen in a file that can be given to
-others: state, host, metrics, log and profiles, but no secret. What the token may not read is missing, and its
-index.json says so. An interrupt ends it early, and what is there is kept.
+Collects status, host information, metrics, logs and profiles from the server at -address. It writes them to a
+bundle that contains no secrets, so you can share it. Data that the token cannot read is left out, and index.json
+records this. An interrupt stops the command early and keeps the data collected so far.
 
     $ {cmd} -duration=1m -interval=10s -target=metrics -target=pprof`,
 		setup: func(f *flag.FlagSet) action {
 			d := debugRun{duration: ttl{2 * time.Minute}, interval: ttl{30 * time.Second}, metricsInterval: ttl{10 * time.Second}}
-			f.BoolVar(&d.compress, "compress", true, "Make one .tar.gz of the files.")
-			f.Var(&d.duration, "duration", "How long to watch. The default is 2m.")
-			f.Var(&d.interval, "interval", "Time between samples, and length of profiles. The default is 30s.")
-			f.Var(&d.metricsInterval, "metrics-interval", "Time between samples of the metrics. The default is 10s.")
+			f.BoolVar(&d.compress, "compress", true, "Pack the files into one .tar.gz archive.")
+			f.Var(&d.duration, "duration", "How long to collect data. The default is 2m.")
+			f.Var(&d.interval, "interval", "Interval between samples, and duration of each profile. The default is 30s.")
+			f.Var(&d.metricsInterval, "metrics-interval", "Interval between metrics samples. The default is 10s.")
 			f.StringVar(&d.logFormat, "log-format", "standard", "`Format` of the log: standard or json.")
-			f.StringVar(&d.output, "output", "", "Directory or file for the result. The default is vault-debug- and the time.")
+			f.StringVar(&d.output, "output", "", "Directory or file for the bundle. The default is vault-debug- followed by a timestamp.")
 			f.Var(&d.targets, "target", "What to collect: "+strings.Join(debugTargets(), ", ")+". May be given more than once; the default is all.")
 			return request(d.run).action()
 		},
@@ -71,12 +71,12 @@ type debugError struct {
 func (d *debugRun) check() error {
 	for _, target := range d.targets {
 		if !slices.Contains(debugTargets(), target) {
-			return usagef("Ignoring invalid targets is not safe: %q is none of %s", target, strings.Join(debugTargets(), ", "))
+			return usagef("Invalid target %q: it must be one of %s", target, strings.Join(debugTargets(), ", "))
 		}
 	}
 	switch {
 	case d.interval.Duration < time.Second || d.metricsInterval.Duration < time.Second:
-		return usagef("-interval and -metrics-interval are 1s at least")
+		return usagef("-interval and -metrics-interval must be at least 1s")
 	case d.duration.Duration < d.interval.Duration:
 		return usagef("-duration must not be shorter than -interval")
 	}
@@ -101,17 +101,17 @@ func (d *debugRun) run(ctx context.Context, c *call, client *api.Client) error {
 		return apiError("Error reaching the server", err)
 	}
 	if d.dir, err = filepath.Abs(d.output); err != nil {
-		return usagef("Error finding the output: %w", err)
+		return usagef("Error resolving the output path: %w", err)
 	}
 	if err := os.Mkdir(d.dir, 0o700); err != nil {
-		return usagef("Error making the output directory: %w; name another with -output", err)
+		return usagef("Error creating the output directory: %w; choose another with -output", err)
 	}
-	c.printf("==> Collecting diagnostics. Ctrl-C stops early and keeps what is there.\n        Server Address: %s\n        Server Version: %s\n              Duration: %s\n              Interval: %s\n      Metrics Interval: %s\n               Targets: %s\n                Output: %s\n",
+	c.printf("==> Collecting diagnostics. Ctrl-C stops early and keeps the data collected so far.\n        Server Address: %s\n        Server Version: %s\n              Duration: %s\n              Interval: %s\n      Metrics Interval: %s\n               Targets: %s\n                Output: %s\n",
 		client.Address(), health.Version, d.duration.Duration, d.interval.Duration, d.metricsInterval.Duration, strings.Join(d.targets, ", "), d.shown())
 	d.capture(ctx)
 	c.println("Writing the bundle.")
 	if err := d.write(began, health.Version); err != nil {
-		return usagef("Error writing what was collected: %w", err)
+		return usagef("Error writing the bundle: %w", err)
 	}
 	c.printf("Success! Bundle written to: %s", d.shown())
 	return nil
@@ -185,7 +185,7 @@ func (d *debugRun) poll(ctx context.Context, target, file string, paths ...strin
 			resp.Body.Close()
 		}
 		if err == nil && !json.Valid(text) {
-			err = errors.New("the answer is no JSON")
+			err = errors.New("the response is not JSON")
 		}
 		if err != nil {
 			d.failed(ctx, target, err)

@@ -13,7 +13,7 @@ import (
 func parseTTL(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return 0, fmt.Errorf("a duration is empty: write one such as \"30m\", or a number of seconds")
+		return 0, fmt.Errorf("the duration is empty: use a value such as \"30m\", or a number of seconds")
 	}
 	number, unit := text, time.Second
 	if days, ok := strings.CutSuffix(text, "d"); ok {
@@ -27,7 +27,7 @@ func parseTTL(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is not a duration: write one such as \"30m\", or a number of seconds", text)
+		return 0, fmt.Errorf("%q is not a duration: use a value such as \"30m\", or a number of seconds", text)
 	}
 	return d, nil
 }

@@ -15,7 +15,7 @@ import (
 
 func eventsGroup() *command {
 	return &command{
-		name: "events", synopsis: "Follow what changes",
+		name: "events", synopsis: "Subscribe to events",
 		help: "The server publishes an event for each change.",
 		sub:  []*command{eventsSubscribeCommand()},
 	}
@@ -32,14 +32,14 @@ Prints every event of a type, one line of JSON each, until it is interrupted. In
   $ {cmd} -filter='data_path == secret/data/app' 'kv*'
 
 The token needs read on sys/events/subscribe/TYPE, and subscribe on the paths of the events. The command exits
-with an error if it missed events, such as after a failover. Then read the data again, and resubscribe.`,
+with an error if it missed events, such as after a failover. In that case, read the data again and resubscribe.`,
 		setup: func(f *flag.FlagSet) action {
 			var timeout ttl
 			var namespaces list
 			var filter string
-			f.Var(&timeout, "timeout", "Stop after this long. 0 is never.")
-			f.Var(&namespaces, "namespaces", "A `pattern` of namespaces below the current one, whose events are printed too. May be repeated.")
-			f.StringVar(&filter, "filter", "", "An expression that events must meet, of event_type, operation, source_plugin_mount, data_path and namespace.")
+			f.Var(&timeout, "timeout", "Stop after this long. 0 means no timeout.")
+			f.Var(&namespaces, "namespaces", "Also print events from the child namespaces that match this `pattern`. May be repeated.")
+			f.StringVar(&filter, "filter", "", "Print only events that match this expression. It can use event_type, operation, source_plugin_mount, data_path and namespace.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				query := url.Values{"json": {"true"}, "namespaces": namespaces}
 				if filter != "" {
@@ -88,7 +88,7 @@ func subscribe(ctx context.Context, c *call, client *api.Client, kind string, qu
 	for {
 		_, event, err := conn.Read(ctx)
 		if closed, ok := errors.AsType[websocket.CloseError](err); ok {
-			return fmt.Errorf("the server ended the subscription (%d): %s", closed.Code, closed.Reason)
+			return fmt.Errorf("the server closed the subscription (%d): %s", closed.Code, closed.Reason)
 		}
 		if err != nil {
 			return fmt.Errorf("the connection to the server was lost: %w", err)

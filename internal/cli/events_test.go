@@ -46,7 +46,7 @@ func TestEventsSubscribe(t *testing.T) {
 		asked          string
 	}{
 		{[]string{"-namespaces=a", "-namespaces=b/*", "-filter=operation == write", "kv*"}, 2, both,
-			"Error subscribing to events: the server ended the subscription (1012): another node is active\n",
+			"Error subscribing to events: the server closed the subscription (1012): another node is active\n",
 			"GET /v1/sys/events/subscribe/kv%2A?filter=operation+%3D%3D+write&json=true&namespaces=a&namespaces=b%2F%2A hvs.x "},
 		{[]string{"-timeout=1s", "-namespace=team", "kv/endless"}, 0, both, "", "GET /v1/sys/events/subscribe/kv/endless?json=true hvs.x team"},
 		{[]string{"denied"}, 2, "", "Error subscribing to events: Error making API request.\n\nURL: GET " + s.URL +

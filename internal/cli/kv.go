@@ -16,8 +16,8 @@ func kvGroup() *command {
 	return &command{
 		name: "kv", synopsis: "Store and read key/value secrets",
 		help: `
-Keeps secrets as keys and values. Version 2 keeps old versions too. A secret is named by -mount and its key, or by
-both in one path:
+Stores secrets as keys and values. KV version 2 also keeps old versions. Identify a secret with -mount and its key,
+or with one path that contains both:
 
     $ {program} kv put -mount=secret app password=s3cret
     $ {program} kv get secret/app`,
@@ -29,8 +29,8 @@ both in one path:
 }
 
 func mountFlag(f *flag.FlagSet, mount *string) {
-	f.StringVar(mount, "mount", "", "`Path` where the engine is mounted; the argument is then the key below it. "+
-		"Without it the argument is both in one.")
+	f.StringVar(mount, "mount", "", "`Path` where the engine is mounted. The argument is then the key within that mount. "+
+		"Without this flag, the argument is the mount path followed by the key.")
 }
 
 // kvTarget is a secret, or a folder of them, in a KV engine.
@@ -143,7 +143,7 @@ func versions(texts list) ([]int, error) {
 	for _, text := range texts {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return nil, usagef("Invalid version %q: versions are whole numbers from 1", text)
+			return nil, usagef("Invalid version %q: a version is an integer, starting at 1", text)
 		}
 		numbers = append(numbers, n)
 	}
@@ -189,7 +189,7 @@ func kvListCommand() *command {
 		name: "list", synopsis: "List the secrets in a folder",
 		usage: "[options] PATH", max: 1, output: formatted,
 		help: `
-Lists the keys below a path. A key with a slash at its end has more below it. Values are not shown.
+Lists the keys below a path. A key that ends in a slash is a folder. Values are not shown.
 
     $ {cmd} -mount=secret apps/`,
 		setup: func(f *flag.FlagSet) action {
@@ -224,7 +224,7 @@ func kvGetCommand() *command {
 		name: "get", synopsis: "Print a secret",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
-Prints a secret. -field prints one value alone, -version an older one.
+Prints a secret. Use -field to print only one value, and -version to print an older version.
 
     $ {cmd} -mount=secret app
     $ {cmd} -mount=secret -field=password app`,

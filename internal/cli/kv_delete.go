@@ -16,15 +16,15 @@ func kvDeleteCommand() *command {
 		name: "delete", synopsis: "Delete a secret, or some of its versions",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
-Deletes a secret. In version 2 it deletes the current version, or those of -versions; "{program} kv undelete"
-brings them back.
+Deletes a secret. In KV version 2, it deletes the current version, or the versions in -versions.
+"{program} kv undelete" restores them.
 
     $ {cmd} -mount=secret -versions=3,4 app`,
 		setup: func(f *flag.FlagSet) action {
 			var mount string
 			var texts list
 			mountFlag(f, &mount)
-			versionsFlag(f, &texts, "Versions to delete. Version 2 only.")
+			versionsFlag(f, &texts, "Versions to delete. KV version 2 only.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				numbers, err := versions(texts)
 				if err != nil {
@@ -50,15 +50,15 @@ brings them back.
 }
 
 func kvUndeleteCommand() *command {
-	return versionsCommand("undelete", "Restore deleted versions", "Undelete", "Versions to bring back.", `
-Brings back versions that were deleted, but not those that were destroyed. Version 2 only.
+	return versionsCommand("undelete", "Restore deleted versions", "Undelete", "Versions to restore.", `
+Restores deleted versions. Destroyed versions cannot be restored. KV version 2 only.
 
     $ {cmd} -mount=secret -versions=3 app`)
 }
 
 func kvDestroyCommand() *command {
-	return versionsCommand("destroy", "Erase versions for good", "Destroy", "Versions to destroy.", `
-Removes versions for good: not even "{program} kv undelete" brings them back. Version 2 only.
+	return versionsCommand("destroy", "Permanently erase versions", "Destroy", "Versions to destroy.", `
+Permanently erases versions. "{program} kv undelete" cannot restore them. KV version 2 only.
 
     $ {cmd} -mount=secret -versions=11 app`)
 }

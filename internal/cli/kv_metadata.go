@@ -14,7 +14,7 @@ import (
 func kvMetadataGroup() *command {
 	return &command{
 		name: "metadata", synopsis: "Manage a secret's settings and history",
-		help: "Version 2 keeps metadata for each secret: its versions, its limits, and custom key/value pairs.",
+		help: "KV version 2 keeps metadata for each secret: its versions, its limits, and custom key/value pairs.",
 		sub:  []*command{kvMetadataDeleteCommand(), kvMetadataGetCommand(), kvMetadataPatchCommand(), kvMetadataPutCommand()},
 	}
 }
@@ -93,10 +93,10 @@ type metadataFlags struct {
 }
 
 func (m *metadataFlags) declare(f *flag.FlagSet) {
-	f.IntVar(&m.maxVersions, "max-versions", 0, "How many versions to keep. 0 is what the engine keeps.")
-	f.BoolVar(&m.casRequired, "cas-required", false, "Refuse writes that do not give -cas.")
-	f.Var(&m.deleteAfter, "delete-version-after", "How long after it is written a version is deleted by itself.")
-	f.Var(&m.rotateAfter, "rotate-after", "Report the secret as due this long after its current version was written, such as 90d. 0 clears it.")
+	f.IntVar(&m.maxVersions, "max-versions", 0, "Number of versions to keep. 0 uses the engine's setting.")
+	f.BoolVar(&m.casRequired, "cas-required", false, "Reject writes that do not pass -cas.")
+	f.Var(&m.deleteAfter, "delete-version-after", "Automatically delete each version this long after it is written.")
+	f.Var(&m.rotateAfter, "rotate-after", "Report the secret as due for rotation this long after its current version was written, such as 90d. 0 clears the setting.")
 	f.StringVar(&m.expiresAt, "expires-at", "", "Report the secret as expired from this `date` or RFC 3339 time. Reads still work. An empty value clears it.")
 	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. It is not secret.")
 }
@@ -135,10 +135,10 @@ func (m *metadataFlags) body(c *call) map[string]any {
 
 func kvMetadataPutCommand() *command {
 	return &command{
-		name: "put", synopsis: "Set a secret's settings",
+		name: "put", synopsis: "Configure a secret's settings",
 		usage: "[options] KEY", min: 1, max: 1, output: formatted,
 		help: `
-Sets the settings of a secret, which need not exist yet. -custom-metadata replaces all custom metadata.
+Configures a secret, which does not have to exist yet. -custom-metadata replaces all custom metadata.
 
     $ {cmd} -mount=secret -max-versions=5 app`,
 		setup: metadataSetup(false),
@@ -164,7 +164,7 @@ func metadataSetup(patch bool) func(*flag.FlagSet) action {
 		mountFlag(f, &mount)
 		m.declare(f)
 		if patch {
-			f.Var(&m.removeCustom, "remove-custom-metadata", "`Key` of the custom metadata to remove. May be given more than once.")
+			f.Var(&m.removeCustom, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
 		}
 		return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 			if err := target.requireV2("Metadata"); err != nil {

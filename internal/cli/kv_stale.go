@@ -13,11 +13,11 @@ import (
 
 func kvStaleCommand() *command {
 	return &command{
-		name: "stale", synopsis: "List secrets that are due or unused",
+		name: "stale", synopsis: "List secrets that are unused or due for rotation",
 		usage: "[options] [PATH]", max: 1, output: formatted,
 		help: `
-Lists secrets that are past their rotate_after or expires_at, were not read for a long time, or hold a certificate
-that expires soon. PATH is a mount, folder or secret. The default is all KV mounts.
+Lists secrets that are past their rotate_after or expires_at, have not been read for a long time, or contain a
+certificate that expires soon. PATH is a mount, folder or secret. The default is all KV mounts.
 
     $ {cmd}
     $ {cmd} -unread-days=30 secret/apps`,
@@ -25,7 +25,7 @@ that expires soon. PATH is a mount, folder or secret. The default is all KV moun
 			var mount string
 			var expiresWithin ttl
 			mountFlag(f, &mount)
-			unreadDays := f.Int("unread-days", 90, "List secrets that were not read for this many days. 0 turns this off.")
+			unreadDays := f.Int("unread-days", 90, "List secrets that have not been read for this many days. 0 disables this check.")
 			limit := f.Int("limit", 1000, "Maximum number of rows, up to 10000.")
 			f.Var(&expiresWithin, "expires-within", "List certificates that expire within this time. The default is 30d.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

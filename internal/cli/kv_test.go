@@ -261,7 +261,7 @@ func TestKVVersions(t *testing.T) {
 		args:    []string{"kv", "undelete", "-versions=latest", "secret/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Invalid version \"latest\": versions are whole numbers from 1\n",
+		stderr:  "Invalid version \"latest\": a version is an integer, starting at 1\n",
 	}, {
 		args:    []string{"kv", "undelete", "-versions=1", "old/app"},
 		answers: kvAnswers(nil),

@@ -17,9 +17,9 @@ func kvPutCommand() *command {
 		name: "put", synopsis: "Store a secret",
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
-Replaces a secret with the given values. Version 2 keeps the previous ones as an older version. Data is key=value,
-key=@file, key=- for stdin, @file.json, or "-" for JSON on stdin. A file is stored byte for byte. One that is not
-UTF-8 is refused: encode it as base64 first.
+Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
+key=value, key=@file, key=- for stdin, @file.json, or "-" for JSON on stdin. A file is stored byte for byte.
+A file that is not UTF-8 is rejected, so encode it as base64 first.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json`,
@@ -53,8 +53,8 @@ UTF-8 is refused: encode it as base64 first.
 }
 
 func casFlag(f *flag.FlagSet, cas *int) {
-	f.IntVar(cas, "cas", -1, "Write only if this is the current version; 0 is only if there is no secret yet. "+
-		"It keeps writers from undoing each other. Version 2 only.")
+	f.IntVar(cas, "cas", -1, "Write only if the secret's current version is this number. 0 writes only if the secret does not exist. "+
+		"This stops writers from overwriting each other's changes. KV version 2 only.")
 }
 
 // kvData is the data after the key.
@@ -90,7 +90,7 @@ func kvPatchCommand() *command {
 		name: "patch", synopsis: "Change some values of a secret",
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
-Changes the given values of a secret and keeps the others. The result is a new version. Version 2 only.
+Changes the given values of a secret and keeps the others. The result is a new version. KV version 2 only.
 
     $ {cmd} -mount=secret app password=n3w`,
 		setup: func(f *flag.FlagSet) action {
@@ -98,8 +98,8 @@ Changes the given values of a secret and keeps the others. The result is a new v
 			var p kvPatch
 			mountFlag(f, &mount)
 			casFlag(f, &p.cas)
-			f.StringVar(&p.method, "method", "", "How to do it: \"patch\" sends the change alone, \"rw\" reads the secret and writes it whole. "+
-				"The default is patch, or rw where that is not allowed.")
+			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret and writes all of it back. "+
+				"The default is patch, with a fallback to rw if patch is not allowed.")
 			f.Var(&p.remove, "remove-data", "`Key` to remove. May be given more than once.")
 			return kvRequest(p.run).on(&mount)
 		},
@@ -198,7 +198,7 @@ func readVersion(ctx context.Context, client *api.Client, path string, n int) (d
 	number, _ := metadata["version"].(json.Number)
 	parsed, err := number.Int64()
 	if err != nil {
-		return nil, 0, fmt.Errorf("the server's answer tells no version number")
+		return nil, 0, fmt.Errorf("the server's response has no version number")
 	}
 	return data, int(parsed), nil
 }
@@ -208,14 +208,14 @@ func kvRollbackCommand() *command {
 		name: "rollback", synopsis: "Make an older version the current one",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
-Stores an older version again as the newest one. Version 2 only.
+Writes the data of an older version as a new version. KV version 2 only.
 
     $ {cmd} -mount=secret -version=2 app`,
 		setup: func(f *flag.FlagSet) action {
 			var mount string
 			var version int
 			mountFlag(f, &mount)
-			f.IntVar(&version, "version", 0, "Version to store again.")
+			f.IntVar(&version, "version", 0, "Version to roll back to.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				if version < 1 {
 					return usagef("Name the version to restore, such as -version=2. \"vault kv metadata get\" lists them.")
@@ -253,7 +253,7 @@ func rollbackKV(ctx context.Context, c *call, client *api.Client, path string, v
 		return apiError("Error writing data to "+path, err)
 	}
 	if secret == nil {
-		return answerf("The server told nothing of the new version at %s", path)
+		return answerf("The server returned no details of the new version at %s", path)
 	}
 	return c.printSecret(secret)
 }

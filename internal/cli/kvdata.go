@@ -112,13 +112,13 @@ func (p *kvParser) decoded(arg string, content []byte) (string, error) {
 			return "", notText(arg, err)
 		}
 		if strings.HasPrefix(text, "\ufeff") {
-			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To leave it out, save the file without one.")
+			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To leave it out, save the file without a byte-order mark.")
 		}
 	default:
 		p.warn(arg, "it is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.")
 	}
 	if text == "" {
-		p.warn(arg, "there is nothing in it, so the value is empty.")
+		p.warn(arg, "it is empty, so the value is empty.")
 	}
 	return text, nil
 }
@@ -142,7 +142,7 @@ func (p *kvParser) set(key, value string) {
 
 func (p *kvParser) readStdin() ([]byte, error) {
 	if p.stdin == nil {
-		return nil, errors.New("stdin is named twice, but can be read once only")
+		return nil, errors.New("stdin is used twice, but can be read only once")
 	}
 	content, err := io.ReadAll(p.stdin)
 	p.stdin = nil

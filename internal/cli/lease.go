@@ -55,7 +55,7 @@ func leaseRenewCommand() *command {
 
 func leaseRevokeCommand() *command {
 	return &command{
-		name: "revoke", synopsis: "Revoke a lease, or all under a prefix",
+		name: "revoke", synopsis: "Revoke a lease, or all leases under a prefix",
 		usage: "[options] ID", min: 1, max: 1, output: plain,
 		help: `
 Revokes a lease and the secret that it covers. With -prefix, ID is a path, and all leases under it are revoked.
@@ -63,14 +63,14 @@ Revokes a lease and the secret that it covers. With -prefix, ID is a path, and a
     $ {cmd} -prefix database/creds/app`,
 		setup: func(f *flag.FlagSet) action {
 			var opts api.RevokeOptions
-			f.BoolVar(&opts.Prefix, "prefix", false, "Revoke all leases that begin with ID.")
+			f.BoolVar(&opts.Prefix, "prefix", false, "Revoke all leases whose IDs begin with the argument.")
 			f.BoolVar(&opts.Force, "force", false, "With -prefix: drop the leases even if the secrets cannot be revoked. The short form is -f.")
 			f.BoolVar(&opts.Force, "f", false, "")
-			f.BoolVar(&opts.Sync, "sync", false, "Wait until they are revoked.")
+			f.BoolVar(&opts.Sync, "sync", false, "Wait until the leases are revoked.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				opts.LeaseID = strings.TrimSpace(c.args[0])
 				if opts.Force && !opts.Prefix {
-					return usagef("-force works on a prefix only: add -prefix")
+					return usagef("-force works only on a prefix: add -prefix")
 				}
 				if opts.Force {
 					c.complain(ansiYellow, "WARNING! -force drops a lease even if its credential cannot be revoked. Check for leftovers, such as database users, and remove them yourself.")

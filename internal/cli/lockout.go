@@ -15,10 +15,10 @@ type lockoutFlags struct {
 }
 
 func (l *lockoutFlags) declare(f *flag.FlagSet) {
-	f.UintVar(&l.threshold, "user-lockout-threshold", 0, "Failed logins that lock a user out; 0 is the default of 5. For approle, ldap and userpass.")
-	f.Var(&l.duration, "user-lockout-duration", "How long a user stays locked out; 0 is the default of 15m.")
-	f.Var(&l.reset, "user-lockout-counter-reset-duration", "Time without a failure after which the count starts again; 0 is the default of 15m.")
-	f.BoolVar(&l.disable, "user-lockout-disable", false, "Lock nobody out.")
+	f.UintVar(&l.threshold, "user-lockout-threshold", 0, "Number of failed logins that lock a user out. 0 uses the default of 5. Applies to approle, ldap and userpass.")
+	f.Var(&l.duration, "user-lockout-duration", "How long a user stays locked out. 0 uses the default of 15m.")
+	f.Var(&l.reset, "user-lockout-counter-reset-duration", "Reset the count of failed logins after this long without a failure. 0 uses the default of 15m.")
+	f.BoolVar(&l.disable, "user-lockout-disable", false, "Disable user lockout.")
 }
 
 // changes is what was given, or nil.

@@ -13,7 +13,7 @@ import (
 
 func readCommand() *command {
 	return &command{
-		name: "read", synopsis: "Read a path of the API",
+		name: "read", synopsis: "Read data from an API path",
 		usage: "[options] PATH [key=value...]", min: 1, max: -1, output: fielded,
 		help: `
 Reads any path: a secret, generated credentials, or an engine's configuration. Arguments after the path become
@@ -88,16 +88,16 @@ func (c *call) query(n int) (map[string][]string, error) {
 
 func writeCommand() *command {
 	return &command{
-		name: "write", synopsis: "Write to a path of the API",
+		name: "write", synopsis: "Write data to an API path",
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
-Writes to any path. Data is key=value. "key=@file" takes a file's contents, and "key=-" takes stdin's. "@file" and
-"-" take a whole JSON object. A repeated key becomes a list. "\@" starts a value with a literal @.
+Writes to any path. Pass data as key=value. "key=@file" reads the value from a file, and "key=-" from stdin. "@file"
+and "-" read a whole JSON object. A repeated key becomes a list. "\@" starts a value with a literal @.
 
     $ {cmd} auth/kubernetes/role/my-role bound_service_account_names=app policies=app ttl=1h`,
 		setup: func(f *flag.FlagSet) action {
 			var force bool
-			f.BoolVar(&force, "force", false, "Write even with no data, which some paths take as a request to act. The short form is -f.")
+			f.BoolVar(&force, "force", false, "Send the request even with no data. Some paths need no data to perform an action. The short form is -f.")
 			f.BoolVar(&force, "f", false, "")
 			return func(ctx context.Context, c *call) error {
 				return runWrite(ctx, c, force, (*api.Logical).WriteWithContext)
@@ -159,10 +159,10 @@ func printWritten(c *call, secret *api.Secret, path string) error {
 
 func patchCommand() *command {
 	return &command{
-		name: "patch", synopsis: "Change some fields at a path of the API",
+		name: "patch", synopsis: "Change some fields at an API path",
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
-Changes the given keys of what a path holds and keeps the rest (JSON merge patch). Data is written as for
+Changes the given keys at a path and keeps the rest (JSON merge patch). It accepts data in the same formats as
 "{program} write".
 
     $ {cmd} pki/roles/example allow_localhost=false`,
@@ -179,10 +179,10 @@ Changes the given keys of what a path holds and keeps the rest (JSON merge patch
 
 func deleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete a path of the API",
+		name: "delete", synopsis: "Delete the data at an API path",
 		usage: "[options] PATH [key=value...]", min: 1, max: -1, output: fielded,
 		help: `
-Deletes the data at a path. It also succeeds if nothing was there.
+Deletes the data at a path. It succeeds even if the path has no data.
 
     $ {cmd} auth/kubernetes/role/my-role`,
 		setup: func(*flag.FlagSet) action {
@@ -224,7 +224,7 @@ func listCommand() *command {
 		name: "list", synopsis: "List the keys below a path",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Lists the keys below a path. A key with a slash at its end has more below it.
+Lists the keys below a path. A key that ends in a slash is a folder.
 
     $ {cmd} auth/kubernetes/role`,
 		setup: func(f *flag.FlagSet) action {
@@ -288,8 +288,8 @@ type page struct {
 }
 
 func (p *page) declare(f *flag.FlagSet) {
-	f.StringVar(&p.after, "after", "", "List only what comes after this key, in their order.")
-	f.IntVar(&p.limit, "limit", 0, "List this many keys at most. 0 is all of them.")
+	f.StringVar(&p.after, "after", "", "List only the keys that sort after this key.")
+	f.IntVar(&p.limit, "limit", 0, "Maximum number of keys to list. 0 lists all keys.")
 	p.snapshot.declare(f)
 }
 

@@ -33,7 +33,7 @@ on localhost:8250. "{program} auth help TYPE" lists a method's arguments.
 		setup: func(f *flag.FlagSet) action {
 			var l login
 			f.StringVar(&l.method, "method", "token", "Type of auth method, such as \"userpass\" or \"kubernetes\".")
-			f.StringVar(&l.path, "path", "", "Path where the method is enabled, if that is not its type.")
+			f.StringVar(&l.path, "path", "", "Path where the auth method is enabled. The default is its type.")
 			f.BoolVar(&l.noStore, "no-store", false, "Print the token without saving it.")
 			f.BoolVar(&l.noPrint, "no-print", false, "Save the token without printing it.")
 			f.BoolVar(&l.tokenOnly, "token-only", false, "Print only the token, and do not save it.")
@@ -244,7 +244,7 @@ func (l *login) finish(c *call, secret *api.Secret) error {
 			return err
 		}
 		if err := keeper.write(secret.Auth.ClientToken); err != nil {
-			return usagef("The login worked, but its token cannot be saved: %w\n\nFix that and log in again, or add -no-store to print a token instead.", err)
+			return usagef("The login succeeded, but the token cannot be saved: %w\n\nFix the error and log in again, or add -no-store to print a token instead.", err)
 		}
 		stored = true
 		if c.env(api.EnvVaultToken) != "" {

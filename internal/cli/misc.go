@@ -8,19 +8,19 @@ import (
 )
 
 func proxyCommand() *command {
-	return &command{name: "proxy", synopsis: "Pass requests on to a server, with a login of its own", program: true}
+	return &command{name: "proxy", synopsis: "Run a proxy that logs in and forwards requests to a server", program: true}
 }
 
 func driverCommand() *command {
-	return &command{name: "csi-driver", synopsis: "Mount secrets into pods as files that follow every change", program: true}
+	return &command{name: "csi-driver", synopsis: "Mount secrets into pods as files, and keep them up to date", program: true}
 }
 
 func providerCommand() *command {
-	return &command{name: "csi-provider", synopsis: "Supply the Secrets Store CSI driver of Kubernetes", program: true}
+	return &command{name: "csi-provider", synopsis: "Run a provider for the Kubernetes Secrets Store CSI driver", program: true}
 }
 
 func injectorCommand() *command {
-	return &command{name: "injector", synopsis: "Give pods of Kubernetes an agent: the webhook of the chart", program: true}
+	return &command{name: "injector", synopsis: "Run the webhook that injects an agent into Kubernetes pods", program: true}
 }
 
 // serverCommand, tlsCommand and kubectlCommand stand in the table for its help alone: Run hands them to their Programs.
@@ -29,18 +29,18 @@ func serverCommand() *command {
 }
 
 func tlsCommand() *command {
-	return &command{name: "tls", synopsis: "Keep a server's TLS certificate in Kubernetes", program: true}
+	return &command{name: "tls", synopsis: "Manage a server's TLS certificate in Kubernetes", program: true}
 }
 
 func kubectlCommand() *command {
-	return &command{name: "kubectl", synopsis: "Look after the operator's resources; also: kubectl strongroom", program: true}
+	return &command{name: "kubectl", synopsis: "Manage the operator's resources (also: kubectl strongroom)", program: true}
 }
 
 func versionCommand(build Build) *command {
 	return &command{
-		name: "version", synopsis: "Print the version of this program",
+		name: "version", synopsis: "Print the version of this binary",
 		usage: "", max: 0, output: local,
-		help: "Prints the version of this program. What the server runs is in the Version row of \"{program} status\".",
+		help: "Prints the version of this binary. For the server's version, see the Version row of \"{program} status\".",
 		setup: func(*flag.FlagSet) action {
 			return func(_ context.Context, c *call) error {
 				c.println(build.String())
@@ -53,10 +53,10 @@ func versionCommand(build Build) *command {
 func printGroup() *command {
 	return &command{
 		name: "print", synopsis: "Print settings in use",
-		help: "Prints values that commands would use when they run.",
+		help: "Prints the settings that other commands use.",
 		sub: []*command{{
 			name: "token", synopsis: "Print the token in use", output: local,
-			help: "Prints the token that commands send: VAULT_TOKEN, or else the one that \"{program} login\" kept.",
+			help: "Prints the token that commands send: VAULT_TOKEN if it is set, or else the token that \"{program} login\" saved.",
 			setup: func(*flag.FlagSet) action {
 				return func(_ context.Context, c *call) error {
 					token, err := c.token()
@@ -73,10 +73,10 @@ func printGroup() *command {
 
 func pathHelpCommand() *command {
 	return &command{
-		name: "path-help", synopsis: "Explain a path of the API",
+		name: "path-help", synopsis: "Print the help for an API path",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Prints what the engine or method mounted at a path says about it. The path must exist, but need hold no data:
+Prints the help that a secrets engine or auth method has for a path. The path must be valid, but needs no data:
 
     $ {cmd} secret/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

@@ -9,11 +9,11 @@ import (
 
 func monitorCommand() *command {
 	return &command{
-		name: "monitor", synopsis: "Follow a server's log",
+		name: "monitor", synopsis: "Stream a server's log",
 		usage: "[options]", output: plain,
 		help: `
-Prints what the server writes to its log from now on, until you interrupt it. The level is this command's own: the
-server's log stays as it is.
+Streams the server's log until you interrupt the command. -log-level applies only to this stream, and does not
+change the server's own log level.
 
     $ {cmd} -log-level=debug`,
 		setup: func(f *flag.FlagSet) action {

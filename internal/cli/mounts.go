@@ -23,33 +23,33 @@ type mountFlags struct {
 
 // declareTune declares what can be changed later, and so what tune takes.
 func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
-	f.StringVar(&m.description, "description", "", "What the "+what+" is for, in words.")
+	f.StringVar(&m.description, "description", "", "Description of the "+what+".")
 	f.Var(&m.defaultTTL, "default-lease-ttl", "Default TTL of the leases and tokens of this "+what+". \"system\" uses the server's default.")
 	f.Var(&m.maxTTL, "max-lease-ttl", "Maximum TTL of the leases and tokens of this "+what+". \"system\" uses the server's maximum.")
-	f.Var(&m.requestKeys, "audit-non-hmac-request-keys", "Request `key` that audit devices record as it is. May be given more than once.")
-	f.Var(&m.responseKeys, "audit-non-hmac-response-keys", "Response `key` that audit devices record as it is. May be given more than once.")
-	f.StringVar(&m.listing, "listing-visibility", "", "Whether the "+what+" is shown to those who are not logged in: \"unauth\" or \"hidden\".")
+	f.Var(&m.requestKeys, "audit-non-hmac-request-keys", "Request `key` that audit devices record without hashing. May be given more than once.")
+	f.Var(&m.responseKeys, "audit-non-hmac-response-keys", "Response `key` that audit devices record without hashing. May be given more than once.")
+	f.StringVar(&m.listing, "listing-visibility", "", "Whether the "+what+" is listed for unauthenticated users: \"unauth\" or \"hidden\".")
 	f.Var(&m.passthrough, "passthrough-request-headers", "Request `header` that is passed to the "+what+". May be given more than once.")
 	f.Var(&m.allowedHeaders, "allowed-response-headers", "Response `header` that the "+what+" may set. May be given more than once.")
 	f.Var(&m.options, "options", "Option for the "+what+", as `key=value`. May be given more than once.")
 	f.IntVar(&m.version, "version", 0, "Version of the "+what+": for kv, 1 or 2.")
 	f.StringVar(&m.pluginVersion, "plugin-version", "", "Version of the plugin to run.")
-	f.BoolVar(&m.overridePinned, "override-pinned-version", false, "Run -plugin-version even if another is pinned.")
+	f.BoolVar(&m.overridePinned, "override-pinned-version", false, "Run -plugin-version even if a different version is pinned.")
 	f.Var(&m.managedKeys, "allowed-managed-keys", "Managed `key` that the "+what+" may use. May be given more than once.")
 	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method that the "+what+" may delegate logins to. May be given more than once.")
 	f.StringVar(&m.identityKey, "identity-token-key", "", "Key that signs the identity tokens of the "+what+".")
-	f.BoolVar(&m.trimSlashes, "trim-request-trailing-slashes", false, "Take requests whose path ends in a slash as if it did not.")
+	f.BoolVar(&m.trimSlashes, "trim-request-trailing-slashes", false, "Ignore a trailing slash in request paths.")
 }
 
 // declareEnable declares the rest of enable.
 func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
-	f.StringVar(&m.path, "path", "", "Where to put the "+what+". The default is its type.")
-	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Keep the "+what+" out of the cache.")
-	f.BoolVar(&m.local, "local", false, "Keep the "+what+" out of replication.")
-	f.BoolVar(&m.sealWrap, "seal-wrap", false, "Wrap the critical values of the "+what+" with the seal as well.")
+	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is its type.")
+	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching for the "+what+".")
+	f.BoolVar(&m.local, "local", false, "Exclude the "+what+" from replication.")
+	f.BoolVar(&m.sealWrap, "seal-wrap", false, "Also encrypt the critical values of the "+what+" with the seal.")
 	f.BoolVar(&m.externalEntropy, "external-entropy-access", false, "Let the "+what+" use the seal's source of randomness.")
-	f.StringVar(&m.pluginName, "plugin-name", "", "Name of the plugin to run, if that is not its type.")
+	f.StringVar(&m.pluginName, "plugin-name", "", "Name of the plugin to run, if it differs from the type.")
 }
 
 // input is the body of enable for a mount of the given type.

@@ -88,7 +88,7 @@ secret/       kv           kv_2           system         7200       false       
 		},
 		code:   2,
 		stdout: "Moving secrets engine db/ to db-prod/ (migration ID m1)\n",
-		stderr: "Error moving secrets engine db/ to db-prod/ (migration ID m1): the server could not move it; its log says why\n",
+		stderr: "Error moving secrets engine db/ to db-prod/ (migration ID m1): the server could not move the mount; see the server's log\n",
 	}})
 }
 
@@ -265,6 +265,6 @@ func TestLease(t *testing.T) {
 	}, {
 		args:   []string{"lease", "revoke", "-f", "db/"},
 		code:   1,
-		stderr: "-force works on a prefix only: add -prefix\n",
+		stderr: "-force works only on a prefix: add -prefix\n",
 	}})
 }

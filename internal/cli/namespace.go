@@ -13,7 +13,7 @@ func namespaceGroup() *command {
 		name: "namespace", synopsis: "Manage namespaces",
 		help: `
 A namespace has its own mounts, policies, identities and tokens. These commands manage the children of the
-namespace that -namespace (VAULT_NAMESPACE) names.`,
+current namespace, which you set with -namespace or VAULT_NAMESPACE.`,
 		sub: []*command{
 			namespaceCreateCommand(), namespaceDeleteCommand(), namespaceListCommand(), namespaceLockCommand(), namespaceLookupCommand(),
 			namespacePatchCommand(), namespaceUnlockCommand(),
@@ -58,7 +58,7 @@ Changes the given custom metadata of a namespace, and keeps the rest.
 		setup: func(f *flag.FlagSet) action {
 			var m metadataFlags
 			f.Var(&m.custom, "custom-metadata", "Custom metadata of the namespace, as `key=value`. May be given more than once.")
-			f.Var(&m.removeCustom, "remove-custom-metadata", "`Key` of the custom metadata to remove. May be given more than once.")
+			f.Var(&m.removeCustom, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				secret, err := client.Logical().JSONMergePatch(ctx, childPath(c), m.body(c))
 				if err != nil {
@@ -96,8 +96,8 @@ func namespaceDeleteCommand() *command {
 		name: "delete", synopsis: "Delete a namespace and its data",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
-Deletes a namespace. It stops serving at once, its tokens and leases are revoked, and its data is deleted in
-the background. Delete its child namespaces first.`,
+Deletes a namespace. It stops serving requests immediately, its tokens and leases are revoked, and its data is
+deleted in the background. Delete its child namespaces first.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().DeleteWithContext(ctx, childPath(c))
 			if err != nil {
@@ -157,7 +157,7 @@ func namespaceLockCommand() *command {
 		usage: "[options] [PATH]", max: 1, output: fielded,
 		help: `
 Blocks all requests to the current namespace, or to the child PATH, and to every namespace below it. Save the
-key that it prints: unlocking needs it.`,
+key that the command prints: you need it to unlock the namespace.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().WriteWithContext(ctx, lockPath(c, "lock"), nil)
 			if err != nil {
@@ -170,12 +170,12 @@ key that it prints: unlocking needs it.`,
 
 func namespaceUnlockCommand() *command {
 	return &command{
-		name: "unlock", synopsis: "Let a locked namespace serve again",
+		name: "unlock", synopsis: "Unlock a locked namespace",
 		usage: "[options] [PATH]", max: 1, output: formatted,
-		help: "Unlocks the API of the current namespace, or of one below it.",
+		help: "Unlocks the API of the current namespace, or of a namespace below it.",
 		setup: func(f *flag.FlagSet) action {
 			var key string
-			f.StringVar(&key, "unlock-key", "", "The key that locking printed. A root token needs none.")
+			f.StringVar(&key, "unlock-key", "", "The key that \"namespace lock\" printed. It is not required with a root token.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if _, err := client.Logical().WriteWithContext(ctx, lockPath(c, "unlock"), map[string]any{"unlock_key": key}); err != nil {
 					return apiError("Error unlocking namespace", err)

@@ -99,7 +99,7 @@ func (l *login) withOIDC(ctx context.Context, c *call, client *api.Client) (*api
 		return nil, err
 	}
 	if interval > 0 {
-		return nil, usagef("the role is for logins in direct mode: add callbackmode=direct")
+		return nil, usagef("the role requires direct mode: add callbackmode=direct")
 	}
 	f.open(ctx, c, where, o.skipBrowser)
 	return f.await(ctx, listener)
@@ -123,7 +123,7 @@ func (f *oidcLogin) begin(ctx context.Context, role, redirect string) (where str
 	}
 	u, err := url.Parse(where)
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") {
-		return "", 0, answerf("the server sends the browser to something that is no web page")
+		return "", 0, answerf("the server returned a login URL that is not an HTTP or HTTPS URL")
 	}
 	f.state = u.Query().Get("state")
 	return where, interval, nil
@@ -142,7 +142,7 @@ func (f *oidcLogin) open(ctx context.Context, c *call, where string, byHand bool
 func openBrowser(ctx context.Context, c *call, why, page string) {
 	fmt.Fprintf(c.Stderr, "%s Opening a browser at:\n\n    %s\n\n", why, page)
 	if err := browse(ctx, page); err != nil {
-		fmt.Fprintf(c.Stderr, "No browser started (%s). Open the link above yourself; this command keeps waiting.\n", err)
+		fmt.Fprintf(c.Stderr, "Could not start a browser (%s). Open the link above yourself; this command keeps waiting.\n", err)
 	}
 }
 
@@ -209,7 +209,7 @@ func (f *oidcLogin) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		w.WriteHeader(http.StatusBadRequest)
-		io.WriteString(w, "The login failed: the terminal says why. You can close this window.\n")
+		io.WriteString(w, "The login failed. See the terminal for the reason. You can close this window.\n")
 	} else {
 		io.WriteString(w, "You are logged in. Close this tab and return to the terminal.\n")
 	}

@@ -16,7 +16,7 @@ import (
 func (f *oidcLogin) direct(ctx context.Context, c *call, o oidcOptions) (*api.Secret, error) {
 	server, err := url.Parse(f.client.Address())
 	if err != nil {
-		return nil, usagef("the server's address is no URL: %w", err)
+		return nil, usagef("the server's address is not a valid URL: %w", err)
 	}
 	host, port := cmp.Or(o.host, server.Hostname()), cmp.Or(o.callbackPort, server.Port())
 	if port != "" {
@@ -29,7 +29,7 @@ func (f *oidcLogin) direct(ctx context.Context, c *call, o oidcOptions) (*api.Se
 		return nil, err
 	}
 	if interval == 0 {
-		return nil, usagef("the role is not for logins in direct mode: leave callbackmode out, or set callback_mode=direct on it")
+		return nil, usagef("the role does not use direct mode: leave out callbackmode, or set callback_mode=direct on the role")
 	}
 	f.open(ctx, c, where, o.skipBrowser)
 	return f.poll(ctx, interval)

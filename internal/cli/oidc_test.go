@@ -95,7 +95,7 @@ func TestLoginOIDC(t *testing.T) {
 }
 
 func TestLoginOIDCRefuses(t *testing.T) {
-	for want, answerURL := range map[string]string{"does not allow the redirect": "", "no web page": "file:///etc/passwd?state=s1"} {
+	for want, answerURL := range map[string]string{"does not allow the redirect": "", "not an HTTP or HTTPS URL": "file:///etc/passwd?state=s1"} {
 		address, _, _ := browserServer(t, answerURL, nil)
 		term := newTerminal(t, nil)
 		term.env["VAULT_ADDR"] = address

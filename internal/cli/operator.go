@@ -44,10 +44,10 @@ you suspect a break-in. It needs a root token, or sudo on sys/seal.`,
 
 func stepDownCommand() *command {
 	return &command{
-		name: "step-down", synopsis: "Make the active node give up its role",
+		name: "step-down", synopsis: "Make the active node step down",
 		usage: "[options]", output: plain,
 		help: `
-Makes the active node hand its role to another, for instance before it is stopped. A standby takes over
+Makes the active node step down, for example before you stop it. A standby node takes over
 within seconds.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			if err := client.Sys().StepDownWithContext(ctx); err != nil {
@@ -64,7 +64,7 @@ func keyStatusCommand() *command {
 		name: "key-status", synopsis: "Print the state of the encryption key",
 		usage: "[options]", output: formatted,
 		help: `
-Prints the term of the key that encrypts new data, when it was made, and how many values it has encrypted.`,
+Prints the term of the key that encrypts new data, when the key was created, and how many values it has encrypted.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			return printKeyStatus(ctx, c, client, "")
 		}),
@@ -75,7 +75,7 @@ func membersCommand() *command {
 	return &command{
 		name: "members", synopsis: "List the nodes of the cluster",
 		usage: "[options]", output: formatted,
-		help: "Lists the active node and the standbys it has heard from since it became active.",
+		help: "Lists the active node, and the standby nodes that have contacted it since it became active.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := client.Sys().HAStatusWithContext(ctx)
 			if err != nil {
@@ -102,7 +102,7 @@ func listPeersCommand() *command {
 	return &command{
 		name: "list-peers", synopsis: "List the nodes of the Raft cluster",
 		usage: "[options]", output: formatted,
-		help: "Lists the nodes that keep the data, which of them leads, and which have a vote.",
+		help: "Lists the members of the Raft cluster, and shows which node is the leader and which nodes are voters.",
 		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().ReadWithContext(ctx, "sys/storage/raft/configuration")
 			if err != nil {
@@ -148,7 +148,7 @@ func raftPeers(data map[string]any) ([]raftPeer, error) {
 		err = json.Unmarshal(text, &answer)
 	}
 	if err != nil {
-		return nil, apiError("Error listing the nodes", fmt.Errorf("unexpected answer: %w", err))
+		return nil, apiError("Error listing the nodes", fmt.Errorf("unexpected response: %w", err))
 	}
 	return answer.Config.Servers, nil
 }

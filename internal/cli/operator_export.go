@@ -13,25 +13,25 @@ import (
 
 func exportCommand() *command {
 	return &command{
-		name: "export", synopsis: "Write everything to a file that other programs can read",
+		name: "export", synopsis: "Export all data to a file that other tools can read",
 		usage: "[options] FILE", min: 1, max: 1, output: plain,
 		help: `
-Writes all that the cluster keeps, decrypted, as lines of JSON: secrets with all versions, policies, users,
-tokens, keys and leases. Only the holder of the key that you name can open the file.
+Exports all of the cluster's data as JSON lines: secrets with all versions, policies, users, tokens, keys and
+leases. The data is decrypted, and the file is then encrypted for the age or PGP keys that you pass.
 
     $ {cmd} -age age1… all.age
     $ {cmd} -pgp-key me.asc all.gpg
 
-'{program} operator import' makes such a file the data of a new cluster. The command needs a root token, or
+'{program} operator import' loads the file into a new cluster. The export needs a root token, or
 sudo on sys/storage/export.`,
 		setup: func(f *flag.FlagSet) action {
 			var recipients, keyFiles list
-			f.Var(&recipients, "age", "Public `key` of age (age1…) that can open the file. May be repeated.")
-			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key that can open the file. May be repeated.")
-			unencrypted := f.Bool("unencrypted", false, "Write every secret in plain text: whoever reads the file has them all.")
+			f.Var(&recipients, "age", "Encrypt the file for this age public `key` (age1…). May be repeated.")
+			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key to encrypt the export for. May be repeated.")
+			unencrypted := f.Bool("unencrypted", false, "Do not encrypt the file. Anyone who can read it then has every secret.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
-					return usagef("The file would hold every secret in plain text: give -age or -pgp-key, or ask for that with -unencrypted")
+					return usagef("The file would contain every secret in plain text: encrypt it with -age or -pgp-key, or confirm with -unencrypted")
 				}
 				keys, err := pgpKeys(keyFiles)
 				if err != nil {
@@ -65,7 +65,7 @@ func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body ma
 	}
 	defer resp.Body.Close()
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		return errors.Join(errors.New("the export broke off, and nothing was kept: see the server's log"), err)
+		return errors.Join(errors.New("the export was interrupted, and no file was saved: see the server's log"), err)
 	}
 	return nil
 }

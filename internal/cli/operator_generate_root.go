@@ -22,9 +22,9 @@ func generateRootCommand() *command {
 		name: "generate-root", synopsis: "Create a root token from unseal keys",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Creates a root token. One person starts with -init, and keeps the one-time password that it prints. Then a
-threshold of holders each enter an unseal key, or a recovery key. The last one sees the token, encoded with that
-password. By default each person needs a token with sudo on sys/generate-root/*.
+Creates a root token. One person starts with -init, and keeps the one-time password that it prints. Key holders
+then enter their unseal or recovery keys until the threshold is reached. The last holder sees the token, encoded
+with that password. By default, each person needs a token with sudo on sys/generate-root/*.
 
     $ {cmd} -init
     $ {cmd}
@@ -32,15 +32,15 @@ password. By default each person needs a token with sudo on sys/generate-root/*.
     $ {cmd} -decode=ENCODED_TOKEN -otp=OTP`,
 		setup: func(f *flag.FlagSet) action {
 			var g generateRoot
-			f.BoolVar(&g.start, "init", false, "Begin the generation of a root token.")
-			f.BoolVar(&g.status, "status", false, "Print how many keys have been given, and do nothing else.")
+			f.BoolVar(&g.start, "init", false, "Start a root token generation.")
+			f.BoolVar(&g.status, "status", false, "Only print how many keys have been entered.")
 			f.BoolVar(&g.cancel, "cancel", false, "Cancel the attempt and discard the keys entered so far.")
-			f.BoolVar(&g.makeOTP, "generate-otp", false, "Print a one-time password that -init takes.")
+			f.BoolVar(&g.makeOTP, "generate-otp", false, "Generate and print a one-time password for -init.")
 			f.StringVar(&g.encoded, "decode", "", "Decode this encoded `token`, with -otp; \"-\" reads it from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
-			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with the PGP public key that the token is encrypted for, instead of -otp.")
-			f.StringVar(&g.nonce, "nonce", "", "Nonce of the generation, as -init printed it. It is looked up if it is missing.")
-			refuseBool(f, "dr-token", "there is no DR replication. Leave the flag out to generate a root token")
+			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key to encrypt the token with, instead of -otp.")
+			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command looks it up.")
+			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
 			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
 			return request(g.run).action()
 		},
@@ -83,7 +83,7 @@ func (g *generateRoot) printOTP(ctx context.Context, c *call, client *api.Client
 	for i := range otp {
 		n, err := rand.Int(rand.Reader, big.NewInt(int64(len(alphabet))))
 		if err != nil {
-			return usagef("Error making a one-time password: %w", err)
+			return usagef("Error generating a one-time password: %w", err)
 		}
 		otp[i] = alphabet[n.Int64()]
 	}
@@ -106,7 +106,7 @@ func (g *generateRoot) decode(c *call) error {
 		return usagef("The encoded token is not base64 (%w): copy the whole value of \"Encoded Token\"", err)
 	}
 	if len(raw) != len(g.otp) {
-		return usagef("Error decoding the token: it has %d characters and the otp %d, which must be the same", len(raw), len(g.otp))
+		return usagef("Error decoding the token: it has %d characters and the OTP has %d, but their lengths must match", len(raw), len(g.otp))
 	}
 	for i := range raw {
 		raw[i] ^= g.otp[i]
@@ -138,7 +138,7 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 	nonce := g.nonce
 	if nonce == "" && err == nil {
 		if !st.Started {
-			return usagef("There is no attempt to add a key to: start one with -init. A failover or a restart cancels an attempt.")
+			return usagef("No root token generation is in progress: start one with -init. A failover or a restart cancels an attempt.")
 		}
 		nonce = st.Nonce
 		if c.isTable() {

@@ -24,8 +24,8 @@ import (
 
 const importHelp = `
 Imports the data of a Vault or OpenBao cluster: secrets with all versions, policies, mounts, users, tokens, keys
-and certificates. This cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, the data
-directory of a stopped server (storage "raft" or "file"), a tar archive of one, or a file from 'operator export'.
+and certificates. The target cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, a stopped
+server's data directory (storage "raft" or "file"), a tar archive of that directory, or an 'operator export' file.
 
     $ {cmd} -dry-run old.snap
     $ {cmd} old.snap
@@ -37,34 +37,34 @@ directory of a stopped server (storage "raft" or "file"), a tar archive of one, 
 
     $ {cmd} -namespace=team old.snap
 
--from copies a running server through its API, and keeps syncing changes until it is interrupted. It copies what
-the token in VAULT_FROM_TOKEN may read, and reports what the API does not expose.
+-from copies a running server through its API, and keeps syncing changes until it is interrupted. It copies the data
+that the token in VAULT_FROM_TOKEN can read, and reports the data that the API does not expose.
 
     $ {cmd} -from=https://old:8200
 
 -in-place imports the data that Vault has left in the server's own storage directory, or a newer copy on another
-node. It asks for Vault's unseal or recovery keys, which keep working, and needs no token.
+node. It needs no token, and prompts for Vault's unseal or recovery keys, which stay valid after the import.
 
     $ {cmd} -in-place
 
-For a snapshot or directory, the command asks for the old cluster's unseal keys. Or pipe them in: one per line,
-or the output of 'operator init -format=json'. An auto seal opens with -seal-config. Without that flag,
-the command prints how to unwrap the key, and asks for the result.
+For a snapshot or directory, the command prompts for the old cluster's unseal keys. You can also pipe them in, one
+per line or as the output of 'operator init -format=json'. If the old cluster used an auto seal, pass -seal-config.
+Without that flag, the command explains how to unwrap the key yourself, and prompts for the result.
 
     $ {cmd} -seal-config=vault.hcl old.snap
 
-It needs a root token of this cluster, or sudo on sys/storage/raft/snapshot-import.`
+The command needs a root token for this cluster, or sudo on sys/storage/raft/snapshot-import.`
 
 func importCommand() *command {
 	return &command{
-		name: "import", synopsis: "Move a whole Vault or OpenBao cluster in",
+		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster",
 		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
 			dryRun := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
-			failOnLoss := f.Bool("fail-on-loss", false, "Change nothing if anything would be lost.")
-			identity := f.String("identity", "", "`File` with the private key of age that opens an export.")
-			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, whose seal stanza opens the data.")
+			failOnLoss := f.Bool("fail-on-loss", false, "Fail without changing anything if any data would be lost.")
+			identity := f.String("identity", "", "`File` with the age private key that decrypts an export.")
+			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, with the seal stanza that decrypts the data.")
 			var old oldServer
 			old.declare(f)
 			var inPlace inPlaceOptions
@@ -74,15 +74,15 @@ func importCommand() *command {
 				case inPlace.given():
 					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Name a snapshot, a data directory or an export, or a running server with -from")
+					return usagef("Pass either a snapshot, data directory or export, or the address of a running server with -from")
 				case old.address != "" && (*dryRun || *failOnLoss):
-					return usagef("-dry-run and -fail-on-loss are for files: with -from, copy to a server that you can throw away")
+					return usagef("-dry-run and -fail-on-loss apply only to files: to test -from, copy to a throwaway server")
 				case old.address != "" && *sealConfig != "":
-					return usagef("-seal-config is for a snapshot or a data directory, not for -from")
+					return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 				case old.address != "":
 					report, err := c.copyFrom(ctx, client, &old)
 					if err != nil {
-						return apiError("Error copying the old server; the same command goes on where this one was", err)
+						return apiError("Error copying the old server (run the same command again to resume)", err)
 					}
 					return c.print(report, func() string { return describeImport(report) })
 				}
@@ -114,7 +114,7 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	}
 	report, err := sendImport(ctx, client, file, fields)
 	if err != nil {
-		return importError(err, "When the cluster is unsealed, 'vault secrets list' shows whether it has the imported mounts. If not, run this command again.")
+		return importError(err, "When the cluster is unsealed, 'vault secrets list' shows whether it has the imported mounts. If they are missing, run this command again.")
 	}
 	return c.print(report, func() string { return describeImport(report) })
 }
@@ -165,7 +165,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	defer resp.Body.Close()
 	var imported struct{ Data *takeover.Report }
 	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
-		return nil, fmt.Errorf("the server's answer is not understood; see what it has with 'vault secrets list': %w", err)
+		return nil, fmt.Errorf("cannot decode the server's response; check what was imported with 'vault secrets list': %w", err)
 	}
 	return imported.Data, nil
 }

@@ -21,8 +21,8 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	}
 	if dir.TakenOver {
 		dir.Close()
-		return nil, usagef("Strongroom has taken over %s, so Vault's files there lack all that was written since. To copy the current data, "+
-			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, name vault.db (Raft) or core (file backend) in the directory", name)
+		return nil, usagef("Strongroom has taken over %s, so Vault's files there do not contain any later writes. To copy the current data, "+
+			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, pass the path of vault.db (Raft) or core (file backend) in that directory", name)
 	}
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {
@@ -65,11 +65,11 @@ const boltMagic = "\xed\xda\x0c\xed"
 // dirWarnings says why a directory may lack writes that its cluster has acknowledged.
 func dirWarnings(info foreign.Info) (warnings []string) {
 	if info.Kind == foreign.Raft && !info.HasLog {
-		warnings = append(warnings, "raft/raft.db is not beside vault.db, so the node's last writes may be missing. Copy the whole data directory.")
+		warnings = append(warnings, "raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
 	}
 	if len(info.Servers) > 1 {
 		warnings = append(warnings, fmt.Sprintf("This is the data of one of %d nodes, up to term %d, index %d. Another node may have later writes: "+
-			"run -dry-run with each node's directory, and import the one with the highest term, then index.", len(info.Servers), info.Last.Term, info.Last.Index))
+			"run -dry-run with each node's directory, and import the one with the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
 	}
 	return warnings
 }

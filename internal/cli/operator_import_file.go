@@ -62,11 +62,11 @@ func (f *importFile) setUpDecryption(identity string) error {
 	armored := bytes.HasPrefix(f.head, []byte(ageArmorHeader))
 	switch {
 	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // every packet of OpenPGP begins so
-		return usagef("The file is encrypted for a PGP key: decrypt it on the way, 'gpg -d FILE | vault operator import -'")
+		return usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
 	case !armored && !bytes.HasPrefix(f.head, []byte(ageHeader)):
 		return nil
 	case identity == "":
-		return usagef("The file is encrypted for an age key: name the file with the private key, -identity=FILE")
+		return usagef("The file is encrypted with age: pass the private key with -identity=FILE")
 	}
 	identityFile, err := os.Open(identity)
 	if err != nil {
@@ -74,7 +74,7 @@ func (f *importFile) setUpDecryption(identity string) error {
 	}
 	defer identityFile.Close()
 	if f.identities, err = age.ParseIdentities(identityFile); err != nil {
-		return usagef("Error reading the private key: %s holds no key of age", identity)
+		return usagef("Error reading the private key: %s does not contain an age key", identity)
 	}
 	f.ReadSeeker = &ageReader{source: f.ReadSeeker, identities: f.identities, armored: armored}
 	_, err = f.Seek(0, io.SeekStart)
@@ -116,7 +116,7 @@ func (p *oneShotReader) Read(b []byte) (int, error) {
 // Seek succeeds until something was read.
 func (p *oneShotReader) Seek(int64, int) (int64, error) {
 	if p.started {
-		return 0, errors.New("stdin cannot be read twice: name a file")
+		return 0, errors.New("stdin cannot be read twice: pass a file instead")
 	}
 	return 0, nil
 }
@@ -150,7 +150,7 @@ func (d *ageReader) Seek(int64, int) (int64, error) {
 	plaintext, err := age.Decrypt(ciphertext, d.identities...)
 	if err != nil {
 		if strings.Contains(err.Error(), "no identity matched") {
-			return 0, usagef("The private key does not open the file: it was encrypted for another")
+			return 0, usagef("The private key cannot decrypt the file: the file was encrypted for a different key")
 		}
 		return 0, usagef("Error decrypting the file: %w", err)
 	}

@@ -18,7 +18,7 @@ type inPlaceOptions struct {
 
 func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 	f.BoolVar(&o.enabled, "in-place", false, "Import the data that Vault has left in the server's own storage directory.")
-	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is lost for good. May be repeated.")
+	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is permanently lost. May be repeated.")
 }
 
 // given reports whether the user has set one of the flags.
@@ -51,7 +51,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	}
 	report, err := sendInPlace(ctx, client, map[string]any{"keys": keys, "lost_nodes": []string(o.lostNodes), "dry_run": dryRun, "fail_on_loss": failOnLoss})
 	if err != nil {
-		return importError(err, "When the server runs, check 'vault status'. If it still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
+		return importError(err, "When the server is running, check 'vault status'. If it still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
 	}
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
@@ -94,7 +94,7 @@ func inPlaceNextSteps(report *takeover.Report, status *sealStatus) string {
 	case status.StorageType != "raft":
 		return text
 	case status.RecoverySeal:
-		return text + "\nThe other nodes join and unseal by themselves."
+		return text + "\nThe other nodes join and unseal automatically."
 	}
-	return text + "\nRun \"vault operator unseal\" on each other node, with the same keys, to join it."
+	return text + "\nRun \"vault operator unseal\" with the same keys on each of the other nodes to join them to the cluster."
 }

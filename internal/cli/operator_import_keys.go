@@ -16,7 +16,7 @@ import (
 // collectKeyFields returns the form fields that open file: its unseal keys, or the key that its auto seal has unwrapped.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
-		return nil, usagef("The data on stdin is not an export. Name the file of a snapshot: stdin may have its keys")
+		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for its keys")
 	}
 	sealing, err := file.readSealing()
 	if err != nil {
@@ -24,7 +24,7 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 	}
 	if sealing.Shamir() {
 		if sealConfig != "" {
-			return nil, usagef("This data is not under an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys", sealing.Threshold)
+			return nil, usagef("This data does not use an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys", sealing.Threshold)
 		}
 		keys, err := c.readShares(ctx, "Unseal Key", sealing.Threshold)
 		return url.Values{"key": keys}, err
@@ -128,7 +128,7 @@ func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]by
 		return key, nil
 	}
 	clear(key)
-	const wrongKey = "That is not the unwrapped key of this data. Recovery keys and unseal keys cannot open an auto seal."
+	const wrongKey = "That is not the unwrapped key for this data. Recovery keys and unseal keys cannot open an auto seal."
 	if interactive {
 		return nil, usagef("%s", wrongKey)
 	}

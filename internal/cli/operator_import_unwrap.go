@@ -19,7 +19,7 @@ var (
 
 // unwrapHelp says how to get the key that opens data under an auto seal.
 func unwrapHelp(root foreign.Wrapped) string {
-	intro := fmt.Sprintf("This data is under an auto seal of type %q. ", root.SealType)
+	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
 		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
@@ -30,17 +30,17 @@ func unwrapHelp(root foreign.Wrapped) string {
 		return intro + withConfig
 	case command == "":
 		if root.SealType == "pkcs11" {
-			intro += withConfig + "\nOr do it by hand. "
+			intro += withConfig + "\nOr unwrap the key yourself. "
 		}
-		return fmt.Sprintf("%sHave its key service decrypt this value, shown in base64, with the key %q, and encode the result in base64:\n\n    %s%s",
+		return fmt.Sprintf("%sUse the seal's key service to decrypt this value (shown in base64) with the key %q. Then encode the result in base64:\n\n    %s%s",
 			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
-		intro += withConfig + "\nOr unwrap its key on the transit server"
+		intro += withConfig + "\nOr unwrap the key on the transit server"
 	default:
-		intro += withConfig + "\nOr unwrap its key with credentials that may use the seal's key"
+		intro += withConfig + "\nOr unwrap the key with credentials that can use the seal's key"
 	}
 	if placeholders != "" {
-		intro += ". Replace " + placeholders + " with the values of the seal stanza"
+		intro += ". Replace " + placeholders + " with the values from the seal stanza"
 	}
 	return intro + ":\n\n    " + command + nextStep
 }

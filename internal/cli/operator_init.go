@@ -22,11 +22,11 @@ func operatorInitCommand() *command {
 		usage: "[options]", output: formatted,
 		help: `
 Initializes a new server, and prints its unseal keys and its first root token. They are shown only once. Give each
-key to a different person: any -key-threshold of them unseal the server.
+key to a different person. -key-threshold sets how many of the keys are needed to unseal the server.
 
     $ {cmd} -key-shares=5 -key-threshold=3
 
--status only checks. It exits with 0 if the server is initialized, 2 if it is not, and 1 on an error.`,
+-status changes nothing. It exits with 0 if the server is initialized, 2 if it is not, and 1 on an error.`,
 		setup: func(f *flag.FlagSet) action {
 			request := api.InitRequest{}
 			var keys, recoveryKeys list
@@ -35,14 +35,14 @@ key to a different person: any -key-threshold of them unseal the server.
 			f.IntVar(&request.SecretShares, "n", 5, "")
 			f.IntVar(&request.SecretThreshold, "key-threshold", 3, "Number of keys needed to unseal. The short form is -t.")
 			f.IntVar(&request.SecretThreshold, "t", 3, "")
-			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, that the unseal keys are encrypted for.")
-			f.StringVar(&request.RootTokenPGPKey, "root-token-pgp-key", "", "`File` with the PGP public key that the root token is encrypted for.")
+			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, to encrypt the unseal keys with.")
+			f.StringVar(&request.RootTokenPGPKey, "root-token-pgp-key", "", "`File` with a PGP public key to encrypt the root token with.")
 			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "Number of recovery keys to generate, with an auto seal.")
 			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation.")
-			f.Var(&recoveryKeys, "recovery-pgp-keys", "As -pgp-keys, for the recovery keys.")
-			f.BoolVar(&status, "status", false, "Print whether the server is initialized, and do nothing else.")
+			f.Var(&recoveryKeys, "recovery-pgp-keys", "Like -pgp-keys, but for the recovery keys.")
+			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it
-			const noConsul = "servers are not looked up in Consul. Name the server with -address"
+			const noConsul = "Consul discovery is not supported. Set the server's address with -address"
 			refuseBool(f, "consul-auto", noConsul)
 			refuseString(f, "consul-service", noConsul)
 			return func(ctx context.Context, c *call) error {
@@ -216,7 +216,7 @@ func (r *initResult) text() string {
 const unsealAdvice = `Save these now: they are shown only once. Give each share to a different person.
 
 The server is sealed, and is sealed again after every restart. Unsealing takes
-%[1]d of the %[2]d shares. With fewer than %[1]d left, nobody can ever decrypt the data.
+%[1]d of the %[2]d shares. If fewer than %[1]d remain, the data can never be decrypted.
 
 Next, run "vault operator unseal" with one share at a time, then "vault login".
 To replace the shares later, run "vault operator rekey".`
@@ -236,9 +236,9 @@ const bothKindsAdvice = `Success! Vault is initialized
 Save these now: they are shown only once. Give each share to a different person.
 
 The server unseals itself. If its other seals fail, %d of the %d shares unseal it
-with "vault operator unseal". They also decrypt its disks and snapshots, so guard
-them like the data. They approve "vault operator generate-root", a rekey or a
-change of seals.
+with "vault operator unseal". The shares also decrypt its disks and snapshots, so
+protect them as you protect the data. You also need them to approve
+"vault operator generate-root", a rekey or a change of seals.
 
 Next, run "vault login".`
 
@@ -275,7 +275,7 @@ func pgpKeys(files []string) ([]string, error) {
 // binary form itself; an armoured key is sent on for the server to judge.
 func pgpKey(file string) (string, error) {
 	if strings.HasPrefix(file, "keybase:") {
-		return "", usagef("Error reading PGP key %q: Keybase is not supported; save the key in a file and name that", file)
+		return "", usagef("Error reading PGP key %q: Keybase is not supported; save the key in a file and pass the file name", file)
 	}
 	content, err := os.ReadFile(strings.TrimPrefix(file, "@"))
 	if err != nil {

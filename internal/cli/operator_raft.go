@@ -14,7 +14,7 @@ import (
 func raftGroup() *command {
 	return &command{
 		name: "raft", synopsis: "Manage the Raft cluster",
-		help: "Manages the nodes that replicate the data, and their snapshots.",
+		help: "Manages the members of the Raft cluster, and its snapshots.",
 		sub: []*command{
 			autopilotGroup(), joinCommand(), listPeersCommand(), removePeerCommand(), rotateCACommand(), snapshotGroup(),
 		},
@@ -23,23 +23,23 @@ func raftGroup() *command {
 
 func joinCommand() *command {
 	return &command{
-		name: "join", synopsis: "Let a node join a cluster",
+		name: "join", synopsis: "Join a node to a cluster",
 		usage: "[options] [LEADER_API_ADDR | AUTO_JOIN]", max: 1, output: formatted,
 		help: `
-Makes the node that -address names, which has no data yet, join the cluster of another node. With unseal keys
-the node is a member once it has been unsealed with the keys of that cluster.
+Joins the node at -address to the cluster of another node. The joining node must not have any data yet. If the
+cluster uses unseal keys, the node becomes a member once you unseal it with those keys.
 
     $ {cmd} -leader-ca-cert=@ca.pem https://vault-0.example.com:8200
     $ {cmd} 'provider=k8s namespace=vault label_selector="app.kubernetes.io/name=vault"'`,
 		setup: func(f *flag.FlagSet) action {
 			var request api.RaftJoinRequest
-			f.StringVar(&request.LeaderCACert, "leader-ca-cert", "", "`PEM` of the CA that signed the leader's certificate, or @ and a file's name.")
-			f.StringVar(&request.LeaderClientCert, "leader-client-cert", "", "`PEM` of the certificate to show the leader, or @ and a file's name.")
-			f.StringVar(&request.LeaderClientKey, "leader-client-key", "", "`PEM` of its private key, or @ and a file's name.")
-			f.BoolVar(&request.Retry, "retry", false, "Let the node go on trying if it cannot join now.")
-			f.BoolVar(&request.NonVoter, "non-voter", false, "Join for good without a vote: the node gets all data, and serves reads.")
-			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "Scheme of the addresses that AUTO_JOIN finds, https or http.")
-			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port of the addresses that AUTO_JOIN finds; 0 is 8200.")
+			f.StringVar(&request.LeaderCACert, "leader-ca-cert", "", "`PEM` certificate of the CA that signed the leader's certificate, or @FILE.")
+			f.StringVar(&request.LeaderClientCert, "leader-client-cert", "", "`PEM` client certificate to present to the leader, or @FILE.")
+			f.StringVar(&request.LeaderClientKey, "leader-client-key", "", "`PEM` private key of the client certificate, or @FILE.")
+			f.BoolVar(&request.Retry, "retry", false, "Keep retrying if the node cannot join now.")
+			f.BoolVar(&request.NonVoter, "non-voter", false, "Join as a permanent non-voter, which replicates all data and serves reads.")
+			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "Scheme of the addresses that AUTO_JOIN finds: https or http.")
+			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port of the addresses that AUTO_JOIN finds. 0 uses 8200.")
 			return joinAction(&request)
 		},
 	}
@@ -86,11 +86,11 @@ func pemArg(text string) (string, error) {
 
 func removePeerCommand() *command {
 	return &command{
-		name: "remove-peer", synopsis: "Remove a node for good",
+		name: "remove-peer", synopsis: "Remove a node from the cluster",
 		usage: "[options] SERVER_ID", min: 1, max: 1, output: formatted,
 		help: `
-Removes a node, running or dead, and shuts it out. It can join again as a new node, once its data is deleted.
-That is the subdirectory "strongroom" of its storage directory if that exists, or else the whole directory.
+Removes a running or dead node, and blocks it from the cluster. To join it again as a new node, first delete its
+data: the "strongroom" subdirectory of its storage directory if that exists, or else the whole directory.
 
     $ {cmd} vault-2`,
 		setup: func(f *flag.FlagSet) action {
@@ -108,13 +108,13 @@ That is the subdirectory "strongroom" of its storage directory if that exists, o
 
 func rotateCACommand() *command {
 	return &command{
-		name: "rotate-ca", synopsis: "Replace the CA of the port between nodes",
+		name: "rotate-ca", synopsis: "Rotate the CA of the cluster port",
 		usage: "[options]", output: formatted,
 		help: `
-Replaces, without an interruption, the CA whose certificates the nodes show each other. It takes a few seconds
-when all nodes run, and waits for those that are down; -status shows how far it is.`,
+Rotates the CA that the nodes use to authenticate each other, without downtime. This takes a few seconds if all
+nodes are up. Otherwise the rotation waits for the nodes that are down. -status shows the progress.`,
 		setup: func(f *flag.FlagSet) action {
-			status := f.Bool("status", false, "Show how things stand, and begin nothing.")
+			status := f.Bool("status", false, "Show the progress without starting a rotation.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				var secret *api.Secret
 				var err error
@@ -127,7 +127,7 @@ when all nodes run, and waits for those that are down; -status shows how far it 
 					return apiError("Error replacing the CA of the cluster port", err)
 				}
 				if secret == nil {
-					return answerf("The server said nothing of its CA")
+					return answerf("The server returned no information about its CA")
 				}
 				return c.printSecret(secret)
 			}).action()
@@ -146,7 +146,7 @@ func autopilotGroup() *command {
 func autopilotStateCommand() *command {
 	return &command{
 		name: "state", synopsis: "Show the cluster as autopilot sees it", usage: "[options]", output: formatted,
-		help: "Shows whether the cluster is healthy, how many nodes it can lose, and how each node does.",
+		help: "Shows whether the cluster is healthy, how many nodes it can lose, and the state of each node.",
 		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
 			state, err := client.Sys().RaftAutopilotStateWithContext(ctx)
 			if err != nil {
@@ -199,7 +199,7 @@ func autopilotText(state *api.AutopilotState) string {
 
 func autopilotGetCommand() *command {
 	return &command{
-		name: "get-config", synopsis: "Show what autopilot may do", usage: "[options]", output: formatted,
+		name: "get-config", synopsis: "Show the autopilot configuration", usage: "[options]", output: formatted,
 		help: "Shows the configuration of autopilot.",
 		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
 			config, err := client.Sys().RaftAutopilotConfigurationWithContext(ctx)
@@ -222,19 +222,19 @@ func autopilotGetCommand() *command {
 
 func autopilotSetCommand() *command {
 	return &command{
-		name: "set-config", synopsis: "Change what autopilot may do", usage: "[options]", output: formatted,
+		name: "set-config", synopsis: "Change the autopilot configuration", usage: "[options]", output: formatted,
 		help: `
-Changes the settings that are given and leaves the others.
+Changes the given autopilot settings, and keeps the rest.
 
     $ {cmd} -cleanup-dead-servers=true -min-quorum=3`,
 		setup: func(f *flag.FlagSet) action {
-			f.Bool("cleanup-dead-servers", false, "Remove nodes that are silent for -dead-server-last-contact-threshold.")
-			f.String("last-contact-threshold", "", "How long ago a healthy node has heard the leader at most, as a `duration`.")
-			f.String("dead-server-last-contact-threshold", "", "How long a node is silent before it is dead, as a `duration`; at least 1m.")
-			f.Uint64("max-trailing-logs", 0, "How many log entries a healthy node may lack.")
-			f.Uint("min-quorum", 0, "How many voters cleanup leaves at least.")
-			f.String("server-stabilization-time", "", "How long a new node is healthy before it gets a vote, as a `duration`.")
-			f.Bool("disable-upgrade-migration", false, "Ignored: it is for upgrades of Vault Enterprise.")
+			f.Bool("cleanup-dead-servers", false, "Remove nodes that have been unreachable for -dead-server-last-contact-threshold.")
+			f.String("last-contact-threshold", "", "Maximum `duration` without contact with the leader before a node is considered unhealthy.")
+			f.String("dead-server-last-contact-threshold", "", "Maximum `duration` without contact before a node is considered dead. It must be at least 1m.")
+			f.Uint64("max-trailing-logs", 0, "Maximum number of log entries that a healthy node can lag behind the leader.")
+			f.Uint("min-quorum", 0, "Minimum number of voters to keep when removing dead nodes.")
+			f.String("server-stabilization-time", "", "Minimum `duration` that a new node must be healthy before it becomes a voter.")
+			f.Bool("disable-upgrade-migration", false, "Ignored. It applies only to Vault Enterprise upgrades.")
 			drTokenFlag(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				data := map[string]any{}

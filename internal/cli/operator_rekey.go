@@ -23,9 +23,9 @@ func rekeyCommand() *command {
 		name: "rekey", synopsis: "Replace the unseal or recovery keys",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Replaces the unseal keys, or with -target=recovery the recovery keys, while the server keeps serving. One person
-starts with -init. Then a threshold of holders each enter a current key, on any node. The last one sees the new
-keys. By default each person needs a token with sudo on sys/rekey/*.
+Replaces the unseal keys while the server keeps serving. -target=recovery replaces the recovery keys instead. One
+person starts with -init. Key holders then enter their current keys, on any node, until the threshold is reached.
+The last holder sees the new keys. By default, each person needs a token with sudo on sys/rekey/*.
 
     $ {cmd} -init -key-shares=5 -key-threshold=3 -verify
     $ {cmd}
@@ -35,27 +35,27 @@ With -verify, the new keys take effect only after a threshold of them has been e
 
     $ {cmd} -verify -nonce=VERIFICATION_NONCE
 
-A cluster that initialized itself has no recovery keys. A token with sudo creates the first ones, which always need
-verification:
+A cluster that initialized itself has no recovery keys. Use a token with sudo to create the first recovery keys.
+They always need verification:
 
     $ {cmd} -init -first -target=recovery`,
 		setup: func(f *flag.FlagSet) action {
 			r := rekey{target: "barrier"}
 			f.BoolVar(&r.start, "init", false, "Begin a rekey.")
 			f.BoolVar(&r.first, "first", false, "With -init -target=recovery, create the first recovery keys of a cluster that initialized itself.")
-			f.BoolVar(&r.status, "status", false, "Print how many keys have been given, and do nothing else. With -verify, of the verification.")
+			f.BoolVar(&r.status, "status", false, "Only print how many keys have been entered. With -verify, print the progress of the verification.")
 			f.BoolVar(&r.cancel, "cancel", false, "Cancel the rekey and discard the keys entered so far. With -verify, start the verification again.")
-			f.BoolVar(&r.verify, "verify", false, "With -init, ask for a verification; otherwise, give a new key for it.")
-			f.BoolVar(&r.retrieve, "backup-retrieve", false, "Print the copy of the encrypted keys that -backup kept.")
-			f.BoolVar(&r.remove, "backup-delete", false, "Delete the copy of the encrypted keys that -backup kept.")
-			f.BoolVar(&r.request.Backup, "backup", false, "With -init and -pgp-keys, keep a copy of the encrypted keys in the server.")
-			f.StringVar(&r.nonce, "nonce", "", "Nonce of the rekey, or of its verification, as it was printed. It is looked up if it is missing.")
-			f.StringVar(&r.target, "target", "barrier", "Which keys: \"barrier\" or \"recovery\".")
+			f.BoolVar(&r.verify, "verify", false, "With -init, require verification of the new keys. Without -init, enter a new key to verify it.")
+			f.BoolVar(&r.retrieve, "backup-retrieve", false, "Print the encrypted keys that -backup stored.")
+			f.BoolVar(&r.remove, "backup-delete", false, "Delete the encrypted keys that -backup stored.")
+			f.BoolVar(&r.request.Backup, "backup", false, "With -init and -pgp-keys, store a copy of the encrypted keys on the server.")
+			f.StringVar(&r.nonce, "nonce", "", "Nonce of the rekey, or of its verification. By default, the command looks it up.")
+			f.StringVar(&r.target, "target", "barrier", "Keys to replace: \"barrier\" (the unseal keys) or \"recovery\".")
 			f.IntVar(&r.request.SecretShares, "key-shares", 5, "Number of new keys to generate. The short form is -n.")
 			f.IntVar(&r.request.SecretShares, "n", 5, "")
-			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal or approve. The short form is -t.")
+			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal, or to approve an operation. The short form is -t.")
 			f.IntVar(&r.request.SecretThreshold, "t", 3, "")
-			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, that the new keys are encrypted for.")
+			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, to encrypt the new keys with.")
 			return request(r.run).action()
 		},
 	}
@@ -149,8 +149,8 @@ func (r *rekey) begin(ctx context.Context, c *call, do rekeyAPI) error {
 		return apiError("Error initializing rekey", err)
 	}
 	if c.isTable() && len(r.keys) == 0 {
-		c.complain(ansiYellow, "WARNING! Whoever enters the last key sees all new keys in plain text, and only once.\n"+
-			"To encrypt each for its holder, run -cancel and start over with -pgp-keys.\n"+
+		c.complain(ansiYellow, "WARNING! The person who enters the last key sees all new keys in plain text, and only once.\n"+
+			"To encrypt each key for its holder, run -cancel and start over with -pgp-keys.\n"+
 			"Add -backup to keep an encrypted copy on the server.\n")
 	}
 	return c.print(st, func() string { return rekeyText(st) })
@@ -182,7 +182,7 @@ func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 		case err != nil:
 			return apiError("Error getting rekey status", err)
 		case !st.Started:
-			return usagef("There is no rekey to add a key to: start one with -init. A failover or a restart cancels a rekey.")
+			return usagef("No rekey is in progress: start one with -init. A failover or a restart cancels a rekey.")
 		}
 		nonce = st.Nonce
 	}
@@ -273,7 +273,7 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 	fmt.Fprintf(&b, "\nOperation nonce: %s\n", res.Nonce)
 	b.WriteString("\nSave these now, and give each share to a different person.\n")
 	if len(res.PGPFingerprints) > 0 {
-		b.WriteString("Its holder decrypts it with: " + decryptCommand + "\n")
+		b.WriteString("Each holder decrypts their share with: " + decryptCommand + "\n")
 		if res.Backup {
 			fmt.Fprintf(&b, "The server keeps an encrypted copy until you run:\n\n    vault operator rekey -target=%s -backup-delete\n", r.target)
 		}
@@ -286,7 +286,7 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 		}
 		return b.String()
 	}
-	b.WriteString("\nThe new keys have replaced the old ones. Earlier snapshots still go with the old\nkeys, so keep those for as long as you keep the snapshots.")
+	b.WriteString("\nThe new keys have replaced the old ones. Earlier snapshots still need the old\nkeys, so keep those keys for as long as you keep the snapshots.")
 	return b.String()
 }
 

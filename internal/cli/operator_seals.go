@@ -12,7 +12,7 @@ import (
 func sealsGroup() *command {
 	return &command{
 		name: "seals", synopsis: "Show, add and remove seals",
-		help: "Compares the configured seals with the enrolled ones, which open the cluster, and applies the difference.",
+		help: "Shows and changes the enrolled seals. A configured seal can unseal the cluster only after it is enrolled.",
 		sub:  []*command{sealsApplyCommand(), sealsStatusCommand()},
 	}
 }
@@ -48,11 +48,11 @@ type nodeSeal struct {
 
 func sealsStatusCommand() *command {
 	return &command{
-		name: "status", synopsis: "Print the seals of every node, and their health",
+		name: "status", synopsis: "Print the seals of every node and their health",
 		usage: "[options]", output: formatted,
 		help: `
 Prints, for every node, which seals are configured, which are enrolled, and the result of their last health check.
-Only an enrolled seal opens the cluster. It needs a token with read on sys/seals/status.`,
+Only an enrolled seal can unseal the cluster. The command needs a token with read on sys/seals/status.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			var st clusterSeals
 			if err := requestJSON(ctx, client, http.MethodGet, "sys/seals/status", nil, &st); err != nil {

@@ -47,15 +47,15 @@ func sealsApplyCommand() *command {
 		name: "apply", synopsis: "Approve the configured seals with a key share",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Enrolls the seals that the active node is configured with, and removes the others, while the cluster keeps serving.
-First edit the configuration of every node, and reload it with SIGHUP. Then a threshold of holders each run this
-command, on any node. It prints the plan, and prompts for an unseal key or a recovery key. By default each person
-needs a token with sudo on sys/seals/*.
+Enrolls the seals in the active node's configuration, and removes all others, while the cluster keeps serving.
+First edit the configuration of every node, and reload it with SIGHUP. Key holders then run this command, on any
+node, until the threshold is reached. It prints the plan, and prompts for an unseal key or a recovery key.
+By default, each person needs a token with sudo on sys/seals/*.
 
     $ {cmd}
     Unseal Key (will be hidden):
 
-A script starts with -init, checks the plan, and passes its nonce with each key:
+In a script, start with -init, check the plan, and pass its nonce with each key:
 
     $ {cmd} -init
     $ {cmd} -nonce=NONCE - < share.txt`,
@@ -76,7 +76,7 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 		return usagef("Give only one of -init, -status, -cancel and KEY.")
 	}
 	if len(c.args) > 0 && a.nonce == "" {
-		return usagef("KEY needs -nonce, so that it approves only a plan that you have seen. Print the plan with -init or -status, or leave out KEY to be prompted.")
+		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. Print the plan with -init or -status, or leave out KEY to be prompted.")
 	}
 	var st sealChange
 	switch {
@@ -190,10 +190,10 @@ func (st *sealChange) outcome() string {
 	lines := []string{"Success! The cluster's seals are now: " + strings.Join(names, ", ") + "."}
 	switch {
 	case len(st.Waiting) > 0:
-		lines = append(lines, "These nodes do not have their own copy yet: "+strings.Join(st.Waiting, ", ")+". A node writes it while it is unsealed.\n"+
+		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". A node stores its copy while it is unsealed.\n"+
 			"Check \"vault operator seals status\" before you restart them.")
 	case perNode:
-		lines = append(lines, "Every node has its own copy.")
+		lines = append(lines, "Every node has stored its copy of the new seals.")
 	}
-	return strings.Join(append(lines, "Take a new snapshot: earlier ones open only with the seals that they were taken with."), "\n")
+	return strings.Join(append(lines, "Take a new snapshot: earlier snapshots still need the seals that were enrolled when they were taken."), "\n")
 }

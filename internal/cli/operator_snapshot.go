@@ -22,8 +22,8 @@ const snapshotPath = "sys/storage/raft/snapshot"
 
 func snapshotGroup() *command {
 	return &command{
-		name: "snapshot", synopsis: "Save, restore and look at snapshots",
-		help: "A snapshot holds all data of a cluster, encrypted as it is stored.",
+		name: "snapshot", synopsis: "Save, restore and inspect snapshots",
+		help: "A snapshot contains all of a cluster's data, encrypted as it is in storage.",
 		sub:  []*command{snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
 	}
 }
@@ -33,14 +33,14 @@ func snapshotSaveCommand() *command {
 		name: "save", synopsis: "Save a snapshot of the cluster to a file",
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
-Saves all data of the cluster, encrypted as it is stored, to a file. The file gets its name when all of it
-has arrived and been checked; one of that name is replaced.
-A pipe, such as /dev/stdout, gets the snapshot after the same check.
+Saves all of the cluster's data to a file, encrypted as it is in storage. The file appears only after the whole
+snapshot has been downloaded and checked. An existing file with that name is replaced.
+If the file is a pipe, such as /dev/stdout, the snapshot is written to it after the same check.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			if isBucketURL(c.args[0]) {
-				return usagef("This command saves to a file. The server uploads to a bucket on a schedule: see \"vault path-help sys/storage/raft/snapshot-auto/config/NAME\"")
+				return usagef("This command saves only to a file. To have the server upload snapshots to a bucket on a schedule, see \"vault path-help sys/storage/raft/snapshot-auto/config/NAME\"")
 			}
 			if c.options.curl || c.options.policy { // the client library cannot describe its streaming requests
 				_, err := client.Logical().ReadWithContext(ctx, snapshotPath)
@@ -63,7 +63,7 @@ func saveSnapshot(name string, take func(io.Writer) error) error {
 			return usagef("Error checking the snapshot: %w", err)
 		}
 		if _, err := snapshot.Check(file, nil); err != nil && !ofAnother(file) {
-			return answerf("Error checking the snapshot, which was not kept: %w", err)
+			return answerf("Error checking the snapshot, so it was not saved: %w", err)
 		}
 		return nil
 	}
@@ -147,7 +147,7 @@ type keyStats struct {
 
 func snapshotInspectCommand() *command {
 	return &command{
-		name: "inspect", synopsis: "Print what a snapshot file holds",
+		name: "inspect", synopsis: "Summarize the contents of a snapshot",
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: `
 Checks a snapshot's checksums, and prints the number and size of its records by key prefix. It needs no server
@@ -156,9 +156,9 @@ and no unseal key, and decrypts nothing. 'snapshot verify' decrypts every record
     $ {cmd} -depth=3 backup.snap
     $ {cmd} s3://backups/vault`,
 		setup: func(f *flag.FlagSet) action {
-			details := f.Bool("details", true, "Print the number and the size of the keys.")
-			depth := f.Int("depth", 2, "How many segments of a key make a group.")
-			filter := f.String("filter", "", "Count only the keys that begin with this.")
+			details := f.Bool("details", true, "Print the number and size of the records for each key prefix.")
+			depth := f.Int("depth", 2, "Number of path segments to group the keys by.")
+			filter := f.String("filter", "", "Count only the keys that begin with this prefix.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 			return func(ctx context.Context, c *call) error {

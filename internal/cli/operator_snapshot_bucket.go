@@ -71,7 +71,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	if at.Unix() <= 0 { // the zero time would mean no limit
 		return q, usagef("Invalid -at %q: no snapshot is that old", s.at)
 	}
-	fmt.Fprintf(c.Stderr, "Looking for the last snapshot up to %s.\n", understood)
+	fmt.Fprintf(c.Stderr, "Looking for the newest snapshot taken at or before %s.\n", understood)
 	q.At = at
 	return q, nil
 }
@@ -88,7 +88,7 @@ func (b *snapshotBucket) failure(attempt string, err error) error {
 		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
 	case is(offsite.ErrEmpty), is(offsite.ErrNoMatch), is(offsite.ErrAmbiguous), is(offsite.ErrDamaged):
 	case b.endpoint == "":
-		text += "\n\nAWS_ENDPOINT_URL is not set, so the bucket is taken to be at Amazon S3. Set it for R2 or any other provider."
+		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. Set it for R2 or any other provider."
 	}
 	return answerf("%s: %s", attempt, text)
 }
@@ -106,10 +106,10 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	}
 	fmt.Fprintf(c.Stderr, "Using %s\n", printable(chosen.URL))
 	if !chosen.Created.IsZero() {
-		fmt.Fprintf(c.Stderr, "Cluster %s took it at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
+		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
 	}
 	if chosen.Receipt == nil {
-		fmt.Fprintln(c.Stderr, "It has no receipt from a server, so it is checked against its own checksums only.")
+		fmt.Fprintln(c.Stderr, "No server has recorded an upload receipt for this snapshot, so it is checked only against its own checksums.")
 	}
 	file, err := unnamedTempFile()
 	if err != nil {

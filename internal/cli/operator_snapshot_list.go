@@ -14,7 +14,7 @@ import (
 )
 
 const snapshotListHelp = `
-Lists the snapshots in a bucket, newest first, and marks the one that 'snapshot restore' takes with the same
+Lists the snapshots in a bucket, newest first, and marks the one that 'snapshot restore' would use with the same
 flags. It needs no server.
 
     $ export AWS_ENDPOINT_URL=https://ACCOUNT_ID.r2.cloudflarestorage.com
@@ -111,11 +111,11 @@ func printSnapshots(c *call, list *snapshotList) error {
 		return nil
 	}
 	if n := len(list.Unverified); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nNot listed: %s that the server has not read back and checked, because of a failure or because one is in flight.\n"+
-			"A restore takes such an upload only by name. The newest is %s", countOf(n, "upload"), printable(list.Unverified[0].URL)))
+		c.complain(ansiYellow, fmt.Sprintf("\nNot listed: %s that the server has not verified. The check failed or is still in progress.\n"+
+			"To restore an unverified upload, pass its full URL. The newest is %s", countOf(n, "upload"), printable(list.Unverified[0].URL)))
 	}
 	if n := len(list.Missing); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Missing from the bucket: %s that had been uploaded and checked. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
 	}
 	if list.Problem != "" {
 		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+printable(list.Problem))
@@ -137,7 +137,7 @@ func (l *snapshotList) table() string {
 		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marks have no heading to underline
 	}
 	if l.Selected != "" {
-		parts = append(parts, "* A restore takes "+printable(l.Selected))
+		parts = append(parts, "* A restore would use "+printable(l.Selected))
 	}
 	return strings.Join(parts, "\n\n")
 }

@@ -13,36 +13,37 @@ import (
 const snapshotLoadPath = "sys/storage/raft/snapshot-load"
 
 const snapshotLoadHelp = `
-Loads a snapshot of this cluster beside the live data, and prints its snapshot_id. Pass that to -snapshot-id of
-read, list, kv get, kv list and recover.
+Loads a snapshot of this cluster alongside the live data, and prints its snapshot_id. Pass the ID as -snapshot-id
+to read, list, kv get, kv list and recover.
 
     $ {cmd} backup.snap
     $ {cmd} -at="2h ago" s3://backups/vault
     $ {cmd} -auto-snapshot-config=offsite -url=s3://backups/vault/NAME.snap
 
-A bucket is read as by 'snapshot restore'. With -auto-snapshot-config, the server downloads the snapshot with that
-schedule's credentials: the newest one, or the one that -url names.
+Buckets work as in 'snapshot restore'. With -auto-snapshot-config, the server downloads the snapshot with that
+schedule's credentials. It loads the newest snapshot unless you pass -url.
 
-One snapshot can be loaded at a time. It stays for 72 hours, or until the active node changes or is sealed.`
+Only one snapshot can be loaded at a time. It is unloaded after 72 hours, or when the active node changes
+or is sealed.`
 
 func snapshotLoadCommand() *command {
 	return &command{
-		name: "load", synopsis: "Load a snapshot beside the live data, to recover single paths",
+		name: "load", synopsis: "Load a snapshot to recover individual paths from it",
 		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
 		help: snapshotLoadHelp,
 		setup: func(f *flag.FlagSet) action {
-			schedule := f.String("auto-snapshot-config", "", "Load from the storage of the schedule with this `name`.")
-			url := f.String("url", "", "With -auto-snapshot-config, the snapshot's `URL`, as sys/storage/raft/snapshot-auto/snapshots/NAME lists it.")
+			schedule := f.String("auto-snapshot-config", "", "Load a snapshot taken by the snapshot schedule with this `name`.")
+			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. sys/storage/raft/snapshot-auto/snapshots/NAME lists the URLs.")
 			selection := declareSelection(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				var status *api.Secret
 				switch {
 				case (*schedule == "") == (len(c.args) == 0):
-					return usagef("Name either a snapshot, or a schedule with -auto-snapshot-config")
+					return usagef("Pass either a snapshot, or a schedule with -auto-snapshot-config")
 				case *schedule == "" && c.given("url"):
 					return usagef("-url needs -auto-snapshot-config. Without a schedule, pass the URL as the argument")
 				case *schedule != "" && c.given("at", "cluster-id"):
-					return usagef("-at and -cluster-id choose below s3://BUCKET/PREFIX. With -auto-snapshot-config, name the snapshot with -url")
+					return usagef("-at and -cluster-id apply only to s3://BUCKET/PREFIX. With -auto-snapshot-config, select the snapshot with -url")
 				case *schedule != "":
 					status, err = loadScheduled(ctx, c, client, *schedule, *url)
 				case c.options.curl || c.options.policy:
@@ -95,7 +96,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 			url, _ = status.Data["last_snapshot_url"].(string)
 		}
 		if url == "" {
-			return nil, fmt.Errorf("there is no schedule %q that has taken a snapshot. Check its name, or name a snapshot with -url", schedule)
+			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. Check its name, or select a snapshot with -url", schedule)
 		}
 	}
 	status, err = client.Logical().WriteWithContext(ctx, auto+"snapshot-load/"+schedule, map[string]any{"url": url})
@@ -107,7 +108,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 	case err != nil:
 		return nil, err
 	case status == nil:
-		return nil, fmt.Errorf("it was unloaded, or the active node changed: load it again")
+		return nil, fmt.Errorf("the snapshot was unloaded, or the active node changed: load it again")
 	case status.Data["status"] == "error":
 		return nil, fmt.Errorf("%v", status.Data["error"])
 	}

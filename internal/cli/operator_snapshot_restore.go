@@ -22,22 +22,22 @@ it changes anything.
     $ {cmd} s3://backups/vault
     $ {cmd} -at="2h ago" s3://backups/vault
 
-From a bucket, it takes the newest snapshot below the prefix, or the one that s3://BUCKET/NAME.snap names. It
-downloads that to TMPDIR, checks it, and sends it to the server. 'snapshot list -h' describes the AWS_* variables.
+From a bucket, it restores the newest snapshot below the prefix, or exactly s3://BUCKET/NAME.snap. It downloads the
+snapshot to TMPDIR, checks it, and sends it to the server. 'snapshot list -h' describes the AWS_* variables.
 
 A server that was never initialized needs no token and no -force. Afterwards, unseal it with the unseal or
 recovery keys of the cluster that took the snapshot.
 
-A running cluster accepts only its own snapshots. With -force it accepts another cluster's too, and every node
-is then sealed until it gets that cluster's keys.`
+A running cluster accepts only its own snapshots. With -force, it also accepts a snapshot of another cluster.
+Every node is then sealed until you unseal it with that cluster's keys.`
 
 func snapshotRestoreCommand() *command {
 	return &command{
-		name: "restore", synopsis: "Replace all data of the cluster by a snapshot",
+		name: "restore", synopsis: "Replace all of the cluster's data with a snapshot",
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: formatted,
 		help: snapshotRestoreHelp,
 		setup: func(f *flag.FlagSet) action {
-			force := f.Bool("force", false, "Restore a snapshot though this cluster's keys did not make it.")
+			force := f.Bool("force", false, "Restore the snapshot even if it was not created with this cluster's keys.")
 			selection := declareSelection(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				path := snapshotPath
@@ -96,7 +96,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	case status.Sealed:
 		c.complain(ansiYellow, stepsAfterRestore(status))
 	case source.downloaded || len(warnings) > 0:
-		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Its tokens are those of the snapshot's time: log in again if yours is newer.")
+		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Its tokens were restored from the snapshot: log in again if your token is newer.")
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func stepsAfterRestore(status *sealStatus) string {
 			"cluster that took the snapshot. If that cluster had seal \"shamir\", its key shares unseal it too. Check with \"vault status\"."
 	case status.RecoverySeal && status.Restore == nil:
 		return fmt.Sprintf("%s It unseals itself if it has the %s seal of the\n"+
-			"cluster that took the snapshot. Check with \"vault status\". If it stays sealed, its log says why.", sealed, status.Type)
+			"cluster that took the snapshot. Check with \"vault status\". If it stays sealed, check its log.", sealed, status.Type)
 	case status.RecoverySeal:
 		kind, where = "recovery", "this node"
 	}
@@ -169,8 +169,8 @@ func uploadError(err error, complete bool) error {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
 		advice = "\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
-		advice = "\n\nThis server has data already: see \"vault status\". To replace that data, unseal it first and restore with a token.\n" +
-			"Or restore on a server with an empty data directory, which needs neither."
+		advice = "\n\nThis server already has data: see \"vault status\". To replace that data, unseal it first and restore with a token.\n" +
+			"Or restore on a server with an empty data directory, which needs no unsealing and no token."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
 		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again."

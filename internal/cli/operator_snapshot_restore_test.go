@@ -72,15 +72,15 @@ func TestSnapshotUpload(t *testing.T) {
 func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
 	server := serve(t, nil)
 	for line, want := range map[string]string{
-		"restore -at=2h backup.snap":                     "backup.snap names one snapshot. Leave out -at",
+		"restore -at=2h backup.snap":                     "backup.snap is a single snapshot. Leave out -at",
 		"restore -at= backup.snap":                       "Leave out -at",
 		"restore -output-curl-string -at=2h backup.snap": "Leave out -at",
 		"inspect -cluster-id=x backup.snap":              "Leave out -cluster-id",
 		"verify -at=2h backup.snap":                      "Leave out -at",
 		"restore -output-curl-string s3://b/p":           "needs a file",
-		"restore r2://b/p":                               "name a file, or s3://BUCKET/PREFIX",
+		"restore r2://b/p":                               "pass a file, or s3://BUCKET/PREFIX",
 		"restore .":                                      "is a directory",
-		"save s3://b/p.snap":                             "This command saves to a file",
+		"save s3://b/p.snap":                             "This command saves only to a file",
 	} {
 		got := newTerminal(t, server).run(strings.Fields("operator raft snapshot " + line)...)
 		if got.code != 1 || !strings.Contains(got.stderr, want) {

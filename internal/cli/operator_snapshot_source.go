@@ -28,7 +28,7 @@ type snapshotSelection struct{ at, clusterID string }
 
 func declareSelection(f *flag.FlagSet) *snapshotSelection {
 	s := &snapshotSelection{}
-	f.StringVar(&s.at, "at", "", "In a bucket, choose the last snapshot up to this `time`: RFC 3339, \"2026-03-01 14:30\", \"yesterday 14:30\" or \"2h ago\". Without a zone, it is local time.")
+	f.StringVar(&s.at, "at", "", "In a bucket, choose the newest snapshot taken at or before this `time`: RFC 3339, \"2026-03-01 14:30\", \"yesterday 14:30\" or \"2h ago\". The default time zone is the local one.")
 	f.StringVar(&s.clusterID, "cluster-id", "", "In a bucket, consider only the snapshots of the cluster with this `ID`.")
 	return s
 }
@@ -37,7 +37,7 @@ func declareSelection(f *flag.FlagSet) *snapshotSelection {
 func (*snapshotSelection) refuse(c *call) error {
 	for _, name := range []string{"at", "cluster-id"} {
 		if c.given(name) {
-			return usagef("-%s chooses among the snapshots below s3://BUCKET/PREFIX, but %s names one snapshot. Leave out -%[1]s, or name the prefix", name, c.args[0])
+			return usagef("-%s chooses among the snapshots below s3://BUCKET/PREFIX, but %s is a single snapshot. Leave out -%[1]s, or pass the prefix", name, c.args[0])
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	}
 	file, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
-		return nil, usagef("Error opening the snapshot: name a file, or s3://BUCKET/PREFIX. The provider's address goes into AWS_ENDPOINT_URL")
+		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. Set the provider's address in AWS_ENDPOINT_URL")
 	}
 	if err != nil {
 		return nil, usagef("Error opening the snapshot: %w", err)

@@ -18,22 +18,22 @@ import (
 )
 
 const snapshotVerifyHelp = `
-Checks that a snapshot is intact and that your keys open it. It decrypts every record in memory, and reports
-what the snapshot contains. It needs no server and prints no secret.
+Checks that a snapshot is intact and that your keys can decrypt it. It decrypts every record in memory, and
+reports what the snapshot contains. It needs no server and prints no secrets.
 
-The command asks for the unseal keys. Or give them with -key-file or on stdin: one per line, or the output of
-'operator init'. It checks every key that it is given.
+The command prompts for the unseal keys. You can also pass them with -key-file or on stdin, one per line or as
+the output of 'operator init'. It checks every key that you pass.
 
     $ {cmd} backup.snap
     $ {cmd} -key-file=init.json s3://backups/vault
 
-With an auto seal, name the server's configuration instead. A transit token that is not in that file goes
-into VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. With several seals, any one but a
-TPM opens the snapshot, and key shares alone do if seal "shamir" is among them.
+With an auto seal, pass the server's configuration instead. If the transit token is not in that file, set it in
+VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. With several seals, any one of them except a
+TPM can decrypt the snapshot. If seal "shamir" is among them, the key shares are enough.
 
     $ {cmd} -config=vault.hcl backup.snap
 
-The exit code is 2 if the snapshot is damaged or the keys do not open it.`
+The exit code is 2 if the snapshot is damaged or the keys cannot decrypt it.`
 
 // snapshotKeys are the flags that say how to open a snapshot.
 type snapshotKeys struct {
@@ -43,13 +43,13 @@ type snapshotKeys struct {
 
 func snapshotVerifyCommand() *command {
 	return &command{
-		name: "verify", synopsis: "Check that a snapshot opens with your keys, without a server",
+		name: "verify", synopsis: "Check offline that your keys can decrypt a snapshot",
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: snapshotVerifyHelp,
 		setup: func(f *flag.FlagSet) action {
 			var keys snapshotKeys
 			f.StringVar(&keys.file, "key-file", "", "`File` with the unseal keys: one per line, or the output of 'operator init'.")
-			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory, whose auto seal opens the snapshot.")
+			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory, with the auto seal that decrypts the snapshot.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 			return func(ctx context.Context, c *call) error {
@@ -131,7 +131,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 		return err
 	}
 	if len(rejected) > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Not valid for this snapshot: %s of those given. The others were enough.", keyPositions(rejected)))
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The other keys were enough.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
 		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. They were already damaged in the cluster that took it.\n"+
@@ -148,7 +148,7 @@ func verifyError(err error) error {
 	case errors.Is(err, context.Canceled):
 		return usagef("Interrupted: the snapshot was not verified")
 	case errors.Is(err, verify.ErrForeign):
-		return answerf("This is a snapshot of Vault or OpenBao. To check it, run \"vault operator import -dry-run\" against a new cluster")
+		return answerf("This snapshot was taken by Vault or OpenBao. To check it, run \"vault operator import -dry-run\" against a new cluster")
 	case errors.Is(err, snapshot.ErrDamaged), errors.Is(err, verify.ErrAltered):
 		return answerf("Error verifying the snapshot: %w. Use another copy, or an older snapshot", err)
 	}
@@ -165,13 +165,13 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	case c.ReadPassword == nil:
 		text, err := c.pipedSecret("Unseal Key")
 		if err != nil {
-			return nil, usagef("No keys on stdin. The snapshot needs %s: pipe them in, name a -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
+			return nil, usagef("No keys on stdin. The snapshot needs %s: pipe them in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
 		}
 		if shares, err = parsePipedKeys(text); err != nil {
 			return nil, err
 		}
 	case c.options.nonInteractive:
-		return nil, usagef("The snapshot needs %s, and -non-interactive forbids asking: pipe them in, or name a -key-file", keysNeeded(snap, "unseal"))
+		return nil, usagef("The snapshot needs %s, and -non-interactive disables the prompt: pipe them in, or pass -key-file", keysNeeded(snap, "unseal"))
 	default:
 		fmt.Fprintf(c.Stderr, "The snapshot needs %s.\n", keysNeeded(snap, "unseal"))
 		if shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold); err != nil {
@@ -185,11 +185,11 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
 	if keys.config == "" && snap.Seal.Type == multiSeal {
 		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot open it: only a seal can.\n"+
-			"Name the server's configuration with -config=FILE. A file with one seal stanza is enough.", snap.Seal.Describe())
+			"Pass the server's configuration with -config=FILE. A file with one seal stanza is enough.", snap.Seal.Describe())
 	}
 	if keys.config == "" {
-		return nil, usagef("This snapshot is under a %s seal. Recovery keys cannot open it: only the seal can.\n"+
-			"Name the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
+		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot open it: only the seal can.\n"+
+			"Pass the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
 	}
 	if err := unsealWithAnySeal(ctx, c, snap, keys.config); err != nil {
 		return nil, err
@@ -228,7 +228,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 	}
 	shares := "leave out -config, and give " + keysNeeded(snap, "unseal")
 	if len(failures) == 0 {
-		return usagef("This snapshot's seals are %s, and a TPM opens only its own node: %s", snap.Seal.Describe(), shares)
+		return usagef("This snapshot's seals are %s, and a TPM seal works only on its own node: %s", snap.Seal.Describe(), shares)
 	}
 	text := fmt.Sprintf("Error opening %s\n\nIt needs the seal and key that %s used at %s.", strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
 	if snap.Seal.SharesUnseal() {
@@ -261,11 +261,11 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	text := fmt.Sprintf("Too few keys: got %d, and the snapshot needs %s.", few.Usable, keysNeeded(snap, kind))
 	switch {
 	case few.Encrypted:
-		text += "\nSome keys are encrypted for a PGP key. Decrypt each first: base64 -d | gpg -d"
+		text += "\nSome keys are encrypted for a PGP key. Decrypt each one first: base64 -d | gpg -d"
 	case len(few.Malformed) > 0:
-		text += fmt.Sprintf("\nIncomplete, or not of this seal: %s. A key has 44 characters in base64.", keyPositions(few.Malformed))
+		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. A key has 44 characters in base64.", keyPositions(few.Malformed))
 	case few.Repeated:
-		text += "\nA key that is given twice counts once."
+		text += "\nA key that is given twice is counted only once."
 	}
 	return answerf("%s", text)
 }
@@ -348,7 +348,7 @@ func countOf(n int, noun string) string {
 
 // declareLocalFormat declares -format for a command that needs no server. The result applies the flag.
 func declareLocalFormat(f *flag.FlagSet) func(*call) error {
-	format := f.String("format", "", "How to print: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
+	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
 	return func(c *call) error {
 		if c.options.format = cmp.Or(*format, c.env("VAULT_FORMAT"), "table"); !slices.Contains([]string{"table", "json", "yaml"}, c.options.format) {
 			return usagef("Invalid output format: %s (valid: table, json, yaml)", c.options.format)

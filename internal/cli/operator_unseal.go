@@ -13,8 +13,8 @@ func unsealCommand() *command {
 		name: "unseal", synopsis: "Enter an unseal key",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Submits one unseal key. The server unseals once it has the threshold of different keys. Without KEY the command
-prompts for it, which keeps it out of the shell's history. "-" or a pipe reads it from stdin.
+Submits one unseal key. The server unseals once it has enough different keys to reach the threshold. Without KEY,
+the command prompts for it, which keeps it out of the shell's history. With "-" or a pipe, it reads stdin.
 
     $ {cmd}
     Unseal Key (will be hidden):`,

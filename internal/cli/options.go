@@ -67,28 +67,28 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 		defer f.VisitAll(func(hidden *flag.Flag) { hidden.Usage = "" })
 	}
 	f.StringVar(&o.address, "address", o.address, "Address of the server. The environment variable is VAULT_ADDR; the default is https://127.0.0.1:8200.")
-	f.StringVar(&o.agentAddress, "agent-address", o.agentAddress, "Address of an agent to go through. The environment variable is VAULT_AGENT_ADDR.")
+	f.StringVar(&o.agentAddress, "agent-address", o.agentAddress, "Address of an agent to send requests through. The environment variable is VAULT_AGENT_ADDR.")
 	f.StringVar(&o.tls.CACert, "ca-cert", o.tls.CACert, "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT). It takes precedence over -ca-path.")
 	f.StringVar(&o.tls.CAPath, "ca-path", o.tls.CAPath, "`Directory` of PEM files with CA certificates (VAULT_CAPATH).")
-	f.StringVar(&o.tls.ClientCert, "client-cert", o.tls.ClientCert, "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT).")
+	f.StringVar(&o.tls.ClientCert, "client-cert", o.tls.ClientCert, "PEM `file` with the client certificate to present to the server (VAULT_CLIENT_CERT).")
 	f.StringVar(&o.tls.ClientKey, "client-key", o.tls.ClientKey, "PEM `file` with the private key of -client-cert (VAULT_CLIENT_KEY).")
-	f.StringVar(&o.tls.TLSServerName, "tls-server-name", o.tls.TLSServerName, "Name the server's certificate must carry, and that SNI asks for (VAULT_TLS_SERVER_NAME).")
+	f.StringVar(&o.tls.TLSServerName, "tls-server-name", o.tls.TLSServerName, "Host name to send with SNI and to verify the server's certificate against (VAULT_TLS_SERVER_NAME).")
 	f.BoolVar(&o.tls.Insecure, "tls-skip-verify", o.tls.Insecure, "Accept any certificate. Anyone on the network path can then read your secrets (VAULT_SKIP_VERIFY).")
 	f.StringVar(&o.namespace, "namespace", o.namespace, "Namespace to work in (VAULT_NAMESPACE). The short form is -ns.")
 	f.StringVar(&o.namespace, "ns", o.namespace, "")
 	f.Var(&o.headers, "header", "Header to add to the requests, as `key=value`. May be given more than once. Names that start with X-Vault- are refused.")
-	f.Var(&o.mfa, "mfa", "Credential of a second factor, as `method:passcode`, sent as X-Vault-MFA. May be given more than once (VAULT_MFA).")
-	f.BoolVar(&o.policyOverride, "policy-override", false, "Ask to override a soft-mandatory Sentinel policy, where a server has those.")
+	f.Var(&o.mfa, "mfa", "MFA credential, as `method:passcode`. It is sent in the X-Vault-MFA header. May be given more than once (VAULT_MFA).")
+	f.BoolVar(&o.policyOverride, "policy-override", false, "Request an override of soft-mandatory Sentinel policies, on servers that support them.")
 	f.BoolVar(&o.noRedirects, "disable-redirects", o.noRedirects, "Do not follow redirects (VAULT_DISABLE_REDIRECTS).")
-	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it within this time, such as \"5m\" (VAULT_WRAP_TTL).")
-	f.BoolVar(&o.curl, "output-curl-string", false, "Print the curl command that would send the request, and send nothing.")
-	f.BoolVar(&o.policy, "output-policy", false, "Print the policy the request needs, and send nothing.")
-	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never ask on the terminal: a missing value is an error.")
+	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it. The token is valid for this long, such as \"5m\" (VAULT_WRAP_TTL).")
+	f.BoolVar(&o.curl, "output-curl-string", false, "Print the equivalent curl command instead of sending the request.")
+	f.BoolVar(&o.policy, "output-policy", false, "Print the policy that the request needs instead of sending the request.")
+	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. A missing value is an error.")
 	if kind >= formatted {
-		f.StringVar(&o.format, "format", o.format, "How to print: \"table\", \"json\", \"yaml\", \"pretty\" (as a table) or, for read, \"raw\" (VAULT_FORMAT).")
+		f.StringVar(&o.format, "format", o.format, "Output format: \"table\", \"json\", \"yaml\", \"pretty\" (same as table) or, only for read, \"raw\" (VAULT_FORMAT).")
 	}
 	if kind >= fielded {
-		f.StringVar(&o.field, "field", "", "Print this field alone, without a newline unless stdout is a terminal.")
+		f.StringVar(&o.field, "field", "", "Print only this field. No newline is added unless stdout is a terminal.")
 	}
 }
 

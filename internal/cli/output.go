@@ -68,17 +68,17 @@ func (s *screen) print(value any, asTable func() string) error {
 	case "json":
 		text, err := json.MarshalIndent(value, "", "  ")
 		if err != nil {
-			return usagef("Error formatting the answer as JSON: %w", err)
+			return usagef("Error formatting the response as JSON: %w", err)
 		}
 		s.println(string(text))
 	case "yaml":
 		text, err := yaml.Marshal(value)
 		if err != nil {
-			return usagef("Error formatting the answer as YAML: %w", err)
+			return usagef("Error formatting the response as YAML: %w", err)
 		}
 		s.println(strings.TrimSpace(string(text)))
 	case "raw":
-		return usagef("Only \"vault read\" prints -format=raw: use table, json or yaml.")
+		return usagef("Only \"vault read\" supports -format=raw: use table, json or yaml.")
 	default:
 		if text := asTable(); text != "" {
 			s.println(text)

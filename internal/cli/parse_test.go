@@ -50,7 +50,7 @@ func TestParseKV(t *testing.T) {
 		{"no equals sign", "", []string{"secret"}, "data argument 1 is not key=value: quote a value that has spaces"},
 		{"no key", "", []string{"a=b", "=x"}, "data argument 2 is not key=value: quote a value that has spaces"},
 		{"no such file", "", []string{"a=@" + dir + "/none"}, "error reading file: open " + dir + "/none: no such file or directory"},
-		{"stdin twice", "x", []string{"a=-", "b=-"}, "stdin is named twice, but can be read once only"},
+		{"stdin twice", "x", []string{"a=-", "b=-"}, "stdin is used twice, but can be read only once"},
 		{"empty JSON", "", []string{"-"}, `stdin cannot be used: it is empty, but must be an object such as {"key": "value"}`},
 		{"JSON list", `["hunter2"]`, []string{"-"}, `stdin cannot be used: it is a JSON array, but must be an object such as {"key": "value"}`},
 		{"JSON null", `null`, []string{"-"}, `stdin cannot be used: it is null, but must be an object such as {"key": "value"}`},

@@ -27,10 +27,10 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 	}
 	challenge, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{"mfa_request_id": requestID, "mfa_method_id": method.ID})
 	if err != nil {
-		return "", apiError("Error asking for a passkey", err)
+		return "", apiError("Error requesting a passkey challenge", err)
 	}
 	if challenge == nil || challenge.Data["publicKey"] == nil {
-		return "", answerf("Vault does not say what to ask the browser for")
+		return "", answerf("The server's response contains no passkey challenge")
 	}
 	options, err := json.Marshal(challenge.Data["publicKey"])
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	}
 	if err != nil {
-		return "", usagef("the browser's answer cannot be awaited: %w", err)
+		return "", usagef("cannot listen for the browser's response: %w", err)
 	}
 	defer listener.Close()
 	_, port, err := net.SplitHostPort(listener.Addr().String())
@@ -79,7 +79,7 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 			return
 		}
 		w.WriteHeader(http.StatusBadRequest)
-		io.WriteString(w, "This is not the answer to the login that is under way.\n")
+		io.WriteString(w, "This response does not belong to the login in progress.\n")
 	})}
 	go server.Serve(listener) // ends with Shutdown
 	ctx, cancel := context.WithTimeout(ctx, oidcPatience)

@@ -66,7 +66,7 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 	if got.code != 0 || !strings.HasPrefix(got.stderr, "This login needs your passkey. Opening a browser at:\n") || !strings.Contains(got.stdout, "hvs.new") {
 		t.Fatalf("%+v", got)
 	}
-	if first, second := <-responses, <-responses; !strings.Contains(first, "not the answer") || !strings.Contains(second, "Go back to the terminal") {
+	if first, second := <-responses, <-responses; !strings.Contains(first, "does not belong to the login") || !strings.Contains(second, "Go back to the terminal") {
 		t.Errorf("the browser is told %q, then %q", first, second)
 	}
 	if sent := server.lines(); len(sent) != 3 || sent[2] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["{\"id\":\"k\"}"]`+codes+`},"mfa_request_id":"r-1"}` {

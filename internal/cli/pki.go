@@ -15,7 +15,7 @@ import (
 func pkiGroup() *command {
 	return &command{
 		name: "pki", synopsis: "Check and create certificate authorities",
-		help: "Checks PKI mounts, shows which CA signed which, and creates intermediate CAs.",
+		help: "Checks PKI mounts, shows which CA signed a certificate, and creates intermediate CAs.",
 		sub:  []*command{pkiHealthCommand(), pkiIssueCommand(), pkiListCommand(), pkiReissueCommand(), pkiVerifyCommand()},
 	}
 }
@@ -51,7 +51,7 @@ func readPKICertificate(ctx context.Context, client *api.Client, path string) (*
 		return nil, usagef("Error reading %s: %w", path, err)
 	}
 	if secret == nil || secret.Data["certificate"] == nil {
-		return nil, usagef("There is no certificate at %s: name an issuer, such as pki/issuer/default", path)
+		return nil, usagef("There is no certificate at %s: pass the path of an issuer, such as pki/issuer/default", path)
 	}
 	certs, err := usertext.Certificates(strings.Join(pemChain(secret), "\n"), usertext.AnyPurpose)
 	if err != nil {

@@ -26,12 +26,12 @@ Checks the issuers, CRLs, roles and settings of a PKI mount, and changes nothing
 
     $ {cmd} pki_int
 
-The exit code is that of the worst finding: 0 none, 2 informational, 3 warning, 4 critical,
+The exit code reflects the worst finding: 0 none, 2 informational, 3 warning, 4 critical,
 5 the server is too old for a check, 6 the token lacks a permission. Errors exit with 1.`,
 		setup: func(f *flag.FlagSet) action {
 			var o healthOptions
-			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the form that -list prints.")
-			f.BoolVar(&o.list, "list", false, "Print the checks with their default settings, and run none.")
+			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
+			f.BoolVar(&o.list, "list", false, "Print the checks and their default settings without running them.")
 			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that -health-config enables.")
 			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission.")
 			return o.run

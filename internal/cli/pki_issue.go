@@ -24,7 +24,7 @@ type intermediate struct {
 }
 
 func (i *intermediate) declare(f *flag.FlagSet) {
-	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: internal generates one (the default), existing uses key_ref, kms uses a managed key of Vault.")
+	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, \"existing\" uses key_ref, and \"kms\" uses a Vault managed key.")
 	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
 }
 
@@ -33,8 +33,8 @@ func pkiIssueCommand() *command {
 		name: "issue", synopsis: "Create an intermediate CA",
 		usage: "[options] PARENT CHILD_MOUNT K=V...", min: 3, max: -1, output: fielded,
 		help: `
-Generates a key in CHILD_MOUNT, has the issuer PARENT sign it, imports the certificate with its chain, and prints
-the new issuer. K=V are the parameters of intermediate/generate and sign-intermediate.
+Generates a key in CHILD_MOUNT, signs its CSR with the issuer PARENT, imports the certificate with its chain, and
+prints the new issuer. The K=V arguments are parameters for intermediate/generate and sign-intermediate.
 
     $ {cmd} -issuer_name=web pki/issuer/root pki_int common_name="Web CA" key_type=ec ttl=43800h`,
 		setup: func(f *flag.FlagSet) action {
@@ -113,10 +113,10 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 		return usagef("Error importing into %s: %w\n\nThe parent signed this certificate. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
 	}
 	if err := i.rename(ctx, client, id, i.name); err != nil {
-		return usagef("Error naming the new issuer: %w\n\nIt works as %s/issuer/%s. Patch its issuer_name, and import the parent's chain.", err, i.mount, id)
+		return usagef("Error naming the new issuer: %w\n\nIt is available at %s/issuer/%s. Patch its issuer_name, and import the parent's chain.", err, i.mount, id)
 	}
 	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
-		return usagef("Error importing the parent's chain: %w\n\nThe new issuer works as %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
+		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
 	}
 	issuer, err := client.Logical().ReadWithContext(ctx, i.mount+"/issuer/"+id)
 	if err != nil || issuer == nil {

@@ -19,11 +19,11 @@ import (
 
 func pkiReissueCommand() *command {
 	return &command{
-		name: "reissue", synopsis: "Create an intermediate CA like an existing one",
+		name: "reissue", synopsis: "Create an intermediate CA based on an existing one",
 		usage: "[options] PARENT TEMPLATE CHILD_MOUNT [K=V...]", min: 3, max: -1, output: fielded,
 		help: `
-Works like pki issue, but copies subject, names, constraints, lifetime and key type from the issuer TEMPLATE.
-K=V override them. With -type=existing the new issuer has TEMPLATE's key.
+Works like pki issue, but copies the subject, names, constraints, lifetime and key type from the issuer TEMPLATE.
+The K=V arguments override the copied values. With -type=existing, the new issuer reuses TEMPLATE's key.
 
     $ {cmd} -issuer_name=web-2 pki/issuer/root pki_int/issuer/web pki_int`,
 		setup: func(f *flag.FlagSet) action {

@@ -17,13 +17,13 @@ func pkiVerifyCommand() *command {
 		name: "verify-sign", synopsis: "Show whether one CA signed a certificate",
 		usage: "[options] PARENT CHILD", min: 2, max: 2, output: formatted,
 		help: `
-Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. It exits with 0 whatever the results are.
+Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. It exits with 0 even if a check fails.
 
     $ {cmd} pki/issuer/root pki_int/issuer/default
 
   signature_match  PARENT's key signed CHILD
   subject_match    CHILD names PARENT's subject as its issuer
-  key_id_match     CHILD names PARENT's key ID
+  key_id_match     CHILD's authority key ID is PARENT's key ID
   path_match       PARENT is in CHILD's ca_chain
   trust_match      a client that trusts PARENT accepts CHILD with that chain`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -73,19 +73,19 @@ func pkiListCommand() *command {
 		name: "list-intermediates", synopsis: "List the issuers that a CA signed",
 		usage: "[options] PARENT [CHILD...]", min: 1, max: -1, output: formatted,
 		help: `
-Shows for each issuer whether PARENT signed it. A CHILD is an issuer or a whole mount. Without one, the command
+Shows whether PARENT signed each issuer. A CHILD is an issuer or a whole mount. If you pass no CHILD, the command
 searches all PKI mounts, and the token must be able to read sys/mounts.
 
     $ {cmd} -use_names pki/issuer/root`,
 		setup: func(f *flag.FlagSet) action {
 			required := map[string]*bool{
 				"subject_match":   f.Bool("subject_match", true, "Require that the child names PARENT's subject as its issuer. On by default."),
-				"key_id_match":    f.Bool("key_id_match", true, "Require that the child names PARENT's key ID. On by default."),
+				"key_id_match":    f.Bool("key_id_match", true, "Require that the child's authority key ID is PARENT's key ID. On by default."),
 				"signature_match": f.Bool("direct_sign", true, "Require that PARENT's key signed the child. On by default."),
 				"trust_match":     f.Bool("indirect_sign", true, "Require that a client that trusts PARENT accepts the child. On by default."),
 				"path_match":      f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),
 			}
-			useNames := f.Bool("use_names", false, "Show issuers by name, where they have one, and not by ID.")
+			useNames := f.Bool("use_names", false, "Show issuers by name instead of by ID, if they have a name.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				return listIntermediates(ctx, c, client, required, *useNames)
 			}).action()

@@ -11,7 +11,7 @@ import (
 
 func pluginGroup() *command {
 	return &command{
-		name: "plugin", synopsis: "Manage the catalog of plugins",
+		name: "plugin", synopsis: "Manage the plugin catalog",
 		help: "The catalog lists the built-in secrets engines, auth methods and databases, and the plugins that you register.",
 		sub: []*command{
 			pluginDeregisterCommand(), pluginInfoCommand(), pluginListCommand(), pluginRegisterCommand(),
@@ -24,10 +24,10 @@ func pluginListCommand() *command {
 	return &command{
 		name: "list", synopsis: "List built-in and registered plugins",
 		usage: "[options] [TYPE]", max: 1, output: formatted,
-		help: "Lists the secrets engines and auth methods that can be enabled, or those of a TYPE: auth, secret or database.",
+		help: "Lists the secrets engines and auth methods that can be enabled. TYPE (auth, secret or database) filters the list.",
 		setup: func(f *flag.FlagSet) action {
 			var detailed bool
-			f.BoolVar(&detailed, "detailed", false, "Print more about each, such as whether it is still supported.")
+			f.BoolVar(&detailed, "detailed", false, "Print more details, such as whether each plugin is still supported.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind := api.PluginTypeUnknown
 				if len(c.args) > 0 {
@@ -100,7 +100,7 @@ Prints the catalog entry of a plugin. TYPE is auth, secret or database.
     $ {cmd} secret kv`,
 		setup: func(f *flag.FlagSet) action {
 			var version string
-			f.StringVar(&version, "version", "", "Version to look at. Built-in ones have none.")
+			f.StringVar(&version, "version", "", "Version of the plugin. Built-in plugins have no version.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := api.ParsePluginType(c.args[0])
 				if err != nil {
@@ -125,9 +125,9 @@ Prints the catalog entry of a plugin. TYPE is auth, secret or database.
 
 func versionHistoryCommand() *command {
 	return &command{
-		name: "version-history", synopsis: "Print the versions that have served this cluster",
+		name: "version-history", synopsis: "Print the cluster's version history",
 		usage: "[options]", output: formatted,
-		help: "Prints each server version that has run this cluster, oldest first, with the time of its installation.",
+		help: "Prints each server version that this cluster has run, oldest first, and when it was installed.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().ListWithContext(ctx, "sys/version-history")
 			if err != nil {

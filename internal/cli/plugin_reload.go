@@ -14,7 +14,7 @@ func pluginReloadCommand() *command {
 		name: "reload", synopsis: "Restart a plugin with its current registration",
 		usage: "[options]", output: plain,
 		help: `
-Restarts a plugin wherever it is used, or the plugins of some mounts.
+Restarts a plugin wherever it is used, or restarts the plugins of the given mounts.
 Inside a namespace, it affects only that namespace.
 
     $ {cmd} -type=secret -plugin=my-plugin
@@ -25,7 +25,7 @@ Inside a namespace, it affects only that namespace.
 			f.StringVar(&in.Plugin, "plugin", "", "Name of the plugin in the catalog.")
 			f.Var((*list)(&in.Mounts), "mounts", "`Paths` of the mounts to reload, separated by commas. May be given more than once.")
 			f.StringVar(&typeName, "type", "", "Type of -plugin: auth, secret or database. The default is all three.")
-			f.StringVar(&in.Scope, "scope", "", "\"global\" also prints an ID for reload-status.")
+			f.StringVar(&in.Scope, "scope", "", "Scope of the reload. With \"global\", the command also prints an ID for reload-status.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := checkReloadFlags(&in, typeName)
 				if err != nil {

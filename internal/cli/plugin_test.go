@@ -89,13 +89,13 @@ func TestAuthHelpAndMove(t *testing.T) {
 		"PUT sys/remount":           ok(`{"migration_id":"m1"}`),
 		"GET sys/remount/status/m1": ok(`{"data":{"migration_id":"m1","migration_info":{"source_mount":"auth/a/","target_mount":"auth/b/","status":"success"}}}`),
 	}
-	help := "Usage: vault login -method=userpass username=NAME [password=PASSWORD]\n\n  Logs in with a name and a password, which is asked for if it is missing.\n"
+	help := "Usage: vault login -method=userpass username=NAME [password=PASSWORD]\n\n  Logs in with a user name and password. The command prompts for a missing password.\n"
 	runGolden(t, []goldenCase{
 		{args: []string{"auth", "help", "userpass"}, stdout: help, sent: []string{}},
 		{args: []string{"auth", "help", "people/"}, answers: answers, stdout: help},
-		{args: []string{"auth", "help", "odd/"}, answers: answers, code: 1, stderr: "No help is known for the auth method \"odd\": \"vault path-help auth/odd/\" lists its paths\n"},
+		{args: []string{"auth", "help", "odd/"}, answers: answers, code: 1, stderr: "No help is available for the auth method \"odd\": \"vault path-help auth/odd/\" lists its paths\n"},
 		{args: []string{"auth", "help", "none"}, answers: answers, code: 1,
-			stderr: "Error retrieving help: unknown auth method \"none\": it is neither a type nor the path of one that is enabled\n"},
+			stderr: "Error retrieving help: unknown auth method \"none\": it is neither a type nor the path of an enabled auth method\n"},
 		{args: []string{"auth", "move", "a", "auth/b/"}, answers: answers, stdout: `Moving auth method auth/a/ to auth/b/ (migration ID m1)
 Success! Moved auth method auth/a/ to auth/b/. Update the policies that name the old path.
 `},

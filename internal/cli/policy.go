@@ -19,7 +19,7 @@ import (
 func policyGroup() *command {
 	return &command{
 		name: "policy", synopsis: "Manage ACL policies",
-		help: "Policies say which paths a token may use, and how.",
+		help: "A policy defines which paths a token can access, and with which capabilities.",
 		sub: []*command{
 			policyDeleteCommand(), policyExplainCommand(), policyFmtCommand(), policyListCommand(), policyReadCommand(),
 			policyReviewCommand(), policyWhoCommand(), policyWriteCommand(),
@@ -34,7 +34,7 @@ func policyWriteCommand() *command {
 		name: "write", synopsis: "Create or replace a policy",
 		usage: "[options] NAME PATH", min: 2, max: 2, output: formatted,
 		help: `
-Stores a policy under a name, in place of any that was there. PATH is a file, or "-" for stdin:
+Creates a policy, or replaces the policy with that name. PATH is a file, or "-" for stdin:
 
     $ {cmd} my-policy - <<EOF
     path "secret/data/app" {
@@ -42,8 +42,8 @@ Stores a policy under a name, in place of any that was there. PATH is a file, or
     }
     EOF`,
 		setup: func(f *flag.FlagSet) action {
-			dryRun := f.Bool("dry-run", false, "Write nothing. Show who would gain or lose access to which existing KV secrets.")
-			limit := f.Int("limit", 0, "With -dry-run: the maximum number of results, and of secrets for each change. The defaults are 1000 and 20.")
+			dryRun := f.Bool("dry-run", false, "Show who would gain or lose access to existing KV secrets, without writing the policy.")
+			limit := f.Int("limit", 0, "With -dry-run, the maximum number of results (1000 by default) and of secrets listed for each change (20 by default).")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				name := policyName(c.args[0])
 				rules, err := c.fileOrStdin(c.args[1])
@@ -130,7 +130,7 @@ func policyDeleteCommand() *command {
 	return &command{
 		name: "delete", synopsis: "Delete a policy",
 		usage: "[options] NAME", min: 1, max: 1, output: plain,
-		help: "Deletes a policy. Tokens that had it lose what it allowed at once. It is no error if it was not there.",
+		help: "Deletes a policy, if it exists. Tokens with that policy lose its permissions immediately.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			name := policyName(c.args[0])
 			if err := client.Sys().DeletePolicyWithContext(ctx, name); err != nil {
@@ -146,7 +146,7 @@ func policyFmtCommand() *command {
 	return &command{
 		name: "fmt", synopsis: "Format a policy file",
 		usage: "PATH", min: 1, max: 1, output: local,
-		help: "Rewrites a policy file in the usual layout. Nothing is sent to a server.",
+		help: "Rewrites a policy file in the standard format. Nothing is sent to a server.",
 		setup: func(*flag.FlagSet) action {
 			return func(_ context.Context, c *call) error {
 				path := c.args[0]
@@ -162,7 +162,7 @@ func policyFmtCommand() *command {
 					return usagef("Error reading policy file: %s: it is empty", path)
 				}
 				if strings.HasPrefix(strings.TrimSpace(text), "{") {
-					return usagef("%s is JSON, and this command formats HCL only. \"vault policy write\" takes the file as it is", path)
+					return usagef("%s is JSON, and this command formats only HCL. \"vault policy write\" accepts the file unchanged", path)
 				}
 				formatted, err := printer.Format([]byte(usertext.Lines(text)))
 				if err != nil {

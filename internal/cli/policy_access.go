@@ -24,7 +24,7 @@ func (q *accessQuery) declare(f *flag.FlagSet) {
 	mountFlag(f, &q.mount)
 	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: read, list, scan, create, update, patch or delete. "+
 		"The default is read, or list for a path that ends in a slash.")
-	f.BoolVar(&q.apiPath, "api", false, "PATH is an API path: do not add data/ or metadata/ for KV version 2.")
+	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
 
 // parameters leaves it to the server to find the mount, because the caller may have no access to it.
@@ -87,7 +87,7 @@ func policyWhoCommand() *command {
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
 Lists the policies, roles, groups, entities and service tokens that have access to a path, each with its rule.
-PATH is a secret as "{program} kv" names it, or an API path.
+PATH is the path of a secret, as you pass it to "{program} kv", or an API path.
 
     $ {cmd} secret/app
     $ {cmd} -capability=update sys/policies/acl/admin`,
@@ -112,7 +112,7 @@ func policyExplainCommand() *command {
 		name: "explain", synopsis: "Explain why a request is allowed or denied",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Shows the rule that decides a request, or the nearest miss, and points out common mistakes.
+Shows the rule that decides a request, or the rule that comes closest to matching, and points out common mistakes.
 It checks your own token, unless you name a role or another token.
 The exit code is 0 if the request is allowed, and 3 if it is denied.
 
@@ -148,10 +148,10 @@ func policyReviewCommand() *command {
 		name: "review", synopsis: "List policies, roles and tokens that need attention",
 		usage: "[options]", output: formatted,
 		help: `
-Checks one namespace for live root tokens, roles bound to "*", missing policies, rules that match no mount, and
-policies that nothing uses. It changes nothing.`,
+Checks one namespace for valid root tokens, roles bound to "*", missing policies, rules that match no mount, and
+unused policies. It changes nothing.`,
 		setup: func(f *flag.FlagSet) action {
-			limit := limitFlag(f, "Maximum number of findings of each kind.")
+			limit := limitFlag(f, "Maximum number of findings of each type.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				_, err := printAccessReport(ctx, c, client, http.MethodGet, "review", map[string]string{"limit": strconv.Itoa(*limit)}, reviewText)
 				return err

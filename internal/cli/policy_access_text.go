@@ -69,7 +69,7 @@ func whoText(report accessreport.Who) string {
 	var l reportLines
 	switch {
 	case report.Open:
-		l.add("%s needs no policy. These also have a rule with %s:", report.Path, report.Capability)
+		l.add("%s needs no policy. The following also have a rule that grants %s:", report.Path, report.Capability)
 	case report.Total == 0:
 		l.add("Nobody can %s %s.", report.Capability, report.Path)
 	default:
@@ -120,7 +120,7 @@ func dryRunText(report accessreport.DryRun) string {
 		case after == "":
 			l.add("- %q [%s]", r.Path, before)
 		case before == after:
-			l.add("~ %q [%s], with other constraints", r.Path, after)
+			l.add("~ %q [%s], with different constraints", r.Path, after)
 		default:
 			l.add("~ %q [%s] -> [%s]", r.Path, before, after)
 		}
@@ -138,7 +138,7 @@ func dryRunText(report accessreport.DryRun) string {
 			if more := change.Total - len(names); more > 0 {
 				names = append(slices.Clip(names), fmt.Sprintf("%d more", more))
 			}
-			label := map[string]string{"restricted": "gets constraints on", "constraints": "gets other constraints on"}[change.Change]
+			label := map[string]string{"restricted": "gets constraints on", "constraints": "gets different constraints on"}[change.Change]
 			l.addField(cmp.Or(label, change.Change), change.Action+": "+strings.Join(names, ", "))
 		}
 	}

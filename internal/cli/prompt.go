@@ -19,7 +19,7 @@ func (c *call) secretInput(ctx context.Context, what string) (string, error) {
 		return c.pipedSecret(what)
 	}
 	if c.options.nonInteractive {
-		return "", usagef("%s is missing, and -non-interactive forbids asking for it: give it as an argument, or pipe it in", what)
+		return "", usagef("%s is missing, and -non-interactive disables the prompt: pass it as an argument, or pipe it in", what)
 	}
 	fmt.Fprintf(c.Stderr, "%s (will be hidden): ", what)
 	typed, err := c.ReadPassword(ctx)
@@ -38,11 +38,11 @@ func (c *call) pipedSecret(what string) (string, error) {
 	}
 	text, err := usertext.Decode(content)
 	if err != nil {
-		return "", usagef("The %s on stdin: %w", strings.ToLower(what), err)
+		return "", usagef("Invalid %s on stdin: %w", strings.ToLower(what), err)
 	}
 	secret := strings.TrimSpace(text)
 	if secret == "" {
-		return "", usagef("%s is missing: stdin is empty and not a terminal. Give it as an argument, or pipe it in", what)
+		return "", usagef("%s is missing: stdin is empty and not a terminal. Pass it as an argument, or pipe it in", what)
 	}
 	return secret, nil
 }

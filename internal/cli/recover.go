@@ -12,17 +12,17 @@ import (
 
 const recoverHelp = `
 Recovers a KV secret, a policy or a role from a snapshot that "{program} operator raft snapshot load" has loaded.
-The rest of the live data stays as it is. It needs the capability recover.
+The rest of the live data does not change. The token needs the recover capability.
 
     $ {cmd} -snapshot-id=ID secret/app
     $ {cmd} -snapshot-id=ID -from=secret/app secret/app-old
     $ {cmd} -snapshot-id=ID sys/policies/acl/app
     $ {cmd} -snapshot-id=ID -recursive -dry-run secret/team
 
-In KV version 2 the value becomes a new version, and a secret that is gone returns with its history. The path may
-have data/ after the mount. Anywhere else the live value is replaced.
+In KV version 2, the value becomes a new version, and a secret that no longer exists is restored with its history.
+The path may include data/ after the mount. Outside KV version 2, the live value is replaced.
 
--recursive recovers what is missing in a folder. Live values stay, unless you add -overwrite.`
+-recursive recovers the paths that are missing from a folder. It keeps live values, unless you add -overwrite.`
 
 // recoverOptions are the flags of recover.
 type recoverOptions struct {
@@ -39,13 +39,13 @@ func recoverCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var o recoverOptions
 			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
-			f.StringVar(&o.from, "from", "", "Recover a copy of this `path`, which is on the same mount.")
+			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot, to recover a copy under a different name. It must be on the same mount.")
 			mountFlag(f, &o.mount)
-			f.IntVar(&o.version, "version", 0, "KV version 2: the version in the snapshot. The default is its current one. A version that was destroyed since gets its data back in place.")
+			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. A version that has since been destroyed is restored in place.")
 			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret has this version.")
 			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
 			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
-			f.BoolVar(&o.dryRun, "dry-run", false, "Print what would be recovered, and write nothing.")
+			f.BoolVar(&o.dryRun, "dry-run", false, "Print what would be recovered, without writing anything.")
 			return request(o.run).action()
 		},
 	}
@@ -58,7 +58,7 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	case c.given("from") && cleanPath(o.from) == "" && o.mount == "":
 		return usagef("-from is empty: name the path to copy, or leave it out")
 	case o.version < 0:
-		return usagef("Invalid version %d: versions are whole numbers from 1", o.version)
+		return usagef("Invalid version %d: a version is an integer, starting at 1", o.version)
 	case o.recursive && c.given("version", "cas"):
 		return usagef("-version and -cas apply to one secret: leave out -recursive")
 	}
@@ -169,7 +169,7 @@ func (o *recoverOptions) send(ctx context.Context, client *api.Client, source, t
 	return cmp.Or(secret, &api.Secret{}), err
 }
 
-// policy returns the rules that the command needs, for -output-policy. The client library does not know the capability recover.
+// policy returns the rules that the command needs, for -output-policy. The client library does not know the recover capability.
 func (o *recoverOptions) policy(source, target kvTarget) string {
 	below := ""
 	if o.recursive {
@@ -195,7 +195,7 @@ func (o *recoverOptions) policy(source, target kvTarget) string {
 type snapshotID string
 
 func (id *snapshotID) declare(f *flag.FlagSet) {
-	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot with this `ID`. This also needs the capability recover.")
+	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot with this `ID`. This also needs the recover capability.")
 }
 
 // addTo returns query, which may be nil, with the parameter that names the snapshot.

@@ -27,25 +27,25 @@ func runCommand() *command {
 		name: "run", synopsis: "Run a program with secrets as environment variables",
 		usage: "[options] -env=NAME=PATH#FIELD... -- COMMAND [ARGS...]", min: 1, max: -1, output: plain, verbatim: true,
 		help: `
-Reads secrets, and starts one program that has them in its environment. Nothing is written to disk. The program gets
-all signals, and its exit code is that of this command.
+Reads secrets, and starts a program with them as environment variables. Nothing is written to disk. The program
+receives all signals, and this command exits with the program's exit code.
 
     $ {cmd} -env=DB_PASSWORD=secret/app#password -- ./app --port=80
 
-Without NAME, every field becomes a variable of the same name. Without FIELD, the secret must have one field only.
+Without NAME, every field becomes a variable of the same name. Without FIELD, the secret must have only one field.
 
     $ {cmd} -env=secret/app -env=API_KEY=secret/partner -- ./app
 
-A path is read once, so that a name and its password belong together. Leases are renewed while the program
+Each path is read only once, so a generated user name and its password match. Leases are renewed while the program
 runs, and revoked when it exits:
 
     $ {cmd} -env=PGUSER=database/creds/app#username -env=PGPASSWORD=database/creds/app#password -- psql`,
 		setup: func(f *flag.FlagSet) action {
 			var envFlags values
-			f.Var(&envFlags, "env", "A variable and the field of a secret that it holds, as `NAME=PATH#FIELD`. May be repeated.")
+			f.Var(&envFlags, "env", "Environment variable to set from a field of a secret, as `NAME=PATH#FIELD`. May be repeated.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(envFlags) == 0 {
-					return usagef("No secret is named: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
+					return usagef("No secret was given: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
 				}
 				r := &runner{call: c, client: client, secrets: map[string]*api.Secret{}, variables: map[string]string{}}
 				for _, text := range envFlags {
@@ -79,7 +79,7 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 	}
 	path, field, hasField := strings.Cut(source, "#")
 	if path = cleanPath(path); path == "" || hasField && field == "" {
-		return usagef("-env=%s names no secret: write it as NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
+		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
 	}
 	fields, err := r.readSecret(ctx, path)
 	if err != nil {
@@ -89,7 +89,7 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 	case name == "" && !hasField:
 		for key, value := range fields {
 			if !variableName.MatchString(key) {
-				return answerf("The field %q of %s cannot be the name of a variable: name one, with -env=NAME=%s#%s", key, path, path, key)
+				return answerf("The field %q of %s is not a valid variable name: choose a name with -env=NAME=%s#%s", key, path, path, key)
 			}
 			if err := r.setVariable(key, value, path); err != nil {
 				return err
@@ -101,7 +101,7 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 	case !hasField && len(fields) == 1:
 		field = sortedKeys(fields)[0]
 	case !hasField:
-		return usagef("%s has the fields %s: choose one, with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
+		return usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
 	}
 	value, ok := fields[field]
 	if !ok {
@@ -120,7 +120,7 @@ func (r *runner) setVariable(name string, value any, path string) error {
 		text = string(encoded)
 	}
 	if strings.ContainsRune(text, 0) {
-		return answerf("The value for %s from %s holds a NUL byte, which no variable can hold", name, path)
+		return answerf("The value for %s from %s contains a NUL byte, which is not allowed in an environment variable", name, path)
 	}
 	if _, exists := r.variables[name]; exists {
 		return usagef("The variable %s is set twice: remove one -env", name)
@@ -264,7 +264,7 @@ func (r *runner) revokeLeases() {
 			continue
 		}
 		if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
-			r.complain(ansiYellow, fmt.Sprintf("What was lent by %s could not be revoked, and ends by itself: %v", path, err))
+			r.complain(ansiYellow, fmt.Sprintf("Could not revoke the lease for %s, so it stays valid until it expires: %v", path, err))
 		}
 	}
 }

@@ -47,8 +47,8 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
 		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These are read as arguments: -field\n"},
-		{[]string{"server"}, 1, "", "This build has no server in it.\n"},
-		{[]string{"tls", "ensure"}, 1, "", "This build has no tls in it.\n"},
+		{[]string{"server"}, 1, "", "This build does not include the server command.\n"},
+		{[]string{"tls", "ensure"}, 1, "", "This build does not include the tls command.\n"},
 		{[]string{"transform"}, 1, "", "\"vault transform\" is a Vault command that this release does not have yet.\n"},
 		{[]string{"transform", "x"}, 1, "", "does not have yet"},
 	} {
@@ -188,23 +188,23 @@ func TestHints(t *testing.T) {
 	server := serve(t, nil)
 	term := newTerminal(t, server)
 	got := term.run("read", "-address="+strings.Replace(server.url, "http:", "https:", 1), "x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe server speaks plain HTTP: give its address as http://, with -address or VAULT_ADDR.\n") {
+	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe server uses plain HTTP: use an http:// address in -address or VAULT_ADDR.\n") {
 		t.Errorf("HTTPS to an HTTP server: %+v", got)
 	}
 	gone := httptest.NewServer(nil)
 	gone.Close()
 	got = term.run("status", "-address="+gone.URL)
-	if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nNothing listens there: start the server, or give its address with -address or VAULT_ADDR.\n") {
+	if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nNothing is listening at that address: start the server, or set its address with -address or VAULT_ADDR.\n") {
 		t.Errorf("no server: %+v", got)
 	}
 	for _, address := range []string{"127.0.0.1:8200", "localhost:8200", "localhost"} {
 		got = term.run("status", "-address="+address)
-		if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nAn address begins with https:// or http://: correct -address or VAULT_ADDR.\n") {
+		if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nThe address must begin with https:// or http://: correct -address or VAULT_ADDR.\n") {
 			t.Errorf("%s: %+v", address, got)
 		}
 	}
 	got = term.run("read", "-address=http://vault..svc:8200", "x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nNo host has that name: correct -address or VAULT_ADDR.\n") {
+	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe host name was not found: correct -address or VAULT_ADDR.\n") {
 		t.Errorf("no such host: %+v", got)
 	}
 
@@ -214,7 +214,7 @@ func TestHints(t *testing.T) {
 	}
 	delete(term.env, "VAULT_TOKEN")
 	got = term.run("read", "secret/x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "* permission denied\n\nNo token was sent: log in first (the command is login), or set VAULT_TOKEN.\n") {
+	if got.code != 2 || !strings.HasSuffix(got.stderr, "* permission denied\n\nNo token was sent: run the login command first, or set VAULT_TOKEN.\n") {
 		t.Errorf("refused without a token: %+v", got)
 	}
 }

@@ -25,7 +25,7 @@ func secretsEnableCommand() *command {
 		name: "enable", synopsis: "Mount a secrets engine",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Enables a secrets engine at a path, its type unless -path says otherwise.
+Enables a secrets engine. Its path defaults to its type; use -path to change it.
 
     $ {cmd} -path=secret kv-v2`,
 		setup: func(f *flag.FlagSet) action {
@@ -73,10 +73,10 @@ func secretsListCommand() *command {
 	return &command{
 		name: "list", synopsis: "List the mounted secrets engines",
 		usage: "[options]", output: formatted,
-		help: "Lists the secrets engines and where they are. A TTL of \"system\" is the server's default.",
+		help: "Lists the enabled secrets engines and their paths. A TTL of \"system\" means the server's default.",
 		setup: func(f *flag.FlagSet) action {
 			var detailed bool
-			f.BoolVar(&detailed, "detailed", false, "Print more about each, such as its TTLs and options.")
+			f.BoolVar(&detailed, "detailed", false, "Print more details, such as each engine's TTLs and options.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				mounts, err := client.Sys().ListMountsWithContext(ctx)
 				if err != nil {
@@ -109,7 +109,7 @@ func secretsTuneCommand() *command {
 		name: "tune", synopsis: "Change a secrets engine's settings",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
-Changes the settings of the secrets engine at a path. What is not named stays as it is.
+Changes the settings of the secrets engine at a path. Settings that you leave out do not change.
 
     $ {cmd} -default-lease-ttl=72h database/`,
 		setup: func(f *flag.FlagSet) action {
@@ -133,8 +133,8 @@ func secretsMoveCommand() *command {
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
 Moves a secrets engine with its data and settings. Its leases are revoked, because their IDs contain the old path.
-Their database users and other objects are deleted in the background. Certificates of a PKI engine stay valid, and
-their leases keep their IDs.
+The leased database users and other objects are deleted in the background. Certificates from a PKI engine stay
+valid, and their leases keep their IDs.
 
     $ {cmd} database/ db-prod/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -168,13 +168,13 @@ func awaitMove(ctx context.Context, client *api.Client, id string) error {
 			return err
 		}
 		if status.MigrationInfo == nil {
-			return errors.New("the server told no status")
+			return errors.New("the server returned no status")
 		}
 		switch status.MigrationInfo.MigrationStatus {
 		case "success":
 			return nil
 		case "failure":
-			return errors.New("the server could not move it; its log says why")
+			return errors.New("the server could not move the mount; see the server's log")
 		}
 		select {
 		case <-ctx.Done():

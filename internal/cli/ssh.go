@@ -18,31 +18,31 @@ import (
 
 func sshCommand() *command {
 	return &command{
-		name: "ssh", synopsis: "Log in to a host by SSH",
+		name: "ssh", synopsis: "Log in to a host over SSH",
 		usage: "[options] [USER@]HOST [SSH OPTIONS] [COMMAND]", min: 1, max: -1, output: fielded,
 		help: `
-Logs in to a host with credentials of an SSH secrets engine, by the ssh of this machine.
-What follows the options goes to ssh as it is.
+Gets credentials from an SSH secrets engine, and logs in to a host with the local ssh client.
+All arguments after the options are passed to ssh unchanged.
 
-Have your key signed and log in by it:
+Sign your public key, and log in with the certificate:
 
     $ {cmd} -mode=ca -role=my-role ubuntu@host.example.com
 
-Log in by a one-time password. Where sshpass is installed it types the password in:
+Log in with a one-time password. If sshpass is installed, it enters the password for you:
 
     $ {cmd} -mode=otp -role=my-role ubuntu@10.0.0.1 -p 2222`,
 		setup: func(f *flag.FlagSet) action {
 			s := &sshLogin{}
-			f.StringVar(&s.mode, "mode", "", "How to log in: \"ca\" (by a signed key) or \"otp\" (by a one-time password).")
-			f.StringVar(&s.role, "role", "", "Role of the SSH engine to log in by.")
+			f.StringVar(&s.mode, "mode", "", "How to log in: \"ca\" (with a signed key) or \"otp\" (with a one-time password).")
+			f.StringVar(&s.role, "role", "", "Name of the role in the SSH engine.")
 			f.StringVar(&s.mount, "mount-point", "ssh/", "Path of the SSH engine.")
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
-			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "StrictHostKeyChecking of ssh: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration applies.")
-			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "UserKnownHostsFile of ssh (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without it, ssh's own configuration applies.")
-			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs the keys of hosts (VAULT_SSH_HOST_KEY_MOUNT_POINT). Only hosts with its signature are then accepted. For -mode=ca.")
-			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Hosts that -host-key-mount-point may sign for, separated by commas (VAULT_SSH_HOST_KEY_HOSTNAMES). The default is \"*\".")
-			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` of your private key. The default is ~/.ssh/id_rsa, or else id_ed25519 or id_ecdsa there. For -mode=ca.")
-			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` of its public key. The default is the private key's name with .pub. For -mode=ca.")
+			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration applies.")
+			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without it, ssh's own configuration applies.")
+			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). Only host keys that it signed are then accepted. For -mode=ca.")
+			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated hosts for which the CA of -host-key-mount-point is trusted (VAULT_SSH_HOST_KEY_HOSTNAMES). The default is \"*\".")
+			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. For -mode=ca.")
+			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. For -mode=ca.")
 			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. The default is the user who logs in. For -mode=ca.")
 			f.StringVar(&s.executable, "ssh-executable", "", "`Path` of the ssh binary to run (VAULT_SSH_EXECUTABLE). The default is ssh.")
 			return s.run
@@ -70,11 +70,11 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	case s.mode == "dynamic":
 		return usagef("-mode=dynamic is not supported: use ca or otp, with a role of that type")
 	case login == nil:
-		return usagef("-mode must be ca (to log in by a signed key) or otp (by a one-time password)")
+		return usagef("-mode must be ca (for a signed key) or otp (for a one-time password)")
 	case s.role == "":
-		return usagef("-role is missing: name the role of the SSH engine to log in by")
+		return usagef("-role is missing: pass the name of a role in the SSH engine")
 	case s.principals != "" && s.mode != "ca":
-		return usagef("-valid-principals is for certificates: use -mode=ca, or leave the flag out")
+		return usagef("-valid-principals applies only to certificates: use -mode=ca, or leave the flag out")
 	}
 	s.executable = cmp.Or(s.executable, c.env("VAULT_SSH_EXECUTABLE"), "ssh")
 	s.mount = cleanPath(s.mount)
@@ -101,7 +101,7 @@ func resolveSSHTarget(ctx context.Context, executable string, args []string) (ta
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
 		return target, usagef("Cannot run ssh: %w. Install OpenSSH's client, or name it with -ssh-executable", err)
 	} else if err != nil {
-		return target, usagef("ssh does not understand %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
+		return target, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}
 	for line := range strings.Lines(stdout.String()) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -115,7 +115,7 @@ func resolveSSHTarget(ctx context.Context, executable string, args []string) (ta
 		}
 	}
 	if target.user == "" || target.host == "" {
-		return target, usagef("ssh -G does not say where %q leads: OpenSSH 6.8 or later is needed", strings.Join(args, " "))
+		return target, usagef("ssh -G did not report the user and host for %q: OpenSSH 6.8 or later is required", strings.Join(args, " "))
 	}
 	return target, nil
 }
@@ -135,7 +135,7 @@ func (s *sshLogin) hostKeyOptions() (options []string) {
 func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
 	addr, err := net.DefaultResolver.LookupIPAddr(ctx, target.host)
 	if err != nil || len(addr) == 0 {
-		return usagef("The address of %s is not known, and one-time passwords are for an address: %w", target.host, err)
+		return usagef("Cannot resolve %s, and a one-time password needs an IP address: %w", target.host, err)
 	}
 	ip := addr[0].IP
 	for _, a := range addr {
@@ -154,7 +154,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	}
 	password, _ := secret.Data["key"].(string)
 	if password == "" {
-		return answerf("%s answered no password: is the role of type otp?", path)
+		return answerf("%s returned no password: is the role of type otp?", path)
 	}
 	options := append(s.hostKeyOptions(), "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
 	if port := stringField(secret, "port"); port != "" && target.port == "22" {
@@ -169,7 +169,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, sshpass, append([]string{"-e", s.executable}, options...))
 	var exit *failure
 	if errors.As(err, &exit) && exit.code == 6 && s.hostKeyChecking == "" {
-		c.complain(ansiYellow, "If the key of the host is not known yet, sshpass gives up with code 6: connect once with ssh, or add -strict-host-key-checking=accept-new.")
+		c.complain(ansiYellow, "sshpass exits with code 6 if the host key is not known yet: connect once with ssh, or add -strict-host-key-checking=accept-new.")
 	}
 	return err
 }

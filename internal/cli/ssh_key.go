@@ -30,18 +30,18 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	}
 	secret, err := s.signKey(ctx, client, publicKey, cmp.Or(s.principals, target.user))
 	if err != nil {
-		return apiError("Error having "+s.publicKeyPath+" signed by "+s.mount+"/sign/"+s.role, err)
+		return apiError("Error signing "+s.publicKeyPath+" with "+s.mount+"/sign/"+s.role, err)
 	}
 	if s.noExec {
 		return c.printSecret(secret)
 	}
 	certificate := stringField(secret, "signed_key")
 	if certificate == "" {
-		return answerf("%s/sign/%s answered no certificate: is the role of type ca?", s.mount, s.role)
+		return answerf("%s/sign/%s returned no certificate: is the role of type ca?", s.mount, s.role)
 	}
 	dir, err := os.MkdirTemp("", "vault-ssh-")
 	if err != nil {
-		return usagef("Failed to make a folder for the certificate: %w", err)
+		return usagef("Failed to create a directory for the certificate: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "key-cert.pub")
@@ -78,7 +78,7 @@ func (s *sshLogin) findKeys() error {
 			}
 		}
 		if s.privateKeyPath == "" {
-			return usagef("There is no SSH key in %s: make one with ssh-keygen, or use -private-key-path", filepath.Join(home, ".ssh"))
+			return usagef("There is no SSH key in %s: create one with ssh-keygen, or use -private-key-path", filepath.Join(home, ".ssh"))
 		}
 	}
 	if s.publicKeyPath == "" {
@@ -118,7 +118,7 @@ func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path
 	}
 	line := "@cert-authority " + hosts.String() + " " + strings.TrimSpace(string(caKey)) + "\n"
 	if err := os.WriteFile(path, []byte(line), 0o600); err != nil {
-		return usagef("Failed to write the keys of known hosts: %w", err)
+		return usagef("Failed to write the known_hosts file: %w", err)
 	}
 	return nil
 }

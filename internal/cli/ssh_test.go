@@ -6,9 +6,9 @@ import "testing"
 func TestSSHRefuses(t *testing.T) {
 	runGolden(t, []goldenCase{
 		{args: []string{"ssh"}, code: 1, stderr: "An argument is missing. Usage: vault ssh [options] [USER@]HOST [SSH OPTIONS] [COMMAND]\n", sent: []string{}},
-		{args: []string{"ssh", "-role=web", "host"}, code: 1, stderr: "-mode must be ca (to log in by a signed key) or otp (by a one-time password)\n", sent: []string{}},
+		{args: []string{"ssh", "-role=web", "host"}, code: 1, stderr: "-mode must be ca (for a signed key) or otp (for a one-time password)\n", sent: []string{}},
 		{args: []string{"ssh", "-mode=dynamic", "-role=web", "host"}, code: 1, stderr: "-mode=dynamic is not supported: use ca or otp, with a role of that type\n", sent: []string{}},
-		{args: []string{"ssh", "-mode=ca", "host"}, code: 1, stderr: "-role is missing: name the role of the SSH engine to log in by\n", sent: []string{}},
+		{args: []string{"ssh", "-mode=ca", "host"}, code: 1, stderr: "-role is missing: pass the name of a role in the SSH engine\n", sent: []string{}},
 	})
 }
 

@@ -15,11 +15,11 @@ func statusCommand() *command {
 		name: "status", synopsis: "Show whether a server is sealed or active",
 		usage: "[options]", output: formatted,
 		help: `
-Prints whether the server is sealed, and its place in a cluster. It needs no token. The exit code tells the
-state: 0 unsealed, 1 error, 2 sealed.
+Prints whether the server is sealed, and its role in the cluster. It needs no token. The exit code is 0 if the
+server is unsealed, 2 if it is sealed, and 1 on an error.
 
-With several seals, or if the only seal fails, it also prints each seal's health on this server and the changes
-that wait for "vault operator seals apply". An unhealthy seal does not change the exit code.`,
+If there are several seals, or the only seal fails, it also prints each seal's health on this server, and any
+changes that still need "vault operator seals apply". An unhealthy seal does not change the exit code.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := fetchStatus(ctx, client)
 			if err != nil {

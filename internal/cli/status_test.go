@@ -150,7 +150,7 @@ Initial Root Token: hvs.root
 Save these now: they are shown only once. Give each share to a different person.
 
 The server is sealed, and is sealed again after every restart. Unsealing takes
-3 of the 5 shares. With fewer than 3 left, nobody can ever decrypt the data.
+3 of the 5 shares. If fewer than 3 remain, the data can never be decrypted.
 
 Next, run "vault operator unseal" with one share at a time, then "vault login".
 To replace the shares later, run "vault operator rekey".
@@ -231,7 +231,7 @@ Next, run "vault login".
 		args:    []string{"operator", "init", "-pgp-keys=keybase:ada"},
 		answers: fresh,
 		code:    1,
-		stderr:  "Error reading PGP key \"keybase:ada\": Keybase is not supported; save the key in a file and name that\n",
+		stderr:  "Error reading PGP key \"keybase:ada\": Keybase is not supported; save the key in a file and pass the file name\n",
 	}})
 }
 
@@ -253,10 +253,10 @@ func TestOperatorUnseal(t *testing.T) {
 		{"pipe", nil, "share-1\n", nil, 0, "", want},
 		{"prompt", nil, "", &typed, 0, "Unseal Key (will be hidden): \n", want},
 		{"reset", []string{"-reset"}, "", nil, 0, "", `PUT sys/unseal {"key":"","reset":true,"migrate":false}`},
-		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is empty and not a terminal. Give it as an argument, or pipe it in\n", ""},
+		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is empty and not a terminal. Pass it as an argument, or pipe it in\n", ""},
 		{"interrupted", nil, "", &interrupted, 1, "Unseal Key (will be hidden): \nError reading the unseal key: interrupted\n", ""},
 		{"non-interactive", []string{"-non-interactive"}, "", &typed, 1,
-			"Unseal Key is missing, and -non-interactive forbids asking for it: give it as an argument, or pipe it in\n", ""},
+			"Unseal Key is missing, and -non-interactive disables the prompt: pass it as an argument, or pipe it in\n", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			server := serve(t, answers)

@@ -5,7 +5,7 @@ import "fmt"
 // commands is the command table. It is built for every run, so nothing is shared between runs.
 func commands(program string, build Build) *command {
 	root := &command{help: fmt.Sprintf(
-		"Keep, hand out and revoke secrets with a %s server. \"%s <command> -h\" explains a command.", "Strongroom", program)}
+		"Store, issue and revoke secrets with a %s server. \"%s <command> -h\" explains a command.", "Strongroom", program)}
 	root.sub = []*command{
 		agentCommand(), readCommand(), writeCommand(), deleteCommand(), listCommand(), kubectlCommand(), loginCommand(), serverCommand(), statusCommand(),
 		auditGroup(), authGroup(), eventsGroup(), injectorCommand(), kvGroup(), leaseGroup(), monitorCommand(), namespaceGroup(), operatorGroup(), patchCommand(), pathHelpCommand(), policyGroup(),

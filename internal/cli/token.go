@@ -46,20 +46,20 @@ type tokenCreate struct {
 }
 
 func (t *tokenCreate) declare(f *flag.FlagSet) {
-	f.StringVar(&t.id, "id", "", "The token itself. The default is a random one, which is safer.")
-	f.StringVar(&t.displayName, "display-name", "", "Name that the audit log shows for it.")
+	f.StringVar(&t.id, "id", "", "Value to use as the token. The default is a random value, which is safer.")
+	f.StringVar(&t.displayName, "display-name", "", "Name that identifies the token in the audit log.")
 	f.Var(&t.lifetime, "ttl", "Initial lifetime of the token.")
-	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on its lifetime, renewals included.")
-	f.Var(&t.period, "period", "Create a periodic token: each renewal resets its TTL to this, without a maximum.")
-	f.BoolVar(&t.renewable, "renewable", true, "Allow its renewal.")
-	f.BoolVar(&t.orphan, "orphan", false, "Give it no parent, so that it outlives the token in use.")
-	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Leave the policy \"default\" out.")
-	f.IntVar(&t.uses, "use-limit", 0, "Number of requests it is valid for. 0 is no limit.")
-	f.StringVar(&t.role, "role", "", "Token role to create it with.")
+	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on the token's lifetime, including renewals.")
+	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets its TTL to this duration, and no maximum TTL applies.")
+	f.BoolVar(&t.renewable, "renewable", true, "Allow the token to be renewed.")
+	f.BoolVar(&t.orphan, "orphan", false, "Create the token without a parent, so that it can outlive the token in use.")
+	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Do not attach the \"default\" policy.")
+	f.IntVar(&t.uses, "use-limit", 0, "Number of requests that the token is valid for. 0 means no limit.")
+	f.StringVar(&t.role, "role", "", "Token role to create the token with.")
 	f.StringVar(&t.kind, "type", "service", "Type of the token: \"service\" or \"batch\".")
-	f.Var(&t.metadata, "metadata", "`key=value` that is kept with it and shown in the audit log. May be given more than once.")
-	f.Var(&t.policies, "policy", "Policy for it. May be given more than once.")
-	f.StringVar(&t.entityAlias, "entity-alias", "", "Entity alias to attach it to. Only with -role.")
+	f.Var(&t.metadata, "metadata", "Metadata for the token, as `key=value`. It is shown in the audit log. May be given more than once.")
+	f.Var(&t.policies, "policy", "Policy to attach to the token. May be given more than once.")
+	f.StringVar(&t.entityAlias, "entity-alias", "", "Entity alias to associate with the token. Requires -role.")
 }
 
 func (t *tokenCreate) run(ctx context.Context, c *call, client *api.Client) error {
@@ -101,7 +101,7 @@ func tokenLookupCommand() *command {
 		help: "Prints the details of the given token, or of the token in use.",
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
-			f.BoolVar(&accessor, "accessor", false, "Take the argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the argument as an accessor.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				token, err := c.tokenArg(ctx, accessor)
 				if err != nil {
@@ -145,7 +145,7 @@ func tokenRenewCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
 			var increment ttl
-			f.BoolVar(&accessor, "accessor", false, "Take the argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the argument as an accessor.")
 			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
 			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is renewed anyway.")
@@ -168,7 +168,7 @@ func tokenRenewCommand() *command {
 					return apiError("Error renewing token", err)
 				}
 				if *mustFulfil && secret != nil && secret.Auth != nil && secret.Auth.LeaseDuration < seconds {
-					return usagef("The token was renewed for %s only, not for %s: log in again for a token that lasts longer",
+					return usagef("The token was renewed for only %s instead of %s: log in again to get a token that lasts longer",
 						humanSeconds(secret.Auth.LeaseDuration), humanSeconds(seconds))
 				}
 				return c.printSecret(secret)
@@ -187,7 +187,7 @@ the tokens that were issued at a path, such as auth/userpass/login/ada.`,
 		setup: func(f *flag.FlagSet) action {
 			var accessor, self bool
 			var mode string
-			f.BoolVar(&accessor, "accessor", false, "Take the argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the argument as an accessor.")
 			f.BoolVar(&self, "self", false, "Revoke the token in use.")
 			f.StringVar(&mode, "mode", "", "\"orphan\" or \"path\", as explained above.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
@@ -238,15 +238,15 @@ func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, 
 
 func tokenCapabilitiesCommand() *command {
 	return &command{
-		name: "capabilities", synopsis: "Show what a token may do on a path",
+		name: "capabilities", synopsis: "Show a token's capabilities on a path",
 		usage: "[options] [TOKEN | ACCESSOR] PATH", min: 1, max: 2, output: formatted,
 		help: `
-Prints what a token may do on a path: the one in use, or the one given.
+Prints the capabilities that the given token, or the token in use, has on a path.
 
     $ {cmd} secret/data/app`,
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
-			f.BoolVar(&accessor, "accessor", false, "Take the first argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the first argument as an accessor.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				path := cleanPath(c.args[len(c.args)-1])
 				var capabilities []string

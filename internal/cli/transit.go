@@ -21,13 +21,13 @@ func transitGroup() *command {
 		help: "Imports your own keys into a transit engine. They are encrypted before they leave this machine.",
 		sub: []*command{
 			transitImportCommand("import", "import", "Import a key into transit", `
-Imports a key under a new name: PATH is MOUNT/keys/NAME. KEY is the base64 of a raw symmetric key, or of a private
-key in PKCS #8 (DER); @file takes it from a file, - from stdin. It leaves this machine wrapped for the engine only.
+Imports a new key at PATH, which is MOUNT/keys/NAME. KEY is a raw symmetric key or a PKCS #8 (DER) private key, in
+base64. @file reads it from a file, and - from stdin. The key is wrapped locally, so only the engine can read it.
 
     $ {cmd} transit/keys/app @key.b64 type=rsa-2048`),
 			transitImportCommand("import-version", "import_version", "Import a new version of an imported key", `
-Imports a key as the next version of one that was imported before: PATH is MOUNT/keys/NAME. KEY is the base64 of a
-raw symmetric key, or of a private key in PKCS #8 (DER); @file takes it from a file, - from stdin.
+Imports a new version of a previously imported key. PATH is MOUNT/keys/NAME. KEY is a raw symmetric key or a
+PKCS #8 (DER) private key, in base64. @file reads it from a file, and - from stdin.
 
     $ {cmd} transit/keys/app @key.b64`),
 		},
@@ -57,7 +57,7 @@ func importKey(ctx context.Context, c *call, client *api.Client, endpoint string
 	}
 	for _, field := range []string{"ciphertext", "hash_function"} {
 		if data[field] != nil {
-			return usagef("%s cannot be given: this command makes it", field)
+			return usagef("%s cannot be set: this command generates it", field)
 		}
 	}
 	parser := kvParser{stdin: c.Stdin, isSecret: func() bool { return false }} // base64 survives a conversion
@@ -67,7 +67,7 @@ func importKey(ctx context.Context, c *call, client *api.Client, endpoint string
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(encoded))
 	if err != nil || len(key) == 0 {
-		return usagef("KEY must be the base64 of a key; for one in a file, write @ and the file's name")
+		return usagef("KEY must be a base64-encoded key; to read it from a file, use @FILE")
 	}
 	defer clear(key)
 	alsoNeeds(c, path+"/"+endpoint, "create", "update")
@@ -94,12 +94,12 @@ func wrappingKey(ctx context.Context, client *api.Client, mount string) (*rsa.Pu
 		return nil, err
 	}
 	if secret == nil {
-		return nil, errors.New("there is no transit engine")
+		return nil, errors.New("no transit engine is mounted at this path")
 	}
 	text, _ := secret.Data["public_key"].(string)
 	block, _ := pem.Decode([]byte(text))
 	if block == nil {
-		return nil, errors.New("the server's answer holds no public key")
+		return nil, errors.New("the server's response contains no public key")
 	}
 	public, err := x509.ParsePKIXPublicKey(block.Bytes)
 	if err != nil {
@@ -107,7 +107,7 @@ func wrappingKey(ctx context.Context, client *api.Client, mount string) (*rsa.Pu
 	}
 	key, ok := public.(*rsa.PublicKey)
 	if !ok {
-		return nil, errors.New("the server's wrapping key is not of RSA")
+		return nil, errors.New("the server's wrapping key is not an RSA key")
 	}
 	return key, nil
 }

@@ -69,10 +69,10 @@ func TestTransitImportErrors(t *testing.T) {
 		want string
 	}{
 		{[]string{"transit/app", "AAAA"}, 1, "PATH must be MOUNT/keys/NAME"},
-		{[]string{"transit/keys/app", "s3cret!"}, 1, "KEY must be the base64 of a key"},
+		{[]string{"transit/keys/app", "s3cret!"}, 1, "KEY must be a base64-encoded key"},
 		{[]string{"transit/keys/app", "@/does/not/exist"}, 1, "Failed to read KEY"},
-		{[]string{"transit/keys/app", "AAAA", "ciphertext=x"}, 1, "ciphertext cannot be given"},
-		{[]string{"transit/keys/app", "AAAA"}, 2, "there is no transit engine"},
+		{[]string{"transit/keys/app", "AAAA", "ciphertext=x"}, 1, "ciphertext cannot be set"},
+		{[]string{"transit/keys/app", "AAAA"}, 2, "no transit engine is mounted at this path"},
 		{[]string{"transit/keys/app"}, 1, "An argument is missing"},
 	} {
 		got := newTerminal(t, serve(t, nil)).run(append([]string{"transit", "import"}, c.args...)...)

@@ -9,11 +9,11 @@ import (
 
 func unwrapCommand() *command {
 	return &command{
-		name: "unwrap", synopsis: "Redeem a wrapping token",
+		name: "unwrap", synopsis: "Unwrap a wrapped response",
 		usage: "[options] [TOKEN]", min: 0, max: 1, output: fielded,
 		help: `
-Prints the response that a wrapping token holds. This works once. Without an argument, the token in use is the
-wrapping token. With one, no other token is needed:
+Prints the response that a wrapping token contains. A wrapping token works only once. Without an argument, the
+command unwraps the token in use. If you pass the wrapping token as the argument, you need no other token:
 
     $ {program} kv get -wrap-ttl=5m -field=wrapping_token secret/app
     $ {cmd} hvs.CAES...`,

@@ -1,3 +1,3 @@
-# Completion for bash. The program itself says what may follow.
+# Completion for bash. The binary prints the completions.
 complete -C strongroom strongroom
 complete -C vault vault

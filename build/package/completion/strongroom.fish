@@ -1,4 +1,4 @@
-# Completion for fish. The program itself says what may follow, one a line.
+# Completion for fish. The binary prints the completions, one per line.
 function __complete_strongroom
     set -lx COMP_LINE (string join ' ' -- (commandline -opc) (commandline -ct))
     set -l program (commandline -opc)[1]

@@ -88,7 +88,7 @@ func (s settings) set(key string, value any) (err error) {
 			return errors.New("use a list of strings")
 		}
 	default:
-		return errors.New("there is no such setting: -list shows them all")
+		return errors.New("unknown setting: -list shows all settings")
 	}
 	return nil
 }

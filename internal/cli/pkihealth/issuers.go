@@ -21,7 +21,7 @@ func checkIssuerExpiry(_ context.Context, r *run) {
 		case status == OK:
 			r.report(OK, i.path, "The %s %s is valid until %s.", kind, i.name, day)
 		default:
-			r.report(status, i.path, "The %s %s expires on %s, in %d days. Create its successor and give that to clients.", kind, i.name, day, left/(24*time.Hour))
+			r.report(status, i.path, "The %s %s expires on %s, in %d days. Create a replacement and distribute it to clients.", kind, i.name, day, left/(24*time.Hour))
 		}
 	}
 }
@@ -94,7 +94,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 		for _, i := range r.issuers {
 			if i.root && !reported[i.path] && i.signed(certs[0]) {
 				reported[i.path] = true
-				r.report(Warning, i.path, "The root %s signed the leaf %s. Issue from an intermediate, which is easier to replace.", i.name, serial)
+				r.report(Warning, i.path, "The root %s signed the leaf certificate %s. Issue from an intermediate, which is easier to replace.", i.name, serial)
 			}
 		}
 	}

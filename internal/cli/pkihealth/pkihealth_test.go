@@ -37,7 +37,7 @@ func TestBadSettingsAreRefused(t *testing.T) {
 		`{"tidy_last_run": true}`:                                   "must be an object",
 		`{"tidy_last_run": {"enabled": "maybe"}}`:                   "true or false",
 		`{"tidy_last_run": {"last_run_warning": "soon"}}`:           "tidy_last_run.last_run_warning: use a duration",
-		`{"tidy_last_run": {"last_run": "1d"}}`:                     "no such setting",
+		`{"tidy_last_run": {"last_run": "1d"}}`:                     "unknown setting",
 		`{"root_issued_leaves": {"certs_to_fetch": -1}}`:            "above 0",
 		`{"crl_validity_period": {"crl_expiry_pct_critical": 100}}`: "from 1 to 99",
 	} {

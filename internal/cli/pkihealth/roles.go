@@ -21,9 +21,9 @@ func (r *run) eachRole(ctx context.Context, allFine string, check func(name, pat
 }
 
 func checkLocalhost(ctx context.Context, r *run) {
-	r.eachRole(ctx, "No role allows localhost beside its allowed_domains.", func(_, path string, role object) {
+	r.eachRole(ctx, "No role allows localhost in addition to its allowed_domains.", func(_, path string, role object) {
 		if role["allow_localhost"] == true && len(role.list("allowed_domains")) > 0 {
-			r.report(Warning, path, "The role allows localhost beside its allowed_domains. Set allow_localhost=false.")
+			r.report(Warning, path, "The role allows localhost in addition to its allowed_domains. Set allow_localhost=false.")
 		}
 	})
 }

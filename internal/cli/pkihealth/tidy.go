@@ -36,7 +36,7 @@ func checkLastTidy(ctx context.Context, r *run) {
 	}
 	last, err := time.Parse(time.RFC3339, cmp.Or(status.text("time_finished"), status.text("time_started")))
 	if err != nil {
-		r.report(Critical, path, "No tidy is on record. Write to %s, or turn on auto-tidy.", r.at("tidy"))
+		r.report(Critical, path, "No tidy run has been recorded. Write to %s, or turn on auto-tidy.", r.at("tidy"))
 		return
 	}
 	switch severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() }); {

@@ -44,7 +44,7 @@ func checkCacheHeaders(ctx context.Context, r *run) {
 		r.report(OK, r.tunePath(), "The mount allows If-Modified-Since and Last-Modified.")
 	default:
 		r.report(Informational, r.tunePath(), "Vault skips downloads of unchanged CRLs if passthrough_request_headers has If-Modified-Since, and allowed_response_headers has Last-Modified. "+
-			"Strongroom always sends them, so disable this check there.")
+			"Strongroom always sends the full CRL, so disable this check for Strongroom.")
 	}
 }
 
@@ -76,7 +76,7 @@ func checkACME(ctx context.Context, r *run) {
 	case !slices.ContainsFunc(r.issuers, func(i issuer) bool { return !i.root }):
 		r.report(NotApplicable, path, "The mount has only roots, which should not issue to ACME clients.")
 	case config["enabled"] != true:
-		r.report(Informational, path, "ACME is off. With it, clients renew their own certificates.")
+		r.report(Informational, path, "ACME is off. If you enable it, clients can renew their own certificates.")
 	default:
 		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
 			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
