@@ -11,7 +11,7 @@ import (
 )
 
 // completeMFA prompts for the codes and passkeys that a login needs, and returns the login's token.
-// If it cannot prompt, it returns secret unchanged, which says what to send to sys/mfa/validate.
+// If it cannot prompt, it returns secret unchanged, so that the user can see what to send to sys/mfa/validate.
 func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.Secret) (*api.Secret, error) {
 	methods := methodsToPrompt(secret)
 	if len(methods) == 0 || c.ReadPassword == nil || c.options.nonInteractive {
@@ -54,8 +54,9 @@ func (c *call) promptFactor(ctx context.Context, client *api.Client, requestID s
 
 func isPasskey(m *api.MFAMethodID) bool { return m.Type == "webauthn" }
 
-// methodsToPrompt returns the first method of each constraint: the server lists those first that the person can use.
-// Like Vault's CLI, it returns none if there are several constraints or methods. A login with a passkey is the exception, because nobody can send one by hand.
+// methodsToPrompt returns the first method of each constraint, because the server lists the methods that the user can use first.
+// Like Vault's CLI, it returns nil if there are several constraints or methods. A login with a passkey is the exception, because
+// a user cannot submit a passkey by hand.
 func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	if secret == nil || secret.Auth == nil || secret.Auth.MFARequirement == nil {
 		return nil
@@ -70,7 +71,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 		offered += len(c.Any)
 		switch first := c.Any[0]; {
 		case slices.ContainsFunc(methods, func(m *api.MFAMethodID) bool { return m.ID == first.ID }):
-		case isPasskey(first): // before the codes, which would expire while the browser is open
+		case isPasskey(first): // prompt for it first, because codes would expire while the browser is open
 			methods = slices.Insert(methods, 0, first)
 		default:
 			methods = append(methods, first)
@@ -82,7 +83,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	return methods
 }
 
-// mfaFields say what a login needs before there is a token.
+// mfaFields returns the output fields that describe the MFA requirement of a login that has no token yet.
 func mfaFields(requirement *api.MFARequirement) []namedField {
 	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
 	for _, name := range sortedKeys(requirement.MFAConstraints) {

@@ -8,7 +8,7 @@ import (
 
 const needsCode = `{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id":"r-1","mfa_constraints":{"all":{"any":[{"type":"totp","id":"m-1","uses_passcode":true,"name":"app"}]}}}}}`
 
-// A login that needs a code asks for it, as `vault login` and `vault write` do; where nobody can be asked, it prints what to send.
+// `vault login` and `vault write` prompt for the code that a login needs. Without a terminal, they print the MFA requirement.
 func TestSecondFactor(t *testing.T) {
 	responses := map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": ok(methodLogin)}
 	typed := " 123456\n"

@@ -45,20 +45,20 @@ sudo on sys/storage/export.`,
 	}
 }
 
-// receiveExport writes what the server exports to w.
+// receiveExport requests an export and streams it to w.
 func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
-	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
+	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return err
 	}
-	client.SetClientTimeout(0) // it takes as long as there is data
+	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
 	req := client.NewRequest(http.MethodPost, "/v1/sys/storage/export")
 	if err := req.SetJSONBody(body); err != nil {
 		return err
 	}
-	//lint:ignore SA1019 the client has nothing else for streams
+	//lint:ignore SA1019 the client has no other method that can stream this response
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if err != nil {
 		return err

@@ -95,7 +95,7 @@ func importCommand() *command {
 
 // importFile imports the snapshot, data directory or export that the argument names.
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
-	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+	if !signal.Ignored(syscall.SIGHUP) { // SIGHUP is ignored under nohup
 		var stop func()
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // a closed terminal must not leave an unpacked archive behind
 		defer stop()
@@ -119,12 +119,13 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	return c.print(report, func() string { return describeImport(report) })
 }
 
-// importError describes a failed request to import. If the server's response was lost, it adds how to learn the outcome.
+// importError describes a failed import request. If the server's response was lost, it adds howToCheck, which explains how to
+// find out whether the import succeeded.
 func importError(err error, howToCheck string) error {
 	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		outcomeUnknown = false
-	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // these come from a proxy
+	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a proxy returns the statuses below
 		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
 	if outcomeUnknown || errors.Is(err, context.Canceled) {
@@ -133,7 +134,7 @@ func importError(err error, howToCheck string) error {
 	return apiError("Error importing", err)
 }
 
-// sendImport sends a form with the fields, and then file.
+// sendImport uploads fields and file as a multipart form, with the file last, and returns the server's report.
 func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fields url.Values) (*takeover.Report, error) {
 	var head bytes.Buffer
 	form := multipart.NewWriter(&head)
@@ -146,18 +147,18 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 		return nil, err
 	}
 	defer clear(head.Bytes())
-	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
+	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return nil, err
 	}
-	client.ClearNamespace()    // the request is to the whole server
-	client.SetClientTimeout(0) // it takes as long as there is data
+	client.ClearNamespace()    // the endpoint is in the root namespace
+	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")
 	req.Headers.Set("Content-Type", form.FormDataContentType())
 	req.Body = &formBody{parts: []io.ReadSeeker{bytes.NewReader(head.Bytes()), file, strings.NewReader("\r\n--" + form.Boundary() + "--\r\n")}}
-	//lint:ignore SA1019 the client has nothing else for forms
+	//lint:ignore SA1019 the client has no other method that can send a form
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if err != nil {
 		return nil, err
@@ -170,13 +171,13 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	return imported.Data, nil
 }
 
-// formBody is the parts one after the other. It can be sent again, as the client demands.
+// formBody concatenates its parts into a request body. It can be rewound, which the API client requires.
 type formBody struct {
 	parts []io.ReadSeeker
 	io.Reader
 }
 
-// Seek goes back to the beginning, whatever is asked.
+// Seek ignores its arguments and rewinds to the start.
 func (f *formBody) Seek(int64, int) (int64, error) {
 	var readers []io.Reader
 	for _, p := range f.parts {

@@ -49,7 +49,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	}
 	defer file.Close()
 	head := make([]byte, 20)
-	_, _ = file.ReadAt(head, 0) // a shorter file is no database
+	_, _ = file.ReadAt(head, 0) // a shorter file is not a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
@@ -62,7 +62,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 // boltMagic follows the first page's header in a bbolt database.
 const boltMagic = "\xed\xda\x0c\xed"
 
-// dirWarnings says why a directory may lack writes that its cluster has acknowledged.
+// dirWarnings returns the reasons why a directory may be missing writes that its cluster acknowledged.
 func dirWarnings(info foreign.Info) (warnings []string) {
 	if info.Kind == foreign.Raft && !info.HasLog {
 		warnings = append(warnings, "raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
@@ -86,7 +86,7 @@ func (d *dirSnapshot) Read(b []byte) (int, error) {
 	return d.stream.Read(b)
 }
 
-// Seek always rewinds.
+// Seek ignores its arguments and rewinds to the start.
 func (d *dirSnapshot) Seek(int64, int) (int64, error) {
 	if d.stream != nil {
 		if !d.started {

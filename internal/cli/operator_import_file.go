@@ -14,23 +14,24 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// The first bytes of the files that an import accepts.
+// These headers identify encrypted files.
 const (
 	ageHeader      = "age-encryption.org/"
 	ageArmorHeader = armor.Header
 	pgpArmorHeader = "-----BEGIN PGP MESSAGE"
 )
 
-// importFile is what an import reads: a file, a data directory, or stdin.
+// importFile is the input of an import: a file, a data directory, or stdin.
 type importFile struct {
 	io.ReadSeeker
-	head       []byte       // its first bytes
+	head       []byte       // the first bytes of the input
 	closer     io.Closer    // nil for stdin
-	dir        *foreign.Dir // nil unless it is a data directory
+	dir        *foreign.Dir // nil unless the input is a data directory
 	identities []age.Identity
 }
 
-// openImport opens the file called name ("-": stdin), which the identities in the file called identity open if it is encrypted.
+// openImport opens the named file or data directory, or stdin if name is "-". An encrypted input is decrypted with the age keys
+// in the file named by identity.
 func (c *call) openImport(name, identity string) (*importFile, error) {
 	f := &importFile{}
 	if name == "-" {
@@ -57,11 +58,11 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 	return f, f.setUpDecryption(identity)
 }
 
-// setUpDecryption has f give what is in it, if it is encrypted.
+// setUpDecryption makes f return plaintext if the input is encrypted with age. It rejects input that is encrypted with PGP.
 func (f *importFile) setUpDecryption(identity string) error {
 	armored := bytes.HasPrefix(f.head, []byte(ageArmorHeader))
 	switch {
-	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // every packet of OpenPGP begins so
+	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // every OpenPGP packet starts with this bit set
 		return usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
 	case !armored && !bytes.HasPrefix(f.head, []byte(ageHeader)):
 		return nil
@@ -81,12 +82,12 @@ func (f *importFile) setUpDecryption(identity string) error {
 	return err
 }
 
-// isExport says whether the file is an isExport, and not a snapshot.
+// isExport reports whether the file is an export rather than a snapshot.
 func (f *importFile) isExport() bool {
 	return f.identities != nil || bytes.HasPrefix(f.head, []byte("{"))
 }
 
-// readSealing reads how a snapshot or data directory is sealed.
+// readSealing reads the seal configuration of a snapshot or data directory.
 func (f *importFile) readSealing() (foreign.Sealing, error) {
 	if f.dir != nil {
 		return f.dir.Sealing()
@@ -102,7 +103,7 @@ func (f *importFile) Close() error {
 	return f.closer.Close()
 }
 
-// oneShotReader is a stream that can be read once.
+// oneShotReader adapts a stream that can be read only once to io.ReadSeeker.
 type oneShotReader struct {
 	source  io.Reader
 	started bool
@@ -113,7 +114,7 @@ func (p *oneShotReader) Read(b []byte) (int, error) {
 	return p.source.Read(b)
 }
 
-// Seek succeeds until something was read.
+// Seek does nothing before the first Read, and fails after it.
 func (p *oneShotReader) Seek(int64, int) (int64, error) {
 	if p.started {
 		return 0, errors.New("stdin cannot be read twice: pass a file instead")
@@ -121,7 +122,7 @@ func (p *oneShotReader) Seek(int64, int) (int64, error) {
 	return 0, nil
 }
 
-// ageReader is the content of a file of age.
+// ageReader reads the plaintext of an age-encrypted file.
 type ageReader struct {
 	source     io.ReadSeeker
 	identities []age.Identity
@@ -135,7 +136,7 @@ func (d *ageReader) Read(b []byte) (int, error) {
 	return d.plaintext.Read(b)
 }
 
-// Seek goes back to the beginning, whatever is asked.
+// Seek ignores its arguments and rewinds to the start.
 func (d *ageReader) Seek(int64, int) (int64, error) {
 	if d.plaintext != nil && !d.started {
 		return 0, nil

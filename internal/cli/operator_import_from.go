@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/mirror"
 )
 
-// oldServer is a running server that an import copies.
+// oldServer holds the flags that describe the running server that `operator import -from` copies.
 type oldServer struct {
 	address, namespace, caFile string
 	once                       bool
@@ -29,7 +29,7 @@ func (o *oldServer) declare(f *flag.FlagSet) {
 	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
 
-// copyFrom copies the old server, and follows it until ctx ends.
+// copyFrom copies the old server. Unless -once is set, it then syncs changes until ctx is canceled.
 func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	config := trust.DefaultConfig()
 	config.Address = o.address

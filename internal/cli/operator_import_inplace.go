@@ -24,7 +24,7 @@ func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 // given reports whether the user has set one of the flags.
 func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
 
-// importInPlace has the server found a cluster from Vault's data in its storage directory.
+// importInPlace asks the server to create a cluster from the Vault data in its storage directory.
 func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
 	switch {
 	case !o.enabled:
@@ -44,7 +44,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 	var keys []string
-	if status.VaultData != "" && status.T > 0 { // otherwise the server refuses, and says why
+	if status.VaultData != "" && status.T > 0 { // otherwise the server rejects the request and gives the reason
 		if keys, err = c.readVaultKeys(ctx, status); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
 
-// readVaultKeys gets as many of Vault's unseal or recovery keys as the server needs.
+// readVaultKeys reads as many of Vault's unseal or recovery keys as the server needs.
 func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
 	label := "Unseal Key"
 	if status.RecoverySeal {
@@ -66,7 +66,7 @@ func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string,
 }
 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {
-	client.SetClientTimeout(0) // it takes as long as there is data
+	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/import-in-place")
 	if err := req.SetJSONBody(body); err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// collectKeyFields returns the form fields that open file: its unseal keys, or the key that its auto seal has unwrapped.
+// collectKeyFields returns the form fields that the server needs to decrypt file. They contain either the unseal keys, or the
+// key that the auto seal has unwrapped.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
 		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for its keys")
@@ -52,7 +53,7 @@ func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root for
 	return key, nil
 }
 
-// readShares prompts for threshold key shares, or reads them from stdin. what is "Unseal Key" or "Recovery Key".
+// readShares prompts for threshold key shares, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
 func (c *call) readShares(ctx context.Context, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
 		text, err := c.pipedSecret(label)
@@ -64,7 +65,8 @@ func (c *call) readShares(ctx context.Context, label string, threshold int) ([]s
 	return promptShares(ctx, c, label+" %d of %d of the old cluster", threshold)
 }
 
-// promptShares asks for threshold key shares on the terminal. label is a format with the share's number and the threshold.
+// promptShares prompts for threshold key shares on the terminal. label is a format string that takes the share's number and
+// the threshold.
 func promptShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
 	var keys []string
 	for n := range threshold {
@@ -77,11 +79,12 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 	return keys, nil
 }
 
-// parsePipedKeys returns the keys in what was read from stdin.
+// parsePipedKeys returns the keys in text, which was read from stdin.
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
-// parseKeys returns the keys in text: one per line, or the output of an init or rekey in any format. where says where text is, for errors.
-// It takes recovery keys too, because a migration away from an auto seal turns them into unseal keys.
+// parseKeys returns the keys in text, which has one key per line or is the output of an init or rekey in any format.
+// location describes the source of text in errors.
+// Recovery keys are accepted too, because a migration away from an auto seal turns them into unseal keys.
 func parseKeys(text, location string) ([]string, error) {
 	var response map[string]json.RawMessage
 	if json.Unmarshal([]byte(text), &response) == nil {
@@ -135,7 +138,7 @@ func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]by
 	return nil, usagef("%s\n\n%s", wrongKey, help)
 }
 
-// decodeAnyBase64 takes both alphabets, with or without padding and line breaks. It returns nil for anything else.
+// decodeAnyBase64 decodes standard or URL-safe base64, with or without padding and line breaks. It returns nil for invalid input.
 func decodeAnyBase64(text string) []byte {
 	text = strings.NewReplacer("-", "+", "_", "/", "=", "", `"`, "").Replace(strings.Join(strings.Fields(text), ""))
 	decoded, err := base64.RawStdEncoding.DecodeString(text)

@@ -10,10 +10,10 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// countLabels replace keys of the report's counts, which must stay as they are in JSON.
+// countLabels maps keys of the report's counts to display labels. The keys themselves are part of the JSON output and cannot change.
 var countLabels = map[string]string{"tokens that had ended": "expired or revoked tokens, skipped"}
 
-// describeImport prints the report of an import for a person. Dangerous losses come first.
+// describeImport formats an import report as text. Losses that affect security come first.
 func describeImport(r *takeover.Report) string {
 	var parts []string
 	dangerous := r.Dangerous()

@@ -8,7 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// People paste the printed command into a shell, and nothing has authenticated the data yet. So the command takes from it only what these patterns match.
+// Users paste the printed command into a shell, and the imported data has not been authenticated yet. To prevent shell injection,
+// the command includes only values that match these patterns.
 var (
 	awsKeyARN     = regexp.MustCompile(`^arn:[\w-]+:kms:(\w[\w-]*):`)
 	gcpKeyName    = regexp.MustCompile(`^projects/([\w.:-]+)/locations/([\w-]+)/keyRings/([\w-]+)/cryptoKeys/([\w-]+)(/|$)`)
@@ -17,7 +18,7 @@ var (
 	transitCipher = regexp.MustCompile(`^vault:v\d+:[\w+/=]+$`)
 )
 
-// unwrapHelp says how to get the key that opens data under an auto seal.
+// unwrapHelp returns instructions for unwrapping the key of data that an auto seal protects.
 func unwrapHelp(root foreign.Wrapped) string {
 	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
@@ -45,8 +46,8 @@ func unwrapHelp(root foreign.Wrapped) string {
 	return intro + ":\n\n    " + command + nextStep
 }
 
-// kmsCommand returns the shell command that prints the unwrapped key in base64, and the words in it that the user must replace.
-// It returns "" if it knows no command.
+// kmsCommand returns the shell command that prints the unwrapped key in base64, and the placeholders that the user must replace.
+// It returns "" if it cannot build a command for this seal.
 func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
 	sealed := root.Sealed()
 	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "

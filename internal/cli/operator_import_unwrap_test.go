@@ -24,7 +24,7 @@ func TestUnwrapCommands(t *testing.T) {
 	}
 }
 
-// An altered snapshot must not put its own words into a command that people paste, or control characters on their terminal.
+// An altered snapshot must not inject shell code into the command that users paste, or send control characters to their terminal.
 func TestUnwrapCommandsTakeNoShellCode(t *testing.T) {
 	for seal, valid := range map[string][2]string{
 		"awskms":        {"arn:aws:kms:eu-west-1:1:key/2", "v"},

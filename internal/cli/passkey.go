@@ -17,9 +17,9 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// promptPasskey has the user's browser prove a promptPasskey, or make one, for a login that waits. It returns what to send to sys/mfa/validate.
+// promptPasskey opens a browser to verify or enroll a passkey for a pending login. It returns the proof for sys/mfa/validate.
 //
-// The browser brings its answer to this machine alone. So nobody gains by sending people a link to the page.
+// The browser sends its response only to localhost, so an attacker gains nothing by sending a victim a link to the page.
 func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	step := "challenge"
 	if method.SelfEnrollmentEnabled {
@@ -36,7 +36,7 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 	if err != nil {
 		return "", err
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250") // as for -method=oidc: it may be forwarded
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250") // the port of -method=oidc, which the user may have forwarded
 	if err != nil {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	}
@@ -54,7 +54,8 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 	return awaitPasskey(ctx, listener, state)
 }
 
-// passkeyOrigin is where the browser opens the web UI: at the server's address if passkeys are for that, otherwise at the first origin that they are for.
+// passkeyOrigin returns the origin at which the browser opens the web UI. That is the server's address if origins is empty or
+// contains the address. Otherwise it is the first of origins.
 func passkeyOrigin(address string, origins any) string {
 	address = strings.TrimRight(address, "/")
 	list, _ := origins.([]any)
@@ -64,7 +65,7 @@ func passkeyOrigin(address string, origins any) string {
 	return fmt.Sprint(list[0])
 }
 
-// awaitPasskey serves the browser until it brings the answer to the question that state names.
+// awaitPasskey serves HTTP on listener until the browser delivers a response with the expected state.
 func awaitPasskey(ctx context.Context, listener net.Listener, state string) (string, error) {
 	done := make(chan string, 1)
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -74,14 +75,14 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 			io.WriteString(w, "Go back to the terminal. You can close this window.\n")
 			select {
 			case done <- q.Get("answer"):
-			default: // answered before
+			default: // a response has already arrived
 			}
 			return
 		}
 		w.WriteHeader(http.StatusBadRequest)
 		io.WriteString(w, "This response does not belong to the login in progress.\n")
 	})}
-	go server.Serve(listener) // ends with Shutdown
+	go server.Serve(listener) // returns on Shutdown or Close
 	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
 	defer cancel()
 	select {

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// A login that needs a passkey opens the browser, and sends on what that brings back; nothing else is taken for its answer.
+// A login that needs a passkey opens the browser and forwards its response to the server.
+// A response with the wrong state is rejected.
 func TestPasskey(t *testing.T) {
 	const key, app = `{"type":"webauthn","id":"m-1"}`, `{"type":"totp","id":"m-2","uses_passcode":true}`
 	t.Run("alone", func(t *testing.T) { testPasskeyLogin(t, `"all":{"any":[`+key+`]}`, "") })
@@ -21,7 +22,7 @@ func TestPasskey(t *testing.T) {
 	})
 }
 
-// testPasskeyLogin logs in with these constraints. codes is what the payload must have besides the passkey.
+// testPasskeyLogin logs in with these constraints. codes holds the entries that the payload must contain in addition to the passkey.
 func testPasskeyLogin(t *testing.T, constraints, codes string) {
 	server := serve(t, map[string]answer{
 		"PUT auth/jwt/login":                         ok(`{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id":"r-1","mfa_constraints":{` + constraints + `}}}}`),

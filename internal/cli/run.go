@@ -20,7 +20,7 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-const exitCannotRun = 126 // as shells have it
+const exitCannotRun = 126 // the code that shells use
 
 func runCommand() *command {
 	return &command{
@@ -60,7 +60,7 @@ runs, and revoked when it exits:
 	}
 }
 
-// runner collects the variables of one program, and what was leased for them.
+// runner collects the environment variables for one program, and the secrets that they come from.
 type runner struct {
 	*call
 	client    *api.Client
@@ -68,10 +68,10 @@ type runner struct {
 	variables map[string]string
 }
 
-// variableName is a name that every shell and program understands.
+// variableName matches the environment variable names that every shell and program accepts.
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// addVariables reads what the text of one -env flag names.
+// addVariables parses the value of one -env flag, reads its secret, and sets the variables.
 func (r *runner) addVariables(ctx context.Context, text string) error {
 	name, source, hasName := strings.Cut(text, "=")
 	if !hasName || !variableName.MatchString(name) {
@@ -129,7 +129,7 @@ func (r *runner) setVariable(name string, value any, path string) error {
 	return nil
 }
 
-// readSecret gives the fields of the secret at a path, which it reads once.
+// readSecret returns the fields of the secret at path. It reads each path from the server only once.
 func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, error) {
 	secret := r.secrets[path]
 	if secret == nil {
@@ -157,7 +157,7 @@ func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, e
 	return secret.Data, nil
 }
 
-// run starts the program. Without a lease to look after, it takes the place of this one.
+// run starts the program. If there are no leases to renew, the program replaces this process.
 func (r *runner) run(ctx context.Context) error {
 	program, err := exec.LookPath(r.args[0])
 	if err != nil {
@@ -173,7 +173,7 @@ func (r *runner) run(ctx context.Context) error {
 		leased = leased || secret.LeaseID != ""
 	}
 	if !leased {
-		err := syscall.Exec(program, r.args, child.Environment(r.variables)) //nolint:gosec // it is what the user asks to run
+		err := syscall.Exec(program, r.args, child.Environment(r.variables)) //nolint:gosec // the user chose this command
 		return &failure{exitCannotRun, fmt.Errorf("the command %s cannot be run: %w", program, err)}
 	}
 	signals, release := child.Signals()
@@ -198,7 +198,7 @@ func (r *runner) run(ctx context.Context) error {
 	}
 }
 
-// startRenewals keeps the leases alive, and the token that they hang on, until stop is called.
+// startRenewals renews the leases, and the token that owns them, until stop is called.
 func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 	var watched []*api.Secret
 	if self, err := r.client.Auth().Token().LookupSelfWithContext(ctx); err == nil && self != nil {
@@ -222,7 +222,7 @@ func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 	}
 }
 
-// keepRenewed renews a lease or the client's token until it expires or ctx ends. It replaces api.LifetimeWatcher, which
+// keepRenewed renews a lease or the client's token until it expires or ctx is canceled. It avoids api.LifetimeWatcher, which
 // retries without a pause when a renewal fails near the end of a lease.
 func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	renew := func() (*api.Secret, error) { return client.Sys().RenewWithContext(ctx, secret.LeaseID, 0) }
@@ -255,7 +255,7 @@ func leaseTerms(secret *api.Secret) (ttl time.Duration, renewable bool) {
 	return throttle.Seconds(secret.LeaseDuration), secret.Renewable
 }
 
-// revokeLeases ends what was leased.
+// revokeLeases revokes the leases of all secrets that were read.
 func (r *runner) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

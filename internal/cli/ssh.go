@@ -50,7 +50,7 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 	}
 }
 
-// sshLogin is a login by ssh.
+// sshLogin holds the options of the ssh command.
 type sshLogin struct {
 	mode, role, mount             string
 	noExec                        bool
@@ -61,7 +61,7 @@ type sshLogin struct {
 	executable                    string
 }
 
-// sshTarget is where ssh would connect to.
+// sshTarget is the destination that ssh would connect to.
 type sshTarget struct{ user, host, port string }
 
 func (s *sshLogin) run(ctx context.Context, c *call) error {
@@ -93,7 +93,8 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	return login(ctx, c, client, target)
 }
 
-// resolveSSHTarget has ssh itself say where args lead: it knows its options, and its configuration may rename hosts and users.
+// resolveSSHTarget runs ssh -G to find the destination in args. Only ssh can parse all of its options, and its configuration
+// may map hosts and users to other names.
 func resolveSSHTarget(ctx context.Context, executable string, args []string) (target sshTarget, err error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, executable, append([]string{"-G"}, args...)...)
@@ -120,7 +121,7 @@ func resolveSSHTarget(ctx context.Context, executable string, args []string) (ta
 	return target, nil
 }
 
-// hostKeyOptions are the options of ssh that say which keys of hosts are accepted.
+// hostKeyOptions returns the ssh options that control which host keys are accepted.
 func (s *sshLogin) hostKeyOptions() (options []string) {
 	if s.hostKeyChecking != "" {
 		options = append(options, "-o", "StrictHostKeyChecking="+s.hostKeyChecking)
@@ -131,7 +132,7 @@ func (s *sshLogin) hostKeyOptions() (options []string) {
 	return options
 }
 
-// loginWithOTP logs in by a one-time password, which the user types in unless sshpass does.
+// loginWithOTP logs in with a one-time password. sshpass enters it if it is installed; otherwise the user types it.
 func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
 	addr, err := net.DefaultResolver.LookupIPAddr(ctx, target.host)
 	if err != nil || len(addr) == 0 {
@@ -174,7 +175,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	return err
 }
 
-// stringField is a field of an answer as text; "" if there is none.
+// stringField returns a field of a response as a string, or "" if the field is missing.
 func stringField(secret *api.Secret, name string) string {
 	if value, ok := secret.Data[name].(interface{ String() string }); ok {
 		return value.String()
@@ -183,7 +184,7 @@ func stringField(secret *api.Secret, name string) string {
 	return text
 }
 
-// runSSH runs a program in the place of this one: it has the terminal, and its exit code counts.
+// runSSH runs program attached to the terminal, and passes on its exit code.
 func runSSH(ctx context.Context, c *call, environment []string, program string, args []string) error {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr

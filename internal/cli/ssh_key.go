@@ -15,7 +15,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// loginWithCertificate has the user's key signed, and logs in by it. The certificate is in a folder of its own, which goes with the session.
+// loginWithCertificate requests a certificate for the user's key, and logs in with it. The certificate is stored in a temporary
+// directory, which is removed when the session ends.
 func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
 	if err := s.findKeys(); err != nil {
 		return err
@@ -60,7 +61,7 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	return runSSH(ctx, c, nil, s.executable, append(options, c.args...))
 }
 
-// findKeys fills in the names of the files that were not given.
+// findKeys fills in the key paths that the user did not set.
 func (s *sshLogin) findKeys() error {
 	if s.privateKeyPath == "" && s.publicKeyPath != "" {
 		s.privateKeyPath = strings.TrimSuffix(s.publicKeyPath, ".pub")
@@ -87,7 +88,8 @@ func (s *sshLogin) findKeys() error {
 	return nil
 }
 
-// signKey asks for a certificate with all that a session may need, or else with what the role gives by itself.
+// signKey requests a certificate with all the extensions that a session may need. If the role rejects them, it retries with the
+// role's default extensions.
 func (s *sshLogin) signKey(ctx context.Context, client *api.Client, publicKey, principals string) (*api.Secret, error) {
 	extensions := map[string]string{"permit-X11-forwarding": "", "permit-agent-forwarding": "", "permit-port-forwarding": "", "permit-pty": "", "permit-user-rc": ""}
 	body := map[string]any{"public_key": publicKey, "valid_principals": principals, "cert_type": "user", "extensions": extensions}
@@ -101,7 +103,7 @@ func (s *sshLogin) signKey(ctx context.Context, client *api.Client, publicKey, p
 	return secret, err
 }
 
-// writeKnownHosts writes a known_hosts by which only hosts count whose keys the engine of -host-key-mount-point has signed.
+// writeKnownHosts writes a known_hosts file that trusts only host keys signed by the engine at -host-key-mount-point.
 func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path string) error {
 	var hosts list
 	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
@@ -123,7 +125,7 @@ func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path
 	return nil
 }
 
-// quoteSSHPath is a path as the value of an option of ssh, which takes % and quotes for its own.
+// quoteSSHPath quotes a path for use as the value of an ssh option, in which % and quotes have a special meaning.
 func quoteSSHPath(path string) string {
 	return `"` + strings.NewReplacer("%", "%%", `\`, `\\`, `"`, `\"`).Replace(path) + `"`
 }

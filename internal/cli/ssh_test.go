@@ -2,7 +2,7 @@ package cli
 
 import "testing"
 
-// What `vault ssh` cannot start with is refused before anything is sent.
+// `vault ssh` rejects invalid arguments before it sends any request.
 func TestSSHRefuses(t *testing.T) {
 	runGolden(t, []goldenCase{
 		{args: []string{"ssh"}, code: 1, stderr: "An argument is missing. Usage: vault ssh [options] [USER@]HOST [SSH OPTIONS] [COMMAND]\n", sent: []string{}},
@@ -12,7 +12,7 @@ func TestSSHRefuses(t *testing.T) {
 	})
 }
 
-// A path is one value of an option of ssh, whatever is in it.
+// A quoted path stays a single ssh option value, whatever characters it contains.
 func TestSSHPath(t *testing.T) {
 	for path, want := range map[string]string{`/a b/c`: `"/a b/c"`, `/100%/"q"\`: `"/100%%/\"q\"\\"`} {
 		if got := quoteSSHPath(path); got != want {
