@@ -10,22 +10,22 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// secondFactor prompts for the codes and passkeys that a login needs, and returns the login's token.
-// If it cannot prompt, it returns secret unchanged, which says what to send to sys/mfa/validate.
-func (c *call) secondFactor(ctx context.Context, client *api.Client, secret *api.Secret) (*api.Secret, error) {
+// completeMFA prompts for the codes and passkeys that a login needs, and returns the login's token.
+// If it cannot prompt, it returns secret unchanged, so that the user can see what to send to sys/mfa/validate.
+func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.Secret) (*api.Secret, error) {
 	methods := methodsToPrompt(secret)
 	if len(methods) == 0 || c.ReadPassword == nil || c.options.nonInteractive {
 		return secret, nil
 	}
-	payload, request := map[string]any{}, secret.Auth.MFARequirement.MFARequestID
+	payload, requestID := map[string]any{}, secret.Auth.MFARequirement.MFARequestID
 	for _, method := range methods {
-		code, err := c.promptFactor(ctx, client, request, method)
+		code, err := c.promptFactor(ctx, client, requestID, method)
 		if err != nil {
 			return nil, err
 		}
 		payload[method.ID] = []string{code}
 	}
-	validated, err := client.Sys().MFAValidateWithContext(ctx, request, payload)
+	validated, err := client.Sys().MFAValidateWithContext(ctx, requestID, payload)
 	if err != nil {
 		return nil, apiError("Error validating the second factor", err)
 	}
@@ -36,9 +36,9 @@ func (c *call) secondFactor(ctx context.Context, client *api.Client, secret *api
 }
 
 // promptFactor returns the proof for one method. It is empty for a method that sends a push notification.
-func (c *call) promptFactor(ctx context.Context, client *api.Client, request string, method *api.MFAMethodID) (string, error) {
+func (c *call) promptFactor(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	if isPasskey(method) {
-		return c.passkey(ctx, client, request, method)
+		return c.promptPasskey(ctx, client, requestID, method)
 	}
 	if !method.UsesPasscode {
 		return "", nil
@@ -54,8 +54,9 @@ func (c *call) promptFactor(ctx context.Context, client *api.Client, request str
 
 func isPasskey(m *api.MFAMethodID) bool { return m.Type == "webauthn" }
 
-// methodsToPrompt returns the first method of each constraint: the server lists those first that the person can use.
-// Like Vault's CLI, it returns none if there are several constraints or methods. A login with a passkey is the exception, because nobody can send one by hand.
+// methodsToPrompt returns the first method of each constraint, because the server lists the methods that the user can use first.
+// Like Vault's CLI, it returns nil if there are several constraints or methods. A login with a passkey is the exception, because
+// a user cannot submit a passkey by hand.
 func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	if secret == nil || secret.Auth == nil || secret.Auth.MFARequirement == nil {
 		return nil
@@ -70,7 +71,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 		offered += len(c.Any)
 		switch first := c.Any[0]; {
 		case slices.ContainsFunc(methods, func(m *api.MFAMethodID) bool { return m.ID == first.ID }):
-		case isPasskey(first): // before the codes, which would expire while the browser is open
+		case isPasskey(first): // prompt for it first, because codes would expire while the browser is open
 			methods = slices.Insert(methods, 0, first)
 		default:
 			methods = append(methods, first)
@@ -82,11 +83,11 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	return methods
 }
 
-// mfaFields say what a login needs before there is a token.
-func mfaFields(needs *api.MFARequirement) []namedField {
-	fields := []namedField{field("mfa_request_id", needs.MFARequestID)}
-	for _, name := range sortedKeys(needs.MFAConstraints) {
-		for _, m := range needs.MFAConstraints[name].Any {
+// mfaFields returns the output fields that describe the MFA requirement of a login that has no token yet.
+func mfaFields(requirement *api.MFARequirement) []namedField {
+	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
+	for _, name := range sortedKeys(requirement.MFAConstraints) {
+		for _, m := range requirement.MFAConstraints[name].Any {
 			prefix := "mfa_constraint_" + name + "_" + m.Type + "_"
 			fields = append(fields, field(prefix+"id", m.ID), field(prefix+"uses_passcode", m.UsesPasscode))
 			if m.Name != "" {

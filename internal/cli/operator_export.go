@@ -13,59 +13,59 @@ import (
 
 func exportCommand() *command {
 	return &command{
-		name: "export", synopsis: "Write everything to a file that other programs can read",
+		name: "export", synopsis: "Export all data to a file that other tools can read",
 		usage: "[options] FILE", min: 1, max: 1, output: plain,
 		help: `
-Writes all that the cluster keeps, decrypted, as lines of JSON: secrets with all versions, policies, users,
-tokens, keys and leases. Only the holder of the key that you name can open the file.
+Exports all of the cluster's data as JSON lines: secrets with all versions, policies, users, tokens, keys and
+leases. The data is decrypted, and the file is then encrypted for the age or PGP keys that you pass.
 
     $ {cmd} -age age1… all.age
     $ {cmd} -pgp-key me.asc all.gpg
 
-'{program} operator import' makes such a file the data of a new cluster. The command needs a root token, or
+'{program} operator import' loads the file into a new cluster. The export needs a root token, or
 sudo on sys/storage/export.`,
 		setup: func(f *flag.FlagSet) action {
 			var recipients, keyFiles list
-			f.Var(&recipients, "age", "Public `key` of age (age1…) that can open the file. May be repeated.")
-			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key that can open the file. May be repeated.")
-			open := f.Bool("unencrypted", false, "Write every secret in plain text: whoever reads the file has them all.")
+			f.Var(&recipients, "age", "Encrypt the file for this age public `key` (age1…). May be repeated.")
+			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key to encrypt the export for. May be repeated.")
+			unencrypted := f.Bool("unencrypted", false, "Do not encrypt the file. Anyone who can read it then has every secret.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if len(recipients)+len(keyFiles) == 0 && !*open {
-					return usagef("The file would hold every secret in plain text: give -age or -pgp-key, or ask for that with -unencrypted")
+				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
+					return usagef("The file would contain every secret in plain text: encrypt it with -age or -pgp-key, or confirm with -unencrypted")
 				}
 				keys, err := pgpKeys(keyFiles)
 				if err != nil {
 					return err
 				}
 				return saveWhole(c.args[0], "export", func(file *os.File) error {
-					return apiError("Error exporting", receiveExport(ctx, client, file, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *open}))
+					return apiError("Error exporting", receiveExport(ctx, client, file, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
 				})
 			}).action()
 		},
 	}
 }
 
-// receiveExport writes what the server exports to w.
-func receiveExport(ctx context.Context, client *api.Client, w io.Writer, asked map[string]any) error {
-	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
+// receiveExport requests an export and streams it to w.
+func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
+	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return err
 	}
-	client.SetClientTimeout(0) // it takes as long as there is data
+	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
 	req := client.NewRequest(http.MethodPost, "/v1/sys/storage/export")
-	if err := req.SetJSONBody(asked); err != nil {
+	if err := req.SetJSONBody(body); err != nil {
 		return err
 	}
-	//lint:ignore SA1019 the client has nothing else for streams
+	//lint:ignore SA1019 the client has no other method that can stream this response
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		return errors.Join(errors.New("the export broke off, and nothing was kept: see the server's log"), err)
+		return errors.Join(errors.New("the export was interrupted, and no file was saved: see the server's log"), err)
 	}
 	return nil
 }

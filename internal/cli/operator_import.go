@@ -24,8 +24,8 @@ import (
 
 const importHelp = `
 Imports the data of a Vault or OpenBao cluster: secrets with all versions, policies, mounts, users, tokens, keys
-and certificates. This cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, the data
-directory of a stopped server (storage "raft" or "file"), a tar archive of one, or a file from 'operator export'.
+and certificates. The target cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, a stopped
+server's data directory (storage "raft" or "file"), a tar archive of that directory, or an 'operator export' file.
 
     $ {cmd} -dry-run old.snap
     $ {cmd} old.snap
@@ -37,34 +37,34 @@ directory of a stopped server (storage "raft" or "file"), a tar archive of one, 
 
     $ {cmd} -namespace=team old.snap
 
--from copies a running server through its API, and keeps syncing changes until it is interrupted. It copies what
-the token in VAULT_FROM_TOKEN may read, and reports what the API does not expose.
+-from copies a running server through its API, and keeps syncing changes until it is interrupted. It copies the data
+that the token in VAULT_FROM_TOKEN can read, and reports the data that the API does not expose.
 
     $ {cmd} -from=https://old:8200
 
 -in-place imports the data that Vault has left in the server's own storage directory, or a newer copy on another
-node. It asks for Vault's unseal or recovery keys, which keep working, and needs no token.
+node. It needs no token, and prompts for Vault's unseal or recovery keys, which stay valid after the import.
 
     $ {cmd} -in-place
 
-For a snapshot or directory, the command asks for the old cluster's unseal keys. Or pipe them in: one per line,
-or the output of 'operator init -format=json'. An auto seal opens with -seal-config. Without that flag,
-the command prints how to unwrap the key, and asks for the result.
+For a snapshot or directory, the command prompts for the old cluster's unseal keys. You can also pipe them in, one
+per line or as the output of 'operator init -format=json'. If the old cluster used an auto seal, pass -seal-config.
+Without that flag, the command explains how to unwrap the key yourself, and prompts for the result.
 
     $ {cmd} -seal-config=vault.hcl old.snap
 
-It needs a root token of this cluster, or sudo on sys/storage/raft/snapshot-import.`
+The command needs a root token for this cluster, or sudo on sys/storage/raft/snapshot-import.`
 
 func importCommand() *command {
 	return &command{
-		name: "import", synopsis: "Move a whole Vault or OpenBao cluster in",
+		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster",
 		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
-			dry := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
-			strict := f.Bool("fail-on-loss", false, "Change nothing if anything would be lost.")
-			identity := f.String("identity", "", "`File` with the private key of age that opens an export.")
-			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, whose seal stanza opens the data.")
+			dryRun := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
+			failOnLoss := f.Bool("fail-on-loss", false, "Fail without changing anything if any data would be lost.")
+			identity := f.String("identity", "", "`File` with the age private key that decrypts an export.")
+			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, with the seal stanza that decrypts the data.")
 			var old oldServer
 			old.declare(f)
 			var inPlace inPlaceOptions
@@ -72,21 +72,21 @@ func importCommand() *command {
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				switch {
 				case inPlace.given():
-					return c.importInPlace(ctx, client, &inPlace, *dry, *strict)
+					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Name a snapshot, a data directory or an export, or a running server with -from")
-				case old.address != "" && (*dry || *strict):
-					return usagef("-dry-run and -fail-on-loss are for files: with -from, copy to a server that you can throw away")
+					return usagef("Pass either a snapshot, data directory or export, or the address of a running server with -from")
+				case old.address != "" && (*dryRun || *failOnLoss):
+					return usagef("-dry-run and -fail-on-loss apply only to files: to test -from, copy to a throwaway server")
 				case old.address != "" && *sealConfig != "":
-					return usagef("-seal-config is for a snapshot or a data directory, not for -from")
+					return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 				case old.address != "":
 					report, err := c.copyFrom(ctx, client, &old)
 					if err != nil {
-						return apiError("Error copying the old server; the same command goes on where this one was", err)
+						return apiError("Error copying the old server (run the same command again to resume)", err)
 					}
 					return c.print(report, func() string { return describeImport(report) })
 				}
-				options := url.Values{"dry_run": {strconv.FormatBool(*dry)}, "fail_on_loss": {strconv.FormatBool(*strict)}, "namespace": {client.Namespace()}}
+				options := url.Values{"dry_run": {strconv.FormatBool(*dryRun)}, "fail_on_loss": {strconv.FormatBool(*failOnLoss)}, "namespace": {client.Namespace()}}
 				return c.importFile(ctx, client, *identity, *sealConfig, options)
 			}).action()
 		},
@@ -95,7 +95,7 @@ func importCommand() *command {
 
 // importFile imports the snapshot, data directory or export that the argument names.
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
-	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+	if !signal.Ignored(syscall.SIGHUP) { // SIGHUP is ignored under nohup
 		var stop func()
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // a closed terminal must not leave an unpacked archive behind
 		defer stop()
@@ -105,8 +105,8 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 		return err
 	}
 	defer file.Close()
-	if !file.export() {
-		keys, err := c.foreignKeys(ctx, file, sealConfig)
+	if !file.isExport() {
+		keys, err := c.collectKeyFields(ctx, file, sealConfig)
 		if err != nil {
 			return err
 		}
@@ -114,26 +114,27 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	}
 	report, err := sendImport(ctx, client, file, fields)
 	if err != nil {
-		return importError(err, "When the cluster is unsealed, 'vault secrets list' shows whether it has the imported mounts. If not, run this command again.")
+		return importError(err, "When the cluster is unsealed, 'vault secrets list' shows whether it has the imported mounts. If they are missing, run this command again.")
 	}
 	return c.print(report, func() string { return describeImport(report) })
 }
 
-// importError describes a failed request to import. If the server's response was lost, it adds how to learn the outcome.
+// importError describes a failed import request. If the server's response was lost, it adds howToCheck, which explains how to
+// find out whether the import succeeded.
 func importError(err error, howToCheck string) error {
-	_, unknown := errors.AsType[*url.Error](err)
+	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
-		unknown = false
-	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // these come from a proxy
-		unknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
+		outcomeUnknown = false
+	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a proxy returns the statuses below
+		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
-	if unknown || errors.Is(err, context.Canceled) {
+	if outcomeUnknown || errors.Is(err, context.Canceled) {
 		err = fmt.Errorf("%w\n\nThe server did not report the outcome. An import is all or nothing. %s", err, howToCheck)
 	}
 	return apiError("Error importing", err)
 }
 
-// sendImport sends a form with the fields, and then file.
+// sendImport uploads fields and file as a multipart form, with the file last, and returns the server's report.
 func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fields url.Values) (*takeover.Report, error) {
 	var head bytes.Buffer
 	form := multipart.NewWriter(&head)
@@ -146,45 +147,45 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 		return nil, err
 	}
 	defer clear(head.Bytes())
-	client.SetCloneToken(true) // or the clone has only VAULT_TOKEN, and not the token of 'vault login'
+	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return nil, err
 	}
-	client.ClearNamespace()    // the request is to the whole server
-	client.SetClientTimeout(0) // it takes as long as there is data
+	client.ClearNamespace()    // the endpoint is in the root namespace
+	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")
 	req.Headers.Set("Content-Type", form.FormDataContentType())
 	req.Body = &formBody{parts: []io.ReadSeeker{bytes.NewReader(head.Bytes()), file, strings.NewReader("\r\n--" + form.Boundary() + "--\r\n")}}
-	//lint:ignore SA1019 the client has nothing else for forms
+	//lint:ignore SA1019 the client has no other method that can send a form
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	var answer struct{ Data *takeover.Report }
-	if err := resp.DecodeJSON(&answer); err != nil || answer.Data == nil {
-		return nil, fmt.Errorf("the server's answer is not understood; see what it has with 'vault secrets list': %w", err)
+	var imported struct{ Data *takeover.Report }
+	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
+		return nil, fmt.Errorf("cannot decode the server's response; check what was imported with 'vault secrets list': %w", err)
 	}
-	return answer.Data, nil
+	return imported.Data, nil
 }
 
-// formBody is the parts one after the other. It can be sent again, as the client demands.
+// formBody concatenates its parts into a request body. It can be rewound, which the API client requires.
 type formBody struct {
 	parts []io.ReadSeeker
 	io.Reader
 }
 
-// Seek goes back to the beginning, whatever is asked.
+// Seek ignores its arguments and rewinds to the start.
 func (f *formBody) Seek(int64, int) (int64, error) {
-	var all []io.Reader
+	var readers []io.Reader
 	for _, p := range f.parts {
 		if _, err := p.Seek(0, io.SeekStart); err != nil {
 			return 0, err
 		}
-		all = append(all, p)
+		readers = append(readers, p)
 	}
-	f.Reader = io.MultiReader(all...)
+	f.Reader = io.MultiReader(readers...)
 	return 0, nil
 }

@@ -21,8 +21,8 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	}
 	if dir.TakenOver {
 		dir.Close()
-		return nil, usagef("Strongroom has taken over %s, so Vault's files there lack all that was written since. To copy the current data, "+
-			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, name vault.db (Raft) or core (file backend) in the directory", name)
+		return nil, usagef("Strongroom has taken over %s, so Vault's files there do not contain any later writes. To copy the current data, "+
+			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, pass the path of vault.db (Raft) or core (file backend) in that directory", name)
 	}
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {
@@ -32,7 +32,7 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	for _, warning := range dirWarnings(dir.Info) {
 		fmt.Fprintln(c.Stderr, "Warning: "+warning)
 	}
-	return &importFile{ReadSeeker: records, opened: records, dir: dir}, nil
+	return &importFile{ReadSeeker: records, closer: records, dir: dir}, nil
 }
 
 func readDataDir(name string) (*foreign.Dir, error) {
@@ -49,7 +49,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	}
 	defer file.Close()
 	head := make([]byte, 20)
-	_, _ = file.ReadAt(head, 0) // a shorter file is no database
+	_, _ = file.ReadAt(head, 0) // a shorter file is not a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
@@ -62,41 +62,41 @@ func readDataDir(name string) (*foreign.Dir, error) {
 // boltMagic follows the first page's header in a bbolt database.
 const boltMagic = "\xed\xda\x0c\xed"
 
-// dirWarnings says why a directory may lack writes that its cluster has acknowledged.
+// dirWarnings returns the reasons why a directory may be missing writes that its cluster acknowledged.
 func dirWarnings(info foreign.Info) (warnings []string) {
 	if info.Kind == foreign.Raft && !info.HasLog {
-		warnings = append(warnings, "raft/raft.db is not beside vault.db, so the node's last writes may be missing. Copy the whole data directory.")
+		warnings = append(warnings, "raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
 	}
 	if len(info.Servers) > 1 {
 		warnings = append(warnings, fmt.Sprintf("This is the data of one of %d nodes, up to term %d, index %d. Another node may have later writes: "+
-			"run -dry-run with each node's directory, and import the one with the highest term, then index.", len(info.Servers), info.Last.Term, info.Last.Index))
+			"run -dry-run with each node's directory, and import the one with the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
 	}
 	return warnings
 }
 
 // dirSnapshot reads a data directory as a snapshot.
 type dirSnapshot struct {
-	dir    *foreign.Dir
-	stream io.ReadCloser
-	used   bool
+	dir     *foreign.Dir
+	stream  io.ReadCloser
+	started bool
 }
 
 func (d *dirSnapshot) Read(b []byte) (int, error) {
-	d.used = true
+	d.started = true
 	return d.stream.Read(b)
 }
 
-// Seek always rewinds.
+// Seek ignores its arguments and rewinds to the start.
 func (d *dirSnapshot) Seek(int64, int) (int64, error) {
 	if d.stream != nil {
-		if !d.used {
+		if !d.started {
 			return 0, nil
 		}
 		d.stream.Close()
 	}
 	stream, err := d.dir.Stream()
 	if err == nil {
-		d.stream, d.used = stream, false
+		d.stream, d.started = stream, false
 	}
 	return 0, err
 }

@@ -14,27 +14,27 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/mirror"
 )
 
-// oldServer is a running server that an import copies.
+// oldServer holds the flags that describe the running server that `operator import -from` copies.
 type oldServer struct {
-	address, namespace, ca string
-	once                   bool
-	interval               ttl
+	address, namespace, caFile string
+	once                       bool
+	interval                   ttl
 }
 
 func (o *oldServer) declare(f *flag.FlagSet) {
-	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200, which is copied through its API instead of a file.")
-	f.StringVar(&o.namespace, "from-namespace", "", "Namespace there, of which only what is in it and below is copied.")
-	f.StringVar(&o.ca, "from-ca-cert", "", "`File` with the CA certificate of that server.")
+	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200. The command copies it through its API instead of reading a file.")
+	f.StringVar(&o.namespace, "from-namespace", "", "With -from: copy only this namespace of the old server, and the namespaces below it.")
+	f.StringVar(&o.caFile, "from-ca-cert", "", "With -from: `file` with the CA certificate of the old server.")
 	f.BoolVar(&o.once, "once", false, "With -from: copy once and exit, without syncing later changes.")
 	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
 
-// copyFrom copies the old server, and follows it until ctx ends.
+// copyFrom copies the old server. Unless -once is set, it then syncs changes until ctx is canceled.
 func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	config := trust.DefaultConfig()
 	config.Address = o.address
-	if o.ca != "" {
-		if err := trust.ConfigureTLS(config, api.TLSConfig{CACert: o.ca}); err != nil {
+	if o.caFile != "" {
+		if err := trust.ConfigureTLS(config, api.TLSConfig{CACert: o.caFile}); err != nil {
 			return nil, usagef("Error reading the CA certificate of the old server: %w", err)
 		}
 	}
@@ -61,7 +61,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	if o.once {
 		interval = 0
 	} else {
-		fmt.Fprintln(c.Stderr, "Copying, and then following what changes there. Interrupt this once nobody writes to the old server any more, and nothing had changed.")
+		fmt.Fprintln(c.Stderr, "Copying the old server, then syncing its changes. Interrupt this command once writes to the old server have stopped and a sync finds no changes.")
 	}
 	return mirror.New(mirror.Config{From: from, To: to, Interval: interval, Say: func(text string) { fmt.Fprintln(c.Stderr, text) }}).Run(ctx)
 }

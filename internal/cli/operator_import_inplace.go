@@ -18,13 +18,13 @@ type inPlaceOptions struct {
 
 func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 	f.BoolVar(&o.enabled, "in-place", false, "Import the data that Vault has left in the server's own storage directory.")
-	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is lost for good. May be repeated.")
+	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is permanently lost. May be repeated.")
 }
 
 // given reports whether the user has set one of the flags.
 func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
 
-// importInPlace has the server found a cluster from Vault's data in its storage directory.
+// importInPlace asks the server to create a cluster from the Vault data in its storage directory.
 func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
 	switch {
 	case !o.enabled:
@@ -44,29 +44,29 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 	var keys []string
-	if status.VaultData != "" && status.T > 0 { // otherwise the server refuses, and says why
-		if keys, err = c.vaultKeys(ctx, status); err != nil {
+	if status.VaultData != "" && status.T > 0 { // otherwise the server rejects the request and gives the reason
+		if keys, err = c.readVaultKeys(ctx, status); err != nil {
 			return err
 		}
 	}
 	report, err := sendInPlace(ctx, client, map[string]any{"keys": keys, "lost_nodes": []string(o.lostNodes), "dry_run": dryRun, "fail_on_loss": failOnLoss})
 	if err != nil {
-		return importError(err, "When the server runs, check 'vault status'. If it still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
+		return importError(err, "When the server is running, check 'vault status'. If it still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
 	}
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
 
-// vaultKeys gets as many of Vault's unseal or recovery keys as the server needs.
-func (c *call) vaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
-	what := "Unseal Key"
+// readVaultKeys reads as many of Vault's unseal or recovery keys as the server needs.
+func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
+	label := "Unseal Key"
 	if status.RecoverySeal {
-		what = "Recovery Key"
+		label = "Recovery Key"
 	}
-	return c.sharesInput(ctx, what, status.T)
+	return c.readShares(ctx, label, status.T)
 }
 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {
-	client.SetClientTimeout(0) // it takes as long as there is data
+	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/import-in-place")
 	if err := req.SetJSONBody(body); err != nil {
@@ -94,7 +94,7 @@ func inPlaceNextSteps(report *takeover.Report, status *sealStatus) string {
 	case status.StorageType != "raft":
 		return text
 	case status.RecoverySeal:
-		return text + "\nThe other nodes join and unseal by themselves."
+		return text + "\nThe other nodes join and unseal automatically."
 	}
-	return text + "\nRun \"vault operator unseal\" on each other node, with the same keys, to join it."
+	return text + "\nRun \"vault operator unseal\" with the same keys on each of the other nodes to join them to the cluster."
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// People paste the printed command into a shell, and nothing has authenticated the data yet. So the command takes from it only what these patterns match.
+// Users paste the printed command into a shell, and the imported data has not been authenticated yet. To prevent shell injection,
+// the command includes only values that match these patterns.
 var (
 	awsKeyARN     = regexp.MustCompile(`^arn:[\w-]+:kms:(\w[\w-]*):`)
 	gcpKeyName    = regexp.MustCompile(`^projects/([\w.:-]+)/locations/([\w-]+)/keyRings/([\w-]+)/cryptoKeys/([\w-]+)(/|$)`)
@@ -17,12 +18,12 @@ var (
 	transitCipher = regexp.MustCompile(`^vault:v\d+:[\w+/=]+$`)
 )
 
-// unwrapHelp says how to get the key that opens data under an auto seal.
+// unwrapHelp returns instructions for unwrapping the key of data that an auto seal protects.
 func unwrapHelp(root foreign.Wrapped) string {
-	intro := fmt.Sprintf("This data is under an auto seal of type %q. ", root.SealType)
+	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
-		then       = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
+		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
 	)
 	command, placeholders := kmsCommand(root)
 	switch {
@@ -30,23 +31,23 @@ func unwrapHelp(root foreign.Wrapped) string {
 		return intro + withConfig
 	case command == "":
 		if root.SealType == "pkcs11" {
-			intro += withConfig + "\nOr do it by hand. "
+			intro += withConfig + "\nOr unwrap the key yourself. "
 		}
-		return fmt.Sprintf("%sHave its key service decrypt this value, shown in base64, with the key %q, and encode the result in base64:\n\n    %s%s",
-			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), then)
+		return fmt.Sprintf("%sUse the seal's key service to decrypt this value (shown in base64) with the key %q. Then encode the result in base64:\n\n    %s%s",
+			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
-		intro += withConfig + "\nOr unwrap its key on the transit server"
+		intro += withConfig + "\nOr unwrap the key on the transit server"
 	default:
-		intro += withConfig + "\nOr unwrap its key with credentials that may use the seal's key"
+		intro += withConfig + "\nOr unwrap the key with credentials that can use the seal's key"
 	}
 	if placeholders != "" {
-		intro += ". Replace " + placeholders + " with the values of the seal stanza"
+		intro += ". Replace " + placeholders + " with the values from the seal stanza"
 	}
-	return intro + ":\n\n    " + command + then
+	return intro + ":\n\n    " + command + nextStep
 }
 
-// kmsCommand returns the shell command that prints the unwrapped key in base64, and the words in it that the user must replace.
-// It returns "" if it knows no command.
+// kmsCommand returns the shell command that prints the unwrapped key in base64, and the placeholders that the user must replace.
+// It returns "" if it cannot build a command for this seal.
 func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
 	sealed := root.Sealed()
 	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "

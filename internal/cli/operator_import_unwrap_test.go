@@ -24,7 +24,7 @@ func TestUnwrapCommands(t *testing.T) {
 	}
 }
 
-// An altered snapshot must not put its own words into a command that people paste, or control characters on their terminal.
+// An altered snapshot must not inject shell code into the command that users paste, or send control characters to their terminal.
 func TestUnwrapCommandsTakeNoShellCode(t *testing.T) {
 	for seal, valid := range map[string][2]string{
 		"awskms":        {"arn:aws:kms:eu-west-1:1:key/2", "v"},
@@ -57,12 +57,12 @@ func TestUnwrappedKeyAsCloudsPrintIt(t *testing.T) {
 
 func TestPipedKeyFormats(t *testing.T) {
 	for _, text := range []string{"a\nb\n", `{"unseal_keys_b64":["a","b"],"recovery_keys_b64":["c"]}`, `{"unseal_keys_b64":[],"recovery_keys_b64":["a","b"]}`, `{"keys_base64":["a","b"]}`} {
-		if got, err := pipedKeys(text); err != nil || strings.Join(got, ",") != "a,b" {
+		if got, err := parsePipedKeys(text); err != nil || strings.Join(got, ",") != "a,b" {
 			t.Errorf("%s gives %s, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{`{"unseal_keys_b64":["a","b"],}`, "// keys\n{}", `{"root_token":"a"}`} {
-		if _, err := pipedKeys(text); err == nil || !strings.Contains(err.Error(), "JSON on stdin") {
+		if _, err := parsePipedKeys(text); err == nil || !strings.Contains(err.Error(), "JSON on stdin") {
 			t.Errorf("%s gives %v", text, err)
 		}
 	}

@@ -72,15 +72,15 @@ func TestSnapshotUpload(t *testing.T) {
 func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
 	server := serve(t, nil)
 	for line, want := range map[string]string{
-		"restore -at=2h backup.snap":                     "backup.snap names one snapshot. Leave out -at",
+		"restore -at=2h backup.snap":                     "backup.snap is a single snapshot. Leave out -at",
 		"restore -at= backup.snap":                       "Leave out -at",
 		"restore -output-curl-string -at=2h backup.snap": "Leave out -at",
 		"inspect -cluster-id=x backup.snap":              "Leave out -cluster-id",
 		"verify -at=2h backup.snap":                      "Leave out -at",
 		"restore -output-curl-string s3://b/p":           "needs a file",
-		"restore r2://b/p":                               "name a file, or s3://BUCKET/PREFIX",
+		"restore r2://b/p":                               "pass a file, or s3://BUCKET/PREFIX",
 		"restore .":                                      "is a directory",
-		"save s3://b/p.snap":                             "This command saves to a file",
+		"save s3://b/p.snap":                             "This command saves only to a file",
 	} {
 		got := newTerminal(t, server).run(strings.Fields("operator raft snapshot " + line)...)
 		if got.code != 1 || !strings.Contains(got.stderr, want) {
@@ -103,7 +103,7 @@ func TestKeysAsPeopleSaveThem(t *testing.T) {
 		"%s,%s",
 		"WARNING! Trying https://127.0.0.1:8200.\n{\"unseal_keys_b64\":[\"%s\",\"%s\"]}",
 	} {
-		if got, err := pipedKeys(fmt.Sprintf(format, a, b)); err != nil || !slices.Equal(got, []string{a, b}) {
+		if got, err := parsePipedKeys(fmt.Sprintf(format, a, b)); err != nil || !slices.Equal(got, []string{a, b}) {
 			t.Errorf("%q gives %q, %v", format, got, err)
 		}
 	}

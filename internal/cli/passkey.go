@@ -17,31 +17,31 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// passkey has the user's browser prove a passkey, or make one, for a login that waits. It returns what to send to sys/mfa/validate.
+// promptPasskey opens a browser to verify or enroll a passkey for a pending login. It returns the proof for sys/mfa/validate.
 //
-// The browser brings its answer to this machine alone. So nobody gains by sending people a link to the page.
-func (c *call) passkey(ctx context.Context, client *api.Client, request string, method *api.MFAMethodID) (string, error) {
+// The browser sends its response only to localhost, so an attacker gains nothing by sending a victim a link to the page.
+func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	step := "challenge"
 	if method.SelfEnrollmentEnabled {
 		step = "self-enroll"
 	}
-	asked, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{"mfa_request_id": request, "mfa_method_id": method.ID})
+	challenge, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{"mfa_request_id": requestID, "mfa_method_id": method.ID})
 	if err != nil {
-		return "", apiError("Error asking for a passkey", err)
+		return "", apiError("Error requesting a passkey challenge", err)
 	}
-	if asked == nil || asked.Data["publicKey"] == nil {
-		return "", answerf("Vault does not say what to ask the browser for")
+	if challenge == nil || challenge.Data["publicKey"] == nil {
+		return "", answerf("The server's response contains no passkey challenge")
 	}
-	options, err := json.Marshal(asked.Data["publicKey"])
+	options, err := json.Marshal(challenge.Data["publicKey"])
 	if err != nil {
 		return "", err
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250") // as for -method=oidc: it may be forwarded
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250") // the port of -method=oidc, which the user may have forwarded
 	if err != nil {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	}
 	if err != nil {
-		return "", usagef("the browser's answer cannot be awaited: %w", err)
+		return "", usagef("cannot listen for the browser's response: %w", err)
 	}
 	defer listener.Close()
 	_, port, err := net.SplitHostPort(listener.Addr().String())
@@ -49,13 +49,14 @@ func (c *call) passkey(ctx context.Context, client *api.Client, request string, 
 		return "", err
 	}
 	state := rand.Text()
-	page := siteOf(client.Address(), asked.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
+	page := passkeyOrigin(client.Address(), challenge.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
 	openBrowser(ctx, c, "This login needs your passkey.", page)
 	return awaitPasskey(ctx, listener, state)
 }
 
-// siteOf is where the browser opens the web UI: at the server's address if passkeys are for that, otherwise at the first origin that they are for.
-func siteOf(address string, origins any) string {
+// passkeyOrigin returns the origin at which the browser opens the web UI. That is the server's address if origins is empty or
+// contains the address. Otherwise it is the first of origins.
+func passkeyOrigin(address string, origins any) string {
 	address = strings.TrimRight(address, "/")
 	list, _ := origins.([]any)
 	if len(list) == 0 || slices.Contains(list, any(address)) {
@@ -64,7 +65,7 @@ func siteOf(address string, origins any) string {
 	return fmt.Sprint(list[0])
 }
 
-// awaitPasskey serves the browser until it brings the answer to the question that state names.
+// awaitPasskey serves HTTP on listener until the browser delivers a response with the expected state.
 func awaitPasskey(ctx context.Context, listener net.Listener, state string) (string, error) {
 	done := make(chan string, 1)
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -74,22 +75,22 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 			io.WriteString(w, "Go back to the terminal. You can close this window.\n")
 			select {
 			case done <- q.Get("answer"):
-			default: // answered before
+			default: // a response has already arrived
 			}
 			return
 		}
 		w.WriteHeader(http.StatusBadRequest)
-		io.WriteString(w, "This is not the answer to the login that is under way.\n")
+		io.WriteString(w, "This response does not belong to the login in progress.\n")
 	})}
-	go server.Serve(listener) // ends with Shutdown
+	go server.Serve(listener) // returns on Shutdown or Close
 	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
 	defer cancel()
 	select {
-	case answer := <-done:
-		last, cancel := context.WithTimeout(ctx, time.Second) // the browser is still reading its page
+	case credential := <-done:
+		shutdownCtx, cancel := context.WithTimeout(ctx, time.Second) // the browser is still reading its page
 		defer cancel()
-		_ = server.Shutdown(last)
-		return answer, nil
+		_ = server.Shutdown(shutdownCtx)
+		return credential, nil
 	case <-ctx.Done():
 		server.Close()
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {

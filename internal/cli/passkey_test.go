@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// A login that needs a passkey opens the browser, and sends on what that brings back; nothing else is taken for its answer.
+// A login that needs a passkey opens the browser and forwards its response to the server.
+// A response with the wrong state is rejected.
 func TestPasskey(t *testing.T) {
 	const key, app = `{"type":"webauthn","id":"m-1"}`, `{"type":"totp","id":"m-2","uses_passcode":true}`
 	t.Run("alone", func(t *testing.T) { testPasskeyLogin(t, `"all":{"any":[`+key+`]}`, "") })
@@ -21,7 +22,7 @@ func TestPasskey(t *testing.T) {
 	})
 }
 
-// testPasskeyLogin logs in with these constraints. codes is what the payload must have besides the passkey.
+// testPasskeyLogin logs in with these constraints. codes holds the entries that the payload must contain in addition to the passkey.
 func testPasskeyLogin(t *testing.T, constraints, codes string) {
 	server := serve(t, map[string]answer{
 		"PUT auth/jwt/login":                         ok(`{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id":"r-1","mfa_constraints":{` + constraints + `}}}}`),
@@ -37,15 +38,15 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	said := make(chan string, 2)
+	responses := make(chan string, 2)
 	go func() { // the browser
 		page, err := os.ReadFile(pipe)
 		if err != nil {
 			t.Error(err)
 		}
-		where, fragment, _ := strings.Cut(string(page), "#")
+		pageURL, fragment, _ := strings.Cut(string(page), "#")
 		q, err := url.ParseQuery(fragment)
-		if err != nil || where != "https://vault.example.com/ui/passkey" || q.Get("do") != "challenge" || q.Get("options") != `{"challenge":"c \u0026 d","timeout":300000}` {
+		if err != nil || pageURL != "https://vault.example.com/ui/passkey" || q.Get("do") != "challenge" || q.Get("options") != `{"challenge":"c \u0026 d","timeout":300000}` {
 			t.Errorf("the browser opens %s, %v", page, err)
 		}
 		for _, state := range []string{"other", q.Get("state")} {
@@ -56,7 +57,7 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 			}
 			text, _ := io.ReadAll(resp.Body)
 			resp.Body.Close()
-			said <- string(text)
+			responses <- string(text)
 		}
 	}()
 	term := newTerminal(t, server)
@@ -66,7 +67,7 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 	if got.code != 0 || !strings.HasPrefix(got.stderr, "This login needs your passkey. Opening a browser at:\n") || !strings.Contains(got.stdout, "hvs.new") {
 		t.Fatalf("%+v", got)
 	}
-	if first, second := <-said, <-said; !strings.Contains(first, "not the answer") || !strings.Contains(second, "Go back to the terminal") {
+	if first, second := <-responses, <-responses; !strings.Contains(first, "does not belong to the login") || !strings.Contains(second, "Go back to the terminal") {
 		t.Errorf("the browser is told %q, then %q", first, second)
 	}
 	if sent := server.lines(); len(sent) != 3 || sent[2] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["{\"id\":\"k\"}"]`+codes+`},"mfa_request_id":"r-1"}` {

@@ -20,37 +20,37 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-const exitCannotRun = 126 // as shells have it
+const exitCannotRun = 126 // the code that shells use
 
 func runCommand() *command {
 	return &command{
 		name: "run", synopsis: "Run a program with secrets as environment variables",
 		usage: "[options] -env=NAME=PATH#FIELD... -- COMMAND [ARGS...]", min: 1, max: -1, output: plain, verbatim: true,
 		help: `
-Reads secrets, and starts one program that has them in its environment. Nothing is written to disk. The program gets
-all signals, and its exit code is that of this command.
+Reads secrets, and starts a program with them as environment variables. Nothing is written to disk. The program
+receives all signals, and this command exits with the program's exit code.
 
     $ {cmd} -env=DB_PASSWORD=secret/app#password -- ./app --port=80
 
-Without NAME, every field becomes a variable of the same name. Without FIELD, the secret must have one field only.
+Without NAME, every field becomes a variable of the same name. Without FIELD, the secret must have only one field.
 
     $ {cmd} -env=secret/app -env=API_KEY=secret/partner -- ./app
 
-A path is read once, so that a name and its password belong together. Leases are renewed while the program
+Each path is read only once, so a generated user name and its password match. Leases are renewed while the program
 runs, and revoked when it exits:
 
     $ {cmd} -env=PGUSER=database/creds/app#username -env=PGPASSWORD=database/creds/app#password -- psql`,
 		setup: func(f *flag.FlagSet) action {
-			var wanted values
-			f.Var(&wanted, "env", "A variable and the field of a secret that it holds, as `NAME=PATH#FIELD`. May be repeated.")
+			var envFlags values
+			f.Var(&envFlags, "env", "Environment variable to set from a field of a secret, as `NAME=PATH#FIELD`. May be repeated.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if len(wanted) == 0 {
-					return usagef("No secret is named: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
+				if len(envFlags) == 0 {
+					return usagef("No secret was given: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
 				}
 				r := &runner{call: c, client: client, secrets: map[string]*api.Secret{}, variables: map[string]string{}}
-				for _, text := range wanted {
-					if err := r.add(ctx, text); err != nil {
-						r.revoke()
+				for _, text := range envFlags {
+					if err := r.addVariables(ctx, text); err != nil {
+						r.revokeLeases()
 						return err
 					}
 				}
@@ -60,7 +60,7 @@ runs, and revoked when it exits:
 	}
 }
 
-// runner collects the variables of one program, and what was leased for them.
+// runner collects the environment variables for one program, and the secrets that they come from.
 type runner struct {
 	*call
 	client    *api.Client
@@ -68,49 +68,49 @@ type runner struct {
 	variables map[string]string
 }
 
-// variable is a name that every shell and program understands.
-var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+// variableName matches the environment variable names that every shell and program accepts.
+var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// add reads what the text of one -env flag names.
-func (r *runner) add(ctx context.Context, text string) error {
-	name, from, named := strings.Cut(text, "=")
-	if !named || !variable.MatchString(name) {
-		name, from = "", text
+// addVariables parses the value of one -env flag, reads its secret, and sets the variables.
+func (r *runner) addVariables(ctx context.Context, text string) error {
+	name, source, hasName := strings.Cut(text, "=")
+	if !hasName || !variableName.MatchString(name) {
+		name, source = "", text
 	}
-	path, field, picked := strings.Cut(from, "#")
-	if path = cleanPath(path); path == "" || picked && field == "" {
-		return usagef("-env=%s names no secret: write it as NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
+	path, field, hasField := strings.Cut(source, "#")
+	if path = cleanPath(path); path == "" || hasField && field == "" {
+		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
 	}
-	fields, err := r.read(ctx, path)
+	fields, err := r.readSecret(ctx, path)
 	if err != nil {
 		return err
 	}
 	switch {
-	case name == "" && !picked:
+	case name == "" && !hasField:
 		for key, value := range fields {
-			if !variable.MatchString(key) {
-				return answerf("The field %q of %s cannot be the name of a variable: name one, with -env=NAME=%s#%s", key, path, path, key)
+			if !variableName.MatchString(key) {
+				return answerf("The field %q of %s is not a valid variable name: choose a name with -env=NAME=%s#%s", key, path, path, key)
 			}
-			if err := r.set(key, value, path); err != nil {
+			if err := r.setVariable(key, value, path); err != nil {
 				return err
 			}
 		}
 		return nil
 	case name == "":
 		name = field
-	case !picked && len(fields) == 1:
+	case !hasField && len(fields) == 1:
 		field = sortedKeys(fields)[0]
-	case !picked:
-		return usagef("%s has the fields %s: choose one, with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
+	case !hasField:
+		return usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
 	}
-	value, there := fields[field]
-	if !there {
+	value, ok := fields[field]
+	if !ok {
 		return answerf("%s has no field %q: it has %s", path, field, strings.Join(sortedKeys(fields), ", "))
 	}
-	return r.set(name, value, path)
+	return r.setVariable(name, value, path)
 }
 
-func (r *runner) set(name string, value any, path string) error {
+func (r *runner) setVariable(name string, value any, path string) error {
 	text, ok := value.(string)
 	if !ok {
 		encoded, err := json.Marshal(value)
@@ -120,32 +120,32 @@ func (r *runner) set(name string, value any, path string) error {
 		text = string(encoded)
 	}
 	if strings.ContainsRune(text, 0) {
-		return answerf("The value for %s from %s holds a NUL byte, which no variable can hold", name, path)
+		return answerf("The value for %s from %s contains a NUL byte, which is not allowed in an environment variable", name, path)
 	}
-	if _, twice := r.variables[name]; twice {
+	if _, exists := r.variables[name]; exists {
 		return usagef("The variable %s is set twice: remove one -env", name)
 	}
 	r.variables[name] = text
 	return nil
 }
 
-// read gives the fields of the secret at a path, which it reads once.
-func (r *runner) read(ctx context.Context, path string) (map[string]any, error) {
+// readSecret returns the fields of the secret at path. It reads each path from the server only once.
+func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, error) {
 	secret := r.secrets[path]
 	if secret == nil {
 		target, err := resolveKV(ctx, r.call, r.client, "", path)
 		if err != nil {
 			return nil, apiError("Error reading "+path, err)
 		}
-		where := path
+		apiPath := path
 		if target.v2 && !strings.HasPrefix(target.key, "data/") {
-			where = target.path("data")
+			apiPath = target.path("data")
 		}
-		if secret, err = r.client.Logical().ReadWithContext(ctx, where); err != nil {
+		if secret, err = r.client.Logical().ReadWithContext(ctx, apiPath); err != nil {
 			return nil, apiError("Error reading "+path, err)
 		}
 		if secret == nil {
-			return nil, answerf("No value found at %s", where)
+			return nil, answerf("No value found at %s", apiPath)
 		}
 		if target.v2 {
 			if secret.Data, _ = secret.Data["data"].(map[string]any); secret.Data == nil {
@@ -157,7 +157,7 @@ func (r *runner) read(ctx context.Context, path string) (map[string]any, error) 
 	return secret.Data, nil
 }
 
-// run starts the program. Without a lease to look after, it takes the place of this one.
+// run starts the program. If there are no leases to renew, the program replaces this process.
 func (r *runner) run(ctx context.Context) error {
 	program, err := exec.LookPath(r.args[0])
 	if err != nil {
@@ -165,7 +165,7 @@ func (r *runner) run(ctx context.Context) error {
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
 			code = exitUnknown
 		}
-		r.revoke()
+		r.revokeLeases()
 		return &failure{code, fmt.Errorf("the command cannot be run: %w", err)}
 	}
 	leased := false
@@ -173,17 +173,17 @@ func (r *runner) run(ctx context.Context) error {
 		leased = leased || secret.LeaseID != ""
 	}
 	if !leased {
-		err := syscall.Exec(program, r.args, child.Environment(r.variables)) //nolint:gosec // it is what the user asks to run
+		err := syscall.Exec(program, r.args, child.Environment(r.variables)) //nolint:gosec // the user chose this command
 		return &failure{exitCannotRun, fmt.Errorf("the command %s cannot be run: %w", program, err)}
 	}
 	signals, release := child.Signals()
 	defer release()
 	process, err := child.Start(r.args, r.variables)
 	if err != nil {
-		r.revoke()
+		r.revokeLeases()
 		return &failure{exitCannotRun, err}
 	}
-	stop := r.renew(ctx)
+	stop := r.startRenewals(ctx)
 	for {
 		select {
 		case s := <-signals:
@@ -192,14 +192,14 @@ func (r *runner) run(ctx context.Context) error {
 			}
 		case <-process.Done():
 			stop()
-			r.revoke()
+			r.revokeLeases()
 			return silent(process.Code())
 		}
 	}
 }
 
-// renew keeps the leases alive, and the token that they hang on, until stop is called.
-func (r *runner) renew(ctx context.Context) (stop func()) {
+// startRenewals renews the leases, and the token that owns them, until stop is called.
+func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 	var watched []*api.Secret
 	if self, err := r.client.Auth().Token().LookupSelfWithContext(ctx); err == nil && self != nil {
 		if auth, err := tokenAsAuth(self, r.client.Token()); err == nil && auth.Auth.Renewable {
@@ -222,18 +222,18 @@ func (r *runner) renew(ctx context.Context) (stop func()) {
 	}
 }
 
-// keepRenewed renews a lease or the client's token until it expires or ctx ends. It replaces api.LifetimeWatcher, which
+// keepRenewed renews a lease or the client's token until it expires or ctx is canceled. It avoids api.LifetimeWatcher, which
 // retries without a pause when a renewal fails near the end of a lease.
 func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	renew := func() (*api.Secret, error) { return client.Sys().RenewWithContext(ctx, secret.LeaseID, 0) }
 	if secret.LeaseID == "" {
 		renew = func() (*api.Secret, error) { return client.Auth().Token().RenewSelfWithContext(ctx, 0) }
 	}
-	ttl, renewable := granted(secret)
+	ttl, renewable := leaseTerms(secret)
 	for expiry := time.Now().Add(ttl); renewable; {
 		wait := min(time.Second+ttl/20, 10*time.Second)
 		if renewed, err := renew(); err == nil && renewed != nil {
-			ttl, renewable = granted(renewed)
+			ttl, renewable = leaseTerms(renewed)
 			expiry, wait = time.Now().Add(ttl), ttl*2/3
 		}
 		if time.Until(expiry) <= wait {
@@ -247,16 +247,16 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	}
 }
 
-// granted returns the TTL of the token or lease in a response, and whether it can be renewed.
-func granted(secret *api.Secret) (ttl time.Duration, renewable bool) {
+// leaseTerms returns the TTL of the token or lease in a response, and whether it can be renewed.
+func leaseTerms(secret *api.Secret) (ttl time.Duration, renewable bool) {
 	if secret.Auth != nil {
 		return throttle.Seconds(secret.Auth.LeaseDuration), secret.Auth.Renewable
 	}
 	return throttle.Seconds(secret.LeaseDuration), secret.Renewable
 }
 
-// revoke ends what was leased.
-func (r *runner) revoke() {
+// revokeLeases revokes the leases of all secrets that were read.
+func (r *runner) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	for path, secret := range r.secrets {
@@ -264,7 +264,7 @@ func (r *runner) revoke() {
 			continue
 		}
 		if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
-			r.complain(ansiYellow, fmt.Sprintf("What was lent by %s could not be revoked, and ends by itself: %v", path, err))
+			r.complain(ansiYellow, fmt.Sprintf("Could not revoke the lease for %s, so it stays valid until it expires: %v", path, err))
 		}
 	}
 }
