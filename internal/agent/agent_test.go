@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// soon is how long what happens at once may take on a busy machine.
-const soon = 60 * time.Second
+// waitTimeout is how long what happens at once may take on a busy machine.
+const waitTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
 	for _, entry := range os.Environ() {
@@ -30,16 +30,16 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// world is a real server with secrets and a role that may read them.
-type world struct {
+// testEnv is a real server with secrets and a role that may read them.
+type testEnv struct {
 	*cluster.Cluster
 	root *api.Client
 	dir  string
 }
 
-func newWorld(t *testing.T) *world {
+func newTestEnv(t *testing.T) *testEnv {
 	t.Helper()
-	w := &world{Cluster: cluster.NewReady(t, 1)}
+	w := &testEnv{Cluster: cluster.NewReady(t, 1)}
 	var err error
 	if w.root, err = w.Nodes[0].Client(w.Keys.Root); err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ path "pki/issue/web" { capabilities = ["update"] }`})
 	return w
 }
 
-func (w *world) write(t *testing.T, path string, body map[string]any) *api.Secret {
+func (w *testEnv) write(t *testing.T, path string, body map[string]any) *api.Secret {
 	t.Helper()
 	secret, err := w.root.Logical().WriteWithContext(t.Context(), path, body)
 	if err != nil {
@@ -67,23 +67,23 @@ func (w *world) write(t *testing.T, path string, body map[string]any) *api.Secre
 }
 
 // put stores the secret that most templates here read.
-func (w *world) put(t *testing.T, password string) {
+func (w *testEnv) put(t *testing.T, password string) {
 	t.Helper()
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"user": "ada", "password": password}})
 }
 
 // configure writes a configuration with a login by AppRole, and fresh files for that.
-func (w *world) configure(t *testing.T, rest string) (path string) {
+func (w *testEnv) configure(t *testing.T, rest string) (path string) {
 	t.Helper()
 	w.dir = t.TempDir()
 	role, err := w.root.Logical().ReadWithContext(t.Context(), "auth/approle/role/app/role-id")
 	if err != nil {
 		t.Fatal(err)
 	}
-	save(t, w.path("role"), fmt.Sprint(role.Data["role_id"]))
-	save(t, w.path("secret-id"), fmt.Sprint(w.write(t, "auth/approle/role/app/secret-id", nil).Data["secret_id"]))
+	writeFile(t, w.path("role"), fmt.Sprint(role.Data["role_id"]))
+	writeFile(t, w.path("secret-id"), fmt.Sprint(w.write(t, "auth/approle/role/app/secret-id", nil).Data["secret_id"]))
 	path = w.path("agent.hcl")
-	save(t, path, strings.ReplaceAll(`
+	writeFile(t, path, strings.ReplaceAll(`
 vault { address = "`+w.Nodes[0].Addr+`" }
 auto_auth {
   method "approle" {
@@ -96,17 +96,17 @@ auto_auth {
 	return path
 }
 
-func (w *world) path(name string) string { return filepath.Join(w.dir, name) }
+func (w *testEnv) path(name string) string { return filepath.Join(w.dir, name) }
 
-func save(t *testing.T, path, text string) {
+func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// running is an agent under way.
-type running struct {
+// runningAgent is an agent under way.
+type runningAgent struct {
 	stop func() int // ends it, if it has not ended, and gives its exit code
 	done chan struct{}
 	log  *safeBuffer
@@ -129,10 +129,10 @@ func (b *safeBuffer) String() string {
 	return b.Buffer.String()
 }
 
-func start(t *testing.T, args ...string) *running {
+func start(t *testing.T, args ...string) *runningAgent {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	r := &running{done: make(chan struct{}), log: new(safeBuffer)}
+	r := &runningAgent{done: make(chan struct{}), log: new(safeBuffer)}
 	code := 0
 	go func() {
 		defer close(r.done)
@@ -148,20 +148,20 @@ func start(t *testing.T, args ...string) *running {
 	return r
 }
 
-// says waits until the agent's log has a text.
-func (r *running) says(t *testing.T, want string) {
+// awaitLog waits until the agent's log has a text.
+func (r *runningAgent) awaitLog(t *testing.T, want string) {
 	t.Helper()
-	for deadline := time.Now().Add(soon); !strings.Contains(r.log.String(), want); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); !strings.Contains(r.log.String(), want); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("the log lacks %q", want)
 		}
 	}
 }
 
-// await waits until a file has a text.
-func await(t *testing.T, path, want string) {
+// awaitFile waits until a file has a text.
+func awaitFile(t *testing.T, path, want string) {
 	t.Helper()
-	deadline := time.Now().Add(soon)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		got, err := os.ReadFile(path)
 		if err == nil && string(got) == want {
@@ -186,10 +186,10 @@ template {
 
 // TestAgent runs agents on one real server.
 func TestAgent(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for _, part := range []struct {
 		name string
-		run  func(*testing.T, *world)
+		run  func(*testing.T, *testEnv)
 	}{
 		{"a file follows a secret", testFollows},
 		{"a file follows a static role", testStaticRole},
@@ -198,7 +198,7 @@ func TestAgent(t *testing.T) {
 		{"a server that goes and comes back", testOutage},
 		{"exit after auth", testOnce},
 		{"what is leased ends with the agent", testRevokes},
-		{"a cache on disk", testKept},
+		{"a cache on disk", testDiskCache},
 		{"a process gets variables", testProcess},
 		{"what is refused", testRefused},
 		{"other logins, and an encrypted sink", testLogins},
@@ -210,7 +210,7 @@ func TestAgent(t *testing.T) {
 	}
 }
 
-func testFollows(t *testing.T, w *world) {
+func testFollows(t *testing.T, w *testEnv) {
 	w.put(t, "one")
 	a := start(t, "-config="+w.configure(t, `
   sink "file" {
@@ -224,21 +224,21 @@ template {
   destination = "DIR/late"
 }
 `))
-	await(t, w.path("out/app"), "ada:one")
-	await(t, w.path("pid"), fmt.Sprintln(os.Getpid()))
+	awaitFile(t, w.path("out/app"), "ada:one")
+	awaitFile(t, w.path("pid"), fmt.Sprintln(os.Getpid()))
 	if info, err := os.Stat(w.path("out/app")); err != nil || info.Mode() != 0o640 {
 		t.Errorf("the mode of the file: %v, %v", info.Mode(), err)
 	}
 	if _, err := os.Stat(w.path("secret-id")); !os.IsNotExist(err) {
 		t.Errorf("the secret id is still there: %v", err)
 	}
-	await(t, w.path("ran"), "ran\n") // otherwise one run of the command may cover both versions
+	awaitFile(t, w.path("ran"), "ran\n") // otherwise one run of the command may cover both versions
 	w.put(t, "two")
-	await(t, w.path("out/app"), "ada:two")
-	await(t, w.path("out/app.bak"), "ada:one")
-	await(t, w.path("ran"), "ran\nran\n")
+	awaitFile(t, w.path("out/app"), "ada:two")
+	awaitFile(t, w.path("out/app.bak"), "ada:one")
+	awaitFile(t, w.path("ran"), "ran\nran\n")
 	w.write(t, "secret/data/late", map[string]any{"data": map[string]any{"x": "here"}})
-	await(t, w.path("late"), "here")
+	awaitFile(t, w.path("late"), "here")
 	token, err := os.ReadFile(w.path("token"))
 	if err != nil {
 		t.Fatal(err)
@@ -257,10 +257,10 @@ template {
 }
 
 // While the server is down and sealed, the file keeps its last content, at every moment; then it follows again.
-func testOutage(t *testing.T, w *world) {
+func testOutage(t *testing.T, w *testEnv) {
 	w.put(t, "before")
 	a := start(t, "-config="+w.configure(t, "}"+appTemplate))
-	await(t, w.path("out/app"), "ada:before")
+	awaitFile(t, w.path("out/app"), "ada:before")
 	watched, end := context.WithCancel(t.Context())
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -287,17 +287,17 @@ func testOutage(t *testing.T, w *world) {
 		t.Fatal(err)
 	}
 	w.put(t, "after")
-	await(t, w.path("out/app"), "ada:after")
+	awaitFile(t, w.path("out/app"), "ada:after")
 	end()
 	watcher.Wait()
-	a.says(t, "the server is away: what was rendered stays")
-	a.says(t, "the server is back")
+	a.awaitLog(t, "the server is away: what was rendered stays")
+	a.awaitLog(t, "the server is back")
 	if code := a.stop(); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
 }
 
-func testOnce(t *testing.T, w *world) {
+func testOnce(t *testing.T, w *testEnv) {
 	w.put(t, "once")
 	a := start(t, "-exit-after-auth", "-config="+w.configure(t, `
   sink "file" {
@@ -308,15 +308,15 @@ func testOnce(t *testing.T, w *world) {
 `+appTemplate))
 	select {
 	case <-a.done:
-	case <-time.After(soon):
+	case <-time.After(waitTimeout):
 		t.Fatal("it does not end")
 	}
 	if code := a.stop(); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
-	await(t, w.path("out/app"), "ada:once")
+	awaitFile(t, w.path("out/app"), "ada:once")
 	var wrapped api.SecretWrapInfo
-	read(t, w.path("wrapped"), &wrapped)
+	readJSON(t, w.path("wrapped"), &wrapped)
 	secret, err := w.root.Logical().UnwrapWithContext(t.Context(), wrapped.Token)
 	if err != nil {
 		t.Fatal(err)
@@ -326,19 +326,19 @@ func testOnce(t *testing.T, w *world) {
 	}
 }
 
-func testRevokes(t *testing.T, w *world) {
+func testRevokes(t *testing.T, w *testEnv) {
 	a := start(t, "-config="+w.configure(t, `}
 template {
   contents    = "{{ with secret \"pki/issue/web\" \"common_name=web.test\" }}{{ .LeaseID }}{{ end }}"
   destination = "DIR/lease"
 }
 `))
-	id := awaitAny(t, w.path("lease"))
+	id := awaitContent(t, w.path("lease"))
 	if _, err := w.root.Sys().Lookup(id); err != nil {
 		t.Fatalf("the lease: %v", err)
 	}
 	a.stop()
-	for deadline := time.Now().Add(soon); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
 		if _, err := w.root.Sys().Lookup(id); err != nil {
 			return
 		}
@@ -348,20 +348,20 @@ template {
 	}
 }
 
-func testProcess(t *testing.T, w *world) {
+func testProcess(t *testing.T, w *testEnv) {
 	w.put(t, "p1")
 	a := start(t, "-config="+w.configure(t, `}
 env_template "PASSWORD" { contents = "{{ with secret \"secret/app\" }}{{ .Data.data.password }}{{ end }}" }
 env_template "NAME" { contents = "{{ with secret \"secret/app\" }}{{ .Data.data.user }}{{ end }}" }
 exec { command = ["/bin/sh", "-c", "echo $NAME:$PASSWORD >> DIR/seen; test $PASSWORD = last && exit 7; exec sleep 1000"] }
 `))
-	await(t, w.path("seen"), "ada:p1\n")
+	awaitFile(t, w.path("seen"), "ada:p1\n")
 	w.put(t, "p2")
-	await(t, w.path("seen"), "ada:p1\nada:p2\n")
+	awaitFile(t, w.path("seen"), "ada:p1\nada:p2\n")
 	w.put(t, "last")
 	select {
 	case <-a.done:
-	case <-time.After(soon):
+	case <-time.After(waitTimeout):
 		t.Fatal("it does not end with its process")
 	}
 	if code := a.stop(); code != 7 {
@@ -369,7 +369,7 @@ exec { command = ["/bin/sh", "-c", "echo $NAME:$PASSWORD >> DIR/seen; test $PASS
 	}
 }
 
-func testRefused(t *testing.T, w *world) {
+func testRefused(t *testing.T, w *testEnv) {
 	for _, test := range []struct{ name, rest, want string }{
 		{"a template that is malformed", "}\ntemplate {\n contents = \"{{ if }}\"\n destination = \"x\"\n}", "missing value for if"},
 		{"Consul", "}\ntemplate_config { exit_on_retry_failure = true }\ntemplate {\n contents = \"{{ key \\\"a\\\" }}\"\n destination = \"x\"\n}", "asks Consul or Nomad"},
@@ -380,7 +380,7 @@ func testRefused(t *testing.T, w *world) {
 		a := start(t, "-config="+w.configure(t, test.rest))
 		select {
 		case <-a.done:
-		case <-time.After(soon):
+		case <-time.After(waitTimeout):
 			t.Fatalf("%s: it does not end", test.name)
 		}
 		if code, log := a.stop(), a.log.String(); code != 1 || !strings.Contains(log, test.want) || strings.Contains(log, "hunter2") {
@@ -389,10 +389,10 @@ func testRefused(t *testing.T, w *world) {
 	}
 }
 
-// awaitAny waits until a file has something, and gives it.
-func awaitAny(t *testing.T, path string) string {
+// awaitContent waits until a file has something, and gives it.
+func awaitContent(t *testing.T, path string) string {
 	t.Helper()
-	deadline := time.Now().Add(soon)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		if got, err := os.ReadFile(path); err == nil && len(got) > 0 {
 			return string(got)
@@ -404,7 +404,7 @@ func awaitAny(t *testing.T, path string) string {
 	}
 }
 
-func read(t *testing.T, path string, to any) {
+func readJSON(t *testing.T, path string, to any) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 )
 
 // program is what differs between the agent and the proxy.
-type program struct{ name, purpose string }
+type program struct{ name, description string }
 
 var help = `Usage: vault %s -config=PATH [options]
 
@@ -67,29 +67,29 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 		o.paths = append(o.paths, s)
 		return nil
 	})
-	keep := func(name, key, usage string) {
+	stringFlag := func(name, key, usage string) {
 		flags.Func(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
-	keep("address", "address", "`URL` of the server (VAULT_ADDR)")
-	keep("namespace", "namespace", "`namespace` to work in (VAULT_NAMESPACE)")
-	keep("ns", "namespace", "short for -namespace")
-	keep("ca-cert", "ca_cert", "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT)")
-	keep("ca-path", "ca_path", "`directory` of such files (VAULT_CAPATH)")
-	keep("client-cert", "client_cert", "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT)")
-	keep("client-key", "client_key", "PEM `file` with its private key (VAULT_CLIENT_KEY)")
-	keep("tls-server-name", "tls_server_name", "`name` that the server's certificate must carry (VAULT_TLS_SERVER_NAME)")
-	on := func(name, key, usage string) {
+	stringFlag("address", "address", "`URL` of the server (VAULT_ADDR)")
+	stringFlag("namespace", "namespace", "`namespace` to work in (VAULT_NAMESPACE)")
+	stringFlag("ns", "namespace", "short for -namespace")
+	stringFlag("ca-cert", "ca_cert", "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT)")
+	stringFlag("ca-path", "ca_path", "`directory` of such files (VAULT_CAPATH)")
+	stringFlag("client-cert", "client_cert", "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT)")
+	stringFlag("client-key", "client_key", "PEM `file` with its private key (VAULT_CLIENT_KEY)")
+	stringFlag("tls-server-name", "tls_server_name", "`name` that the server's certificate must carry (VAULT_TLS_SERVER_NAME)")
+	boolFlag := func(name, key, usage string) {
 		flags.BoolFunc(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
-	on("tls-skip-verify", "tls_skip_verify", "accept any certificate (VAULT_SKIP_VERIFY)")
-	on("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
-	keep("wrap-ttl", "wrap_ttl", "wrap the token of the login for this `duration`, as wrap_ttl in the method block does")
-	on("exit-after-auth", "exit_after_auth", "end when every sink has a token and every template is rendered")
+	boolFlag("tls-skip-verify", "tls_skip_verify", "accept any certificate (VAULT_SKIP_VERIFY)")
+	boolFlag("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
+	stringFlag("wrap-ttl", "wrap_ttl", "wrap the token of the login for this `duration`, as wrap_ttl in the method block does")
+	boolFlag("exit-after-auth", "exit_after_auth", "end when every sink has a token and every template is rendered")
 	o.requestFlags(flags)
 	o.log.Flags(flags)
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintf(out, help, p.name, p.purpose)
+		fmt.Fprintf(out, help, p.name, p.description)
 		flags.SetOutput(out)
 		flags.PrintDefaults()
 		return nil, err
@@ -148,13 +148,13 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 		var remove func()
 		if remove, err = writePID(c.PIDFile); err == nil {
 			defer remove()
-			err = o.work(ctx, c, hangup, logger)
+			err = o.runWithReload(ctx, c, hangup, logger)
 		}
 	}
-	if err != nil && !errors.As(err, new(exit)) {
+	if err != nil && !errors.As(err, new(exitError)) {
 		fmt.Fprintf(stderr, "The %s has ended: %v\n", p.name, err)
 	}
-	return code(err)
+	return exitCode(err)
 }
 
 // bestEffort hides write errors, so that the log file still gets its lines when standard error is closed.
@@ -165,16 +165,16 @@ func (w bestEffort) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// work runs one configuration after the other: SIGHUP brings the next. Where a process gets secrets, that signal is for the process.
-func (o *options) work(ctx context.Context, c *config.Config, hangup <-chan os.Signal, logger hclog.Logger) error {
+// runWithReload runs one configuration after the other: SIGHUP brings the next. Where a process gets secrets, that signal is for the process.
+func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-chan os.Signal, logger hclog.Logger) error {
 	a := &Agent{}
 	for {
-		life, end := context.WithCancel(ctx)
-		next, err := newAgent(life, o.name, c, a, logger)
+		agentCtx, cancel := context.WithCancel(ctx)
+		next, err := newAgent(agentCtx, o.name, c, a, logger)
 		if err != nil {
-			end()
+			cancel()
 			if a.config == nil || c == a.config {
-				a.leave()
+				a.revokeLeases()
 				return err
 			}
 			// Some faults show only now, such as a port that is in use.
@@ -184,10 +184,10 @@ func (o *options) work(ctx context.Context, c *config.Config, hangup <-chan os.S
 			continue
 		}
 		a = next
-		work, stop := context.WithCancel(life)
+		runCtx, stop := context.WithCancel(agentCtx)
 		changed := make(chan *config.Config, 1)
 		go func() {
-			if c := o.reload(life, hangup, logger); c != nil {
+			if c := o.awaitReload(agentCtx, hangup, logger); c != nil {
 				changed <- c
 				stop()
 			}
@@ -195,21 +195,21 @@ func (o *options) work(ctx context.Context, c *config.Config, hangup <-chan os.S
 		if err := notify("READY=1"); err != nil {
 			logger.Warn("systemd could not be told that all is ready", "error", err)
 		}
-		err = a.run(work)
-		end()
+		err = a.run(runCtx)
+		cancel()
 		if a.store != nil {
 			a.store.Close()
 		}
 		if len(changed) == 0 || err != nil || ctx.Err() != nil {
-			a.leave()
+			a.revokeLeases()
 			return err
 		}
 		c = <-changed // nothing is revoked: the next agent takes over the token and the leases
 	}
 }
 
-// reload waits for SIGHUP and reads the configuration again. What cannot be used changes nothing. It returns nil when ctx ends.
-func (o *options) reload(ctx context.Context, hangup <-chan os.Signal, logger hclog.Logger) *config.Config {
+// awaitReload waits for SIGHUP and reads the configuration again. What cannot be used changes nothing. It returns nil when ctx ends.
+func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logger hclog.Logger) *config.Config {
 	for {
 		select {
 		case <-hangup:

@@ -8,7 +8,7 @@ import (
 )
 
 // The sink, the template and the socket get the same mode from each way of writing it.
-func testModes(t *testing.T, w *world) {
+func testModes(t *testing.T, w *testEnv) {
 	for _, test := range []struct {
 		language, value string
 		want            os.FileMode
@@ -20,7 +20,7 @@ func testModes(t *testing.T, w *world) {
 template { contents = "x", destination = "DIR/file", perms = %[1]s }
 listener "unix" { address = "DIR/s", socket_mode = %[1]s }`, test.value))
 		if test.language == "json" {
-			save(t, path, fmt.Sprintf(`{"vault": {"address": %[3]q},
+			writeFile(t, path, fmt.Sprintf(`{"vault": {"address": %[3]q},
 "auto_auth": {"method": [{"type": "approle", "config": {"role_id_file_path": "%[2]s/role", "secret_id_file_path": "%[2]s/secret-id"}}],
   "sink": [{"type": "file", "config": {"path": "%[2]s/token", "mode": %[1]s}}]},
 "template": [{"contents": "x", "destination": "%[2]s/file", "perms": %[1]s}],
@@ -29,7 +29,7 @@ listener "unix" { address = "DIR/s", socket_mode = %[1]s }`, test.value))
 		a := start(t, "-config="+path)
 		for _, name := range []string{"token", "file", "s"} { // the socket is ready before the login
 			info, err := os.Stat(w.path(name))
-			for deadline := time.Now().Add(soon); err != nil; info, err = os.Stat(w.path(name)) {
+			for deadline := time.Now().Add(waitTimeout); err != nil; info, err = os.Stat(w.path(name)) {
 				if time.Sleep(5 * time.Millisecond); time.Now().After(deadline) {
 					t.Fatal(err)
 				}

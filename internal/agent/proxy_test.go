@@ -20,8 +20,8 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// through is a client that speaks to the agent's socket, without a token.
-func (w *world) through(t *testing.T) *api.Client {
+// proxyClient is a client that speaks to the agent's socket, without a token.
+func (w *testEnv) proxyClient(t *testing.T) *api.Client {
 	t.Helper()
 	c := api.DefaultConfig()
 	c.Address = "http://agent"
@@ -33,7 +33,7 @@ func (w *world) through(t *testing.T) *api.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(soon); ; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(socket); err == nil {
 			return client
 		}
@@ -43,28 +43,28 @@ func (w *world) through(t *testing.T) *api.Client {
 	}
 }
 
-// ask sends a request to the agent's own API.
-func ask(t *testing.T, client *api.Client, method, path, body string) string {
+// callAgentAPI sends a request to the agent's own API.
+func callAgentAPI(t *testing.T, client *api.Client, method, path, body string) string {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, client.Address()+path, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Header.Set("X-Vault-Request", "true")
-	answer, err := client.CloneConfig().HttpClient.Do(r)
+	response, err := client.CloneConfig().HttpClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		t.Fatalf("%s %s: %d, %s, %v", method, path, answer.StatusCode, text, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatalf("%s %s: %d, %s, %v", method, path, response.StatusCode, text, err)
 	}
 	return string(text)
 }
 
 // Clients without a token get what the agent's role may read; what is lent is lent once, until it is revoked.
-func testProxy(t *testing.T, w *world) {
+func testProxy(t *testing.T, w *testEnv) {
 	w.put(t, "through")
 	a := start(t, "-config="+w.configure(t, `}
 cache { use_auto_auth_token = true }
@@ -76,7 +76,7 @@ listener "unix" {
   agent_api { enable_quit = true }
 }
 `))
-	client := w.through(t)
+	client := w.proxyClient(t)
 	secret, err := client.Logical().Read("secret/data/app")
 	if err != nil || secret.Data["data"].(map[string]any)["password"] != "through" {
 		t.Fatalf("a read without a token: %v, %v", secret, err)
@@ -96,11 +96,11 @@ listener "unix" {
 	if _, err := client.Logical().Write("../agent/v1/cache-clear", nil); err == nil {
 		t.Error("cache-clear took a body without a type")
 	}
-	ask(t, client, "POST", "/agent/v1/cache-clear", fmt.Sprintf(`{"type": "lease", "value": %q}`, first))
+	callAgentAPI(t, client, "POST", "/agent/v1/cache-clear", fmt.Sprintf(`{"type": "lease", "value": %q}`, first))
 	if third := issue(); third == first {
 		t.Error("the cache was cleared, and still answers")
 	}
-	text := ask(t, client, "GET", "/agent/v1/metrics?format=prometheus", "")
+	text := callAgentAPI(t, client, "GET", "/agent/v1/metrics?format=prometheus", "")
 	for _, want := range []string{"vault_agent_auth_success 1\n", "vault_agent_authenticated 1\n", "vault_agent_cache_hit 1\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the metrics lack %q:\n%s", want, text)
@@ -110,10 +110,10 @@ listener "unix" {
 	if _, err := client.Logical().Read("secret/data/app"); err == nil || !strings.Contains(err.Error(), "permission denied") {
 		t.Errorf("a client's own token was replaced: %v", err)
 	}
-	ask(t, client, "POST", "/agent/v1/quit", "")
+	callAgentAPI(t, client, "POST", "/agent/v1/quit", "")
 	select {
 	case <-a.done:
-	case <-time.After(soon):
+	case <-time.After(waitTimeout):
 		t.Fatal("it does not quit")
 	}
 	if code := a.stop(); code != 0 {
@@ -122,30 +122,30 @@ listener "unix" {
 }
 
 // SIGHUP brings the new configuration, though the secret id is gone from the disk; one that is wrong changes nothing.
-func testReload(t *testing.T, w *world) {
+func testReload(t *testing.T, w *testEnv) {
 	w.put(t, "kept")
 	path := w.configure(t, "}"+appTemplate)
 	a := start(t, "-config="+path)
-	await(t, w.path("out/app"), "ada:kept")
+	awaitFile(t, w.path("out/app"), "ada:kept")
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	hangup := func(text string) {
 		t.Helper()
-		save(t, path, text)
+		writeFile(t, path, text)
 		if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
 	}
 	hangup(string(text) + "\ntemplate {}")
-	a.says(t, "the old one stays") // a wrong configuration
+	a.awaitLog(t, "the old one stays") // a wrong configuration
 	hangup(string(text) + "\ntemplate {\n contents = \"{{ with secret \\\"secret/app\\\" }}{{ .Data.data.user }}{{ end }}\"\n destination = \"" + w.path("second") + "\"\n}")
-	await(t, w.path("second"), "ada")
+	awaitFile(t, w.path("second"), "ada")
 }
 
 // Logins by password and by a token that is there, and a sink that only its reader can read.
-func testLogins(t *testing.T, w *world) {
+func testLogins(t *testing.T, w *testEnv) {
 	w.write(t, "sys/auth/userpass", map[string]any{"type": "userpass"})
 	w.write(t, "auth/userpass/users/ada", map[string]any{"password": "correct horse", "token_policies": "app"})
 	w.dir = t.TempDir()
@@ -157,10 +157,10 @@ func testLogins(t *testing.T, w *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	save(t, w.path("key"), string(public))
-	save(t, w.path("password"), "\ufeffcorrect horse\r\n") // as Windows saves it
+	writeFile(t, w.path("key"), string(public))
+	writeFile(t, w.path("password"), "\ufeffcorrect horse\r\n") // as Windows saves it
 	config := func(method, sink string) string {
-		save(t, w.path("agent.hcl"), fmt.Sprintf("vault { address = %q }\nauto_auth {\n%s\nsink \"file\" {\n%s\n}\n}", w.Nodes[0].Addr, method, sink))
+		writeFile(t, w.path("agent.hcl"), fmt.Sprintf("vault { address = %q }\nauto_auth {\n%s\nsink \"file\" {\n%s\n}\n}", w.Nodes[0].Addr, method, sink))
 		return "-config=" + w.path("agent.hcl")
 	}
 	once := func(config string) {
@@ -168,7 +168,7 @@ func testLogins(t *testing.T, w *world) {
 		a := start(t, "-exit-after-auth", config)
 		select {
 		case <-a.done:
-		case <-time.After(soon):
+		case <-time.After(waitTimeout):
 			t.Fatal("it does not end")
 		}
 	}
@@ -184,12 +184,12 @@ config = { path = "`+w.path("sealed")+`" }`))
 		Nonce   []byte `json:"nonce"`
 		Payload []byte `json:"encrypted_payload"`
 	}
-	read(t, w.path("sealed"), &sealed)
-	theirs, err := ecdh.X25519().NewPublicKey(sealed.Key)
+	readJSON(t, w.path("sealed"), &sealed)
+	agentKey, err := ecdh.X25519().NewPublicKey(sealed.Key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	shared, err := key.ECDH(theirs)
+	shared, err := key.ECDH(agentKey)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,13 +205,13 @@ config = { path = "`+w.path("sealed")+`" }`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	save(t, w.path("token"), string(token))
+	writeFile(t, w.path("token"), string(token))
 	once(config(`method "token_file" { config = { token_file_path = "`+w.path("token")+`" } }`, `config = { path = "`+w.path("copy")+`" }`))
-	await(t, w.path("copy"), string(token))
+	awaitFile(t, w.path("copy"), string(token))
 }
 
 // systemd hears that the agent runs.
-func testNotify(t *testing.T, w *world) {
+func testNotify(t *testing.T, w *testEnv) {
 	path := w.configure(t, "}"+appTemplate)
 	systemd, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path("notify"), Net: "unixgram"})
 	if err != nil {
@@ -220,7 +220,7 @@ func testNotify(t *testing.T, w *world) {
 	defer systemd.Close()
 	t.Setenv("NOTIFY_SOCKET", w.path("notify"))
 	start(t, "-config="+path)
-	if err := systemd.SetReadDeadline(time.Now().Add(soon)); err != nil {
+	if err := systemd.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	message := make([]byte, 100)

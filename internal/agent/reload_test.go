@@ -68,7 +68,7 @@ command_timeout = "2m"
 	stopped := make(chan struct{})
 	go func() { stop(); close(stopped) }()
 	time.Sleep(200 * time.Millisecond) // a slow machine can only make the test pass
-	a.session.Doubt()
+	a.session.RecheckToken()
 	eventually(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
 	if err := os.WriteFile("go", nil, 0o600); err != nil {
 		t.Error(err)

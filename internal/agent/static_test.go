@@ -9,7 +9,7 @@ import (
 )
 
 // The file has the new password after a manual rotation, also if the agent had no subscription at that moment.
-func testStaticRole(t *testing.T, w *world) {
+func testStaticRole(t *testing.T, w *testEnv) {
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})
 	w.write(t, "auth/approle/role/app", map[string]any{"token_policies": "app,static"})
@@ -27,18 +27,18 @@ template {
 			t.Fatal(err)
 		}
 		password := fmt.Sprint(creds.Data["password"])
-		await(t, w.path("password"), password)
+		awaitFile(t, w.path("password"), password)
 		if err := pg.Login("app", password); err != nil {
 			t.Error(err)
 		}
 	}
-	a.says(t, "following changes")
+	a.awaitLog(t, "following changes")
 	rotate()
 	rotate()
 	if err := w.root.Sys().SealWithContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	a.says(t, "the server is away")
+	a.awaitLog(t, "the server is away")
 	if err := w.Unseal(t.Context(), w.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ template {
 	rotate()
 }
 
-func testStaticLDAPRole(t *testing.T, w *world) {
+func testStaticLDAPRole(t *testing.T, w *testEnv) {
 	directory, dn := ldaptest.StaticRole(t, "ldap", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/ldap", map[string]any{"policy": `path "ldap/static-cred/team/ada" { capabilities = ["read"] }`})
 	w.write(t, "auth/approle/role/app", map[string]any{"token_policies": "app,ldap"})
@@ -58,7 +58,7 @@ template {
   contents    = "{{ with secret \"ldap/static-cred/team/ada\" }}{{ .Data.password }}{{ end }}"
   destination = "DIR/password"
 }`))
-	a.says(t, "following changes")
+	a.awaitLog(t, "following changes")
 	for range 3 {
 		w.write(t, "ldap/rotate-role/team/ada", nil)
 		creds, err := w.root.Logical().ReadWithContext(t.Context(), "ldap/static-cred/team/ada")
@@ -66,7 +66,7 @@ template {
 			t.Fatal(err)
 		}
 		password := fmt.Sprint(creds.Data["password"])
-		await(t, w.path("password"), password)
+		awaitFile(t, w.path("password"), password)
 		if err := directory.Login(dn, password); err != nil {
 			t.Error(err)
 		}

@@ -16,15 +16,15 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// together is how long changes of several variables are gathered: one secret often fills more than one.
-const together = 100 * time.Millisecond
+// debounceDelay is how long changes of several variables are gathered: one secret often fills more than one.
+const debounceDelay = 100 * time.Millisecond
 
 // supervisor runs the process that gets secrets as environment variables.
 type supervisor struct {
 	config.Exec
-	stop   syscall.Signal
-	needed int
-	logger hclog.Logger
+	restartSignal syscall.Signal
+	variableCount int
+	logger        hclog.Logger
 
 	mu      sync.Mutex
 	values  map[string]string
@@ -33,20 +33,20 @@ type supervisor struct {
 }
 
 func newSupervisor(c *config.Config, logger hclog.Logger) (*supervisor, error) {
-	stop, err := child.ParseSignal(c.Exec.RestartSignal)
+	restartSignal, err := child.ParseSignal(c.Exec.RestartSignal)
 	names := map[string]bool{}
 	for _, t := range c.Env {
 		names[t.Variable] = true
 	}
 	return &supervisor{
-		Exec: *c.Exec, stop: stop, needed: len(names), logger: logger, values: map[string]string{}, changed: make(chan struct{}, 1),
+		Exec: *c.Exec, restartSignal: restartSignal, variableCount: len(names), logger: logger, values: map[string]string{}, changed: make(chan struct{}, 1),
 	}, err
 }
 
 func (s *supervisor) set(name, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if before, ok := s.values[name]; ok && before == value {
+	if old, ok := s.values[name]; ok && old == value {
 		return
 	}
 	s.values[name] = value
@@ -57,11 +57,11 @@ func (s *supervisor) set(name, value string) {
 	}
 }
 
-// ready gives the variables once all are there, with their version; 0 is not yet.
-func (s *supervisor) ready() (map[string]string, int) {
+// snapshot gives the variables once all are there, with their version; 0 is not yet.
+func (s *supervisor) snapshot() (map[string]string, int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.values) < s.needed {
+	if len(s.values) < s.variableCount {
 		return nil, 0
 	}
 	return maps.Clone(s.values), s.version
@@ -76,13 +76,13 @@ func (s *supervisor) run(ctx context.Context) error {
 	var due <-chan time.Time // when to apply changes; nil: there are none
 	starts := throttle.Limiter{Policy: throttle.Restarts()}
 	var interrupted time.Time // when the process was last told to exit
-	started := 0              // the version that the process has
+	runningVersion := 0       // the version that the process has
 	for {
 		select {
 		case <-ctx.Done():
 			if process != nil {
 				process.Stop(syscall.SIGTERM)
-				return exit(process.Code())
+				return exitError(process.Code())
 			}
 			return ctx.Err()
 		case <-done:
@@ -90,11 +90,11 @@ func (s *supervisor) run(ctx context.Context) error {
 			if !interrupted.IsZero() || process.Code() > 128 { // after a signal, what it has started must not outlive it
 				process.Stop(syscall.SIGTERM)
 			}
-			return exit(process.Code())
+			return exitError(process.Code())
 		case sig := <-signals:
 			if sig == os.Interrupt || sig == syscall.SIGTERM {
 				if interrupted = time.Now(); process == nil {
-					return exit(128 + int(sig.(syscall.Signal)))
+					return exitError(128 + int(sig.(syscall.Signal)))
 				}
 			}
 			if process != nil {
@@ -102,16 +102,16 @@ func (s *supervisor) run(ctx context.Context) error {
 			}
 		case <-s.changed:
 			if due == nil {
-				due = time.After(together)
+				due = time.After(debounceDelay)
 			}
 		case <-due:
 			due = nil
-			values, version := s.ready()
-			if version == started || process != nil && s.KeepRunning {
+			values, version := s.snapshot()
+			if version == runningVersion || process != nil && s.KeepRunning {
 				continue
 			}
-			if time.Since(interrupted) < child.Grace { // a restart would undo the request to exit
-				due = time.After(child.Grace)
+			if time.Since(interrupted) < child.GracePeriod { // a restart would undo the request to exit
+				due = time.After(child.GracePeriod)
 				continue
 			}
 			if delay := starts.Delay(); delay > 0 {
@@ -121,15 +121,15 @@ func (s *supervisor) run(ctx context.Context) error {
 			}
 			if process != nil {
 				s.logger.Info("a secret has changed: starting the process again")
-				process.Stop(s.stop)
-				values, version = s.ready() // stopping takes time
+				process.Stop(s.restartSignal)
+				values, version = s.snapshot() // stopping takes time
 			}
 			next, err := s.start(values)
 			if err != nil {
 				return err
 			}
 			starts.Record()
-			process, done, started = next, next.Done(), version
+			process, done, runningVersion = next, next.Done(), version
 		}
 	}
 }

@@ -42,8 +42,8 @@ type options struct {
 
 func (o *options) flags(f *flag.FlagSet) {
 	s := &o.spec.Server
-	text := func(into *string, name, variable, otherwise, usage string) {
-		f.StringVar(into, name, cmp.Or(os.Getenv(variable), otherwise), usage+" ("+variable+")")
+	text := func(into *string, name, variable, fallback, usage string) {
+		f.StringVar(into, name, cmp.Or(os.Getenv(variable), fallback), usage+" ("+variable+")")
 	}
 	text(&s.Address, "vault-addr", "VAULT_ADDR", "https://127.0.0.1:8200", "`URL` of the server")
 	text(&s.Namespace, "vault-namespace", "VAULT_NAMESPACE", "", "`namespace` to work in")
@@ -70,7 +70,7 @@ func (o *options) flags(f *flag.FlagSet) {
 // program is one of the two.
 type program struct {
 	name, help string
-	own        func(f *flag.FlagSet)
+	addFlags   func(f *flag.FlagSet)
 	run        func(ctx context.Context, o *options, version string, logger hclog.Logger) error
 }
 
@@ -80,7 +80,7 @@ func (p program) main(ctx context.Context, args []string, process Process) int {
 	f := flag.NewFlagSet(p.name, flag.ContinueOnError)
 	f.SetOutput(io.Discard) // the error goes out once
 	o.flags(f)
-	p.own(f)
+	p.addFlags(f)
 	err := f.Parse(args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -122,7 +122,7 @@ func (p program) start(ctx context.Context, o *options, process Process) error {
 // Provider runs the provider for the Secrets Store CSI driver until ctx ends, and returns the exit code.
 func Provider(ctx context.Context, args []string, process Process) int {
 	var endpoint, secret string
-	var most int
+	var cacheSize int
 	return program{
 		name: "csi-provider",
 		help: `Usage: vault csi-provider [options]
@@ -135,10 +135,10 @@ func Provider(ctx context.Context, args []string, process Process) int {
 Options:
 
 `,
-		own: func(f *flag.FlagSet) {
+		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&endpoint, "endpoint", "/tmp/vault.sock", "`path` of the socket that the driver connects to")
 			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the key of version numbers; it is created if it is missing")
-			f.IntVar(&most, "cache-size", 1000, "`number` of pods whose logins are kept; 0: each request logs in again")
+			f.IntVar(&cacheSize, "cache-size", 1000, "`number` of pods whose logins are kept; 0: each request logs in again")
 		},
 		run: func(ctx context.Context, o *options, version string, logger hclog.Logger) error {
 			client, err := kube.InCluster(kube.InPod())
@@ -146,12 +146,12 @@ Options:
 				logger.Warn("tokens must come from the driver", "reason", err)
 			}
 			p := provider.New(provider.Options{
-				Defaults: o.spec, Version: version, Kube: client, Most: most, Logger: logger,
+				Defaults: o.spec, Version: version, Kube: client, MaxVolumes: cacheSize, Logger: logger,
 				Seal: &provider.Seal{Kube: client, Secret: cmp.Or(secret, "vault-csi-provider-hmac-key"), Logger: logger},
 			})
-			return together(ctx,
+			return runAll(ctx,
 				func(ctx context.Context) error { p.Run(ctx); return nil },
-				func(ctx context.Context) error { return socket.Health(ctx, o.health) },
+				func(ctx context.Context) error { return socket.ServeHealth(ctx, o.health) },
 				func(ctx context.Context) error {
 					return socket.Serve(ctx, endpoint, func(s *grpc.Server) { v1alpha1.RegisterCSIDriverProviderServer(s, p) })
 				},
@@ -174,10 +174,10 @@ func Driver(ctx context.Context, args []string, process Process) int {
 Options:
 
 `,
-		own: func(f *flag.FlagSet) {
+		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&o.Name, "name", "csi.strongroom", "`name` of the driver, as pods and the CSIDriver object have it")
 			f.StringVar(&o.Node, "node", os.Getenv("NODE_NAME"), "`name` of this node (NODE_NAME)")
-			f.StringVar(&o.Kubelet, "kubelet-dir", "/var/lib/kubelet", "`folder` of the kubelet, at the same path as on the node")
+			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "`folder` of the kubelet, at the same path as on the node")
 			f.StringVar(&o.Defaults.Audience, "audience", "", "`audience` of the tokens that pods log in with; by default the API server")
 		},
 		run: func(ctx context.Context, common *options, version string, logger hclog.Logger) error {
@@ -187,16 +187,16 @@ Options:
 			o.Version, o.Logger = version, logger
 			common.spec.Audience = o.Defaults.Audience
 			o.Defaults = common.spec
-			return together(ctx, driver.New(o).Run, func(ctx context.Context) error { return socket.Health(ctx, common.health) })
+			return runAll(ctx, driver.New(o).Run, func(ctx context.Context) error { return socket.ServeHealth(ctx, common.health) })
 		},
 	}.main(ctx, args, process)
 }
 
-// together runs parts that end with each other.
-func together(ctx context.Context, parts ...func(context.Context) error) error {
+// runAll runs parts that end with each other.
+func runAll(ctx context.Context, tasks ...func(context.Context) error) error {
 	group, ctx := errgroup.WithContext(ctx)
-	for _, part := range parts {
-		group.Go(func() error { return part(ctx) })
+	for _, task := range tasks {
+		group.Go(func() error { return task(ctx) })
 	}
 	return group.Wait()
 }

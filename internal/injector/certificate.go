@@ -16,8 +16,8 @@ import (
 
 // Lifetimes of our own certificate. Its authority lives ten times as long.
 const (
-	certificateLife = 30 * 24 * time.Hour
-	renewBefore     = 10 * 24 * time.Hour
+	certificateLifetime = 30 * 24 * time.Hour
+	renewBefore         = 10 * 24 * time.Hour
 )
 
 // certificate is what the webhook shows. The last good one serves on while the next is bad.
@@ -44,9 +44,9 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, err
 }
 
-// keep sees to it that the Secret has a good certificate, that the API server trusts it, and that this replica shows it. Every replica does so: the
+// reconcile sees to it that the Secret has a good certificate, that the API server trusts it, and that this replica shows it. Every replica does so: the
 // versions of the objects decide who is first, and there is no leader.
-func (c *certificate) keep(ctx context.Context, client *kube.Client, r tlssecret.Request, webhook string) (changed bool, err error) {
+func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlssecret.Request, webhook string) (changed bool, err error) {
 	if _, err := tlssecret.Ensure(ctx, client, r); err != nil {
 		return false, err
 	}

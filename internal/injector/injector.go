@@ -25,11 +25,11 @@ import (
 )
 
 const (
-	lookEvery = time.Minute      // at the certificate, and the version of Kubernetes
-	retry     = 2 * time.Second  // after a look that failed
-	farewell  = 10 * time.Second // for requests under way
+	refreshInterval = time.Minute      // at the certificate, and the version of Kubernetes
+	retryInterval   = 2 * time.Second  // after a look that failed
+	shutdownTimeout = 10 * time.Second // for requests under way
 	// Kubelets may be three versions older than the API server, and know init containers that stay since 1.29.
-	nativeSince = 32
+	nativeSidecarMinor = 32
 )
 
 // Injector is the webhook at work.
@@ -37,14 +37,14 @@ type Injector struct {
 	options *options
 	client  *kube.Client
 	events  interface {
-		Warn(ctx context.Context, about kube.Object, component, reason, message string) error
+		Warn(ctx context.Context, object kube.Object, component, reason, message string) error
 	}
-	logger      hclog.Logger
-	metrics     *metrics
-	certificate certificate
-	cluster     atomic.Pointer[patch.Cluster] // nil: Kubernetes was not asked yet
-	distrusted  chan struct{}                 // the API server does not accept the certificate
-	running     sync.WaitGroup
+	logger       hclog.Logger
+	metrics      *metrics
+	certificate  certificate
+	cluster      atomic.Pointer[patch.Cluster] // nil: Kubernetes was not asked yet
+	certRejected chan struct{}                 // the API server does not accept the certificate
+	running      sync.WaitGroup
 }
 
 // Main runs the injector until ctx ends, and returns the exit code. lookup reads the environment, as os.LookupEnv does.
@@ -87,7 +87,7 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 		return nil, errors.New("the namespace for the certificate's Secret is not known: set one in the context of the kubeconfig")
 	}
 	return &Injector{
-		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), distrusted: make(chan struct{}, 1),
+		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), certRejected: make(chan struct{}, 1),
 		certificate: certificate{certFile: o.certFile, keyFile: o.keyFile},
 	}, nil
 }
@@ -112,12 +112,12 @@ func (i *Injector) run(ctx context.Context) error {
 	server.ErrorLog.SetOutput(io.MultiWriter(server.ErrorLog.Writer(), i))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	i.running.Go(func() { i.look(ctx) })
+	i.running.Go(func() { i.refreshLoop(ctx) })
 	i.running.Go(func() {
 		<-ctx.Done()
-		last, done := context.WithTimeout(context.WithoutCancel(ctx), farewell)
+		shutdownCtx, done := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer done()
-		_ = server.Shutdown(last) // what is left is cut off
+		_ = server.Shutdown(shutdownCtx) // what is left is cut off
 	})
 	i.logger.Info("listening", "address", listener.Addr())
 	err = server.ServeTLS(listener, "", "")
@@ -144,29 +144,29 @@ func (i *Injector) whenReady(next http.Handler) http.Handler {
 func (i *Injector) Write(line []byte) (int, error) {
 	if i.options.certFile == "" && strings.Contains(string(line), "remote error: tls:") {
 		select {
-		case i.distrusted <- struct{}{}:
+		case i.certRejected <- struct{}{}:
 		default:
 		}
 	}
 	return len(line), nil
 }
 
-// look keeps the certificate, and what is known of the cluster, until ctx ends.
-func (i *Injector) look(ctx context.Context) {
+// refreshLoop keeps the certificate, and what is known of the cluster, until ctx ends.
+func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
-		wait := lookEvery
+		wait := refreshInterval
 		if err := i.refresh(ctx); err != nil && ctx.Err() == nil {
 			i.logger.Error("Kubernetes does not let the injector do its work: trying again", "error", err)
-			wait = retry
+			wait = retryInterval
 		}
 		select { // a stranger who refuses the certificate must not make us ask all the time
 		case <-ctx.Done():
-		case <-time.After(retry):
+		case <-time.After(retryInterval):
 		}
 		select {
 		case <-ctx.Done():
-		case <-i.distrusted:
-		case <-time.After(wait - retry):
+		case <-i.certRejected:
+		case <-time.After(wait - retryInterval):
 		}
 	}
 }
@@ -175,8 +175,8 @@ func (i *Injector) refresh(ctx context.Context) error {
 	o := i.options
 	if o.certFile == "" {
 		names := tlssecret.Names{DNS: o.hosts}
-		r := tlssecret.Request{Namespace: i.client.Namespace(), Name: o.secret, Names: names, Valid: certificateLife, RenewBefore: renewBefore}
-		changed, err := i.certificate.keep(ctx, i.client, r, o.webhook)
+		r := tlssecret.Request{Namespace: i.client.Namespace(), Name: o.secret, Names: names, Valid: certificateLifetime, RenewBefore: renewBefore}
+		changed, err := i.certificate.reconcile(ctx, i.client, r, o.webhook)
 		if err != nil {
 			return err
 		}
@@ -193,7 +193,7 @@ func (i *Injector) refresh(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		cluster.Native = major > 1 || minor >= nativeSince
+		cluster.Native = major > 1 || minor >= nativeSidecarMinor
 	}
 	i.cluster.Store(&cluster)
 	return nil

@@ -32,10 +32,10 @@ func TestAnswers(t *testing.T) {
 		wrong = good + `, "vault.hashicorp.com/typo": "x"`
 	)
 	for _, test := range []struct {
-		name, namespace, notes string
-		dry                    bool
-		says, event            string // empty: the pod is taken
-		patched                bool
+		name, namespace, annotations string
+		dry                          bool
+		wantErr, event               string // empty: the pod is taken
+		patched                      bool
 	}{
 		{"an agent", "work", good, false, "", "", true},
 		{"none", "kube-system", ``, false, "", "", false},
@@ -49,7 +49,7 @@ func TestAnswers(t *testing.T) {
 			i := &Injector{logger: hclog.NewNullLogger(), metrics: newMetrics(), events: &recorded}
 			i.cluster.Store(&patch.Cluster{Defaults: map[string]string{"service": "http://vault:8200", "agent-image": "strongroom"}})
 			body, err := json.Marshal(review{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview", Request: &request{
-				UID: "42", Namespace: test.namespace, DryRun: test.dry, Object: json.RawMessage(strings.Replace(pod, "%s", test.notes, 1)),
+				UID: "42", Namespace: test.namespace, DryRun: test.dry, Object: json.RawMessage(strings.Replace(pod, "%s", test.annotations, 1)),
 			}})
 			if err != nil {
 				t.Fatal(err)
@@ -62,11 +62,11 @@ func TestAnswers(t *testing.T) {
 				t.Fatalf("%v: %s", err, w.Body)
 			}
 			r := got.Response
-			if r.Allowed != (test.says == "") || !r.Allowed && !strings.Contains(r.Status.Message, test.says) || (len(r.Patch) > 0) != test.patched {
+			if r.Allowed != (test.wantErr == "") || !r.Allowed && !strings.Contains(r.Status.Message, test.wantErr) || (len(r.Patch) > 0) != test.patched {
 				t.Errorf("the answer is %s", w.Body)
 			}
-			if said := strings.Join(recorded, "\n"); !strings.HasPrefix(said, test.event) || test.event == "" && said != "" {
-				t.Errorf("the event is %q", said)
+			if got := strings.Join(recorded, "\n"); !strings.HasPrefix(got, test.event) || test.event == "" && got != "" {
+				t.Errorf("the event is %q", got)
 			}
 		})
 	}

@@ -11,34 +11,34 @@ import (
 
 // metrics have the documented names (https://developer.hashicorp.com/vault/docs/platform/k8s/injector#injector-telemetry).
 type metrics struct {
-	registry           *prometheus.Registry
-	queue              prometheus.Gauge
-	duration           prometheus.Histogram
-	injections, faults *prometheus.CounterVec
+	registry             *prometheus.Registry
+	queue                prometheus.Gauge
+	duration             prometheus.Histogram
+	injections, failures *prometheus.CounterVec
 }
 
 func newMetrics() *metrics {
-	const space = "vault_agent_injector"
+	const prefix = "vault_agent_injector"
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
-		queue:    prometheus.NewGauge(prometheus.GaugeOpts{Namespace: space, Name: "request_queue_length", Help: "Requests under way"}),
+		queue:    prometheus.NewGauge(prometheus.GaugeOpts{Namespace: prefix, Name: "request_queue_length", Help: "Requests under way"}),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Namespace: space, Name: "request_processing_duration_ms", Help: "Time that requests took, in milliseconds", Buckets: prometheus.ExponentialBuckets(0.1, 3, 10),
+			Namespace: prefix, Name: "request_processing_duration_ms", Help: "Time that requests took, in milliseconds", Buckets: prometheus.ExponentialBuckets(0.1, 3, 10),
 		}),
-		injections: prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: space, Name: "injections_by_namespace_total", Help: "Pods that got an agent"}, []string{"namespace", "injection_type"}),
-		faults:     prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: space, Name: "failed_injections_by_namespace_total", Help: "Pods that were refused"}, []string{"namespace"}),
+		injections: prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "injections_by_namespace_total", Help: "Pods that got an agent"}, []string{"namespace", "injection_type"}),
+		failures:   prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "failed_injections_by_namespace_total", Help: "Pods that were refused"}, []string{"namespace"}),
 	}
-	m.registry.MustRegister(m.queue, m.duration, m.injections, m.faults, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.registry.MustRegister(m.queue, m.duration, m.injections, m.failures, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
 
 // begin counts a request until done is called.
 func (m *metrics) begin() (done func()) {
-	began := time.Now()
+	start := time.Now()
 	m.queue.Inc()
 	return func() {
 		m.queue.Dec()
-		m.duration.Observe(float64(time.Since(began)) / float64(time.Millisecond))
+		m.duration.Observe(float64(time.Since(start)) / float64(time.Millisecond))
 	}
 }
 
@@ -46,7 +46,7 @@ func (m *metrics) injected(namespace, kind string) {
 	m.injections.WithLabelValues(namespace, kind).Inc()
 }
 
-func (m *metrics) failed(namespace string) { m.faults.WithLabelValues(namespace).Inc() }
+func (m *metrics) failed(namespace string) { m.failures.WithLabelValues(namespace).Inc() }
 
 // ServeHTTP writes them for Prometheus.
 func (m *metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {

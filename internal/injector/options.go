@@ -43,63 +43,63 @@ type options struct {
 	ca                string // the same, as text
 	skipImageCheck    bool
 	log               logs.Options
-	notes             map[string]string // see patch.Cluster
+	annotations       map[string]string // see patch.Cluster
 }
 
 // option is one of them: a flag, and a variable of the environment.
 type option struct {
 	name, variable, usage string
 	set                   settings.Setter
-	plain                 bool // a flag without a value is true
-	empty                 bool // a variable without a value says something, too
+	isBool                bool // a flag without a value is true
+	allowEmpty            bool // a variable without a value says something, too
 }
 
-// about is an option that is an annotation for pods that have none.
-func (o *options) about(name, variable, note, usage string) option {
-	return option{name: name, variable: variable, usage: usage, empty: true, set: func(f settings.Field) error {
-		o.notes[note], _ = f.Value.(string)
+// annotationOption is an option that is an annotation for pods that have none.
+func (o *options) annotationOption(name, variable, annotation, usage string) option {
+	return option{name: name, variable: variable, usage: usage, allowEmpty: true, set: func(f settings.Field) error {
+		o.annotations[annotation], _ = f.Value.(string)
 		return nil
 	}}
 }
 
-// aboutSwitch is one that is true or false.
-func (o *options) aboutSwitch(name, variable, note, usage string) option {
-	all := o.about(name, variable, note, usage)
-	all.plain, all.empty = true, false
-	return all
+// annotationBoolOption is one that is true or false.
+func (o *options) annotationBoolOption(name, variable, annotation, usage string) option {
+	opt := o.annotationOption(name, variable, annotation, usage)
+	opt.isBool, opt.allowEmpty = true, false
+	return opt
 }
 
-func (o *options) agents() []option {
+func (o *options) agentOptions() []option {
 	return []option{
-		o.about("vault-address", "VAULT_ADDR", "service", "`URL` of the server"),
-		o.about("vault-image", "VAULT_IMAGE", "agent-image", "container `image` of agents"),
-		o.about("vault-auth-type", "VAULT_AUTH_TYPE", "auth-type", "`type` of the auth method"),
-		o.about("vault-auth-path", "VAULT_AUTH_PATH", "auth-path", "`path` of the auth method"),
-		o.about("vault-namespace", "VAULT_NAMESPACE", "namespace", "`namespace` of the server"),
-		o.about("proxy-address", "PROXY_ADDR", "proxy-address", "`URL` of an HTTP proxy between agents and the server"),
-		o.about("run-as-user", "RUN_AS_USER", "agent-run-as-user", "`number` of the user that agents run as"),
-		o.about("run-as-group", "RUN_AS_GROUP", "agent-run-as-group", "`number` of their group"),
-		o.aboutSwitch("run-as-same-user", "RUN_AS_SAME_USER", "agent-run-as-same-user", "run agents as the user of the pod's first container"),
-		o.aboutSwitch("set-security-context", "SET_SECURITY_CONTEXT", "agent-set-security-context", "give agents a security context"),
-		o.aboutSwitch("revoke-on-shutdown", "REVOKE_ON_SHUTDOWN", "agent-revoke-on-shutdown", "have agents revoke their token when their pod ends"),
-		o.about("cpu-request", "CPU_REQUEST", "agent-requests-cpu", "`amount` of processor time that agents request"),
-		o.about("cpu-limit", "CPU_LIMIT", "agent-limits-cpu", "`amount` of processor time that they may use"),
-		o.about("memory-request", "MEM_REQUEST", "agent-requests-mem", "`amount` of memory that agents request"),
-		o.about("memory-limit", "MEM_LIMIT", "agent-limits-mem", "`amount` of memory that they may use"),
-		o.about("ephemeral-storage-request", "EPHEMERAL_REQUEST", "agent-requests-ephemeral", "`amount` of ephemeral storage that agents request"),
-		o.about("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral", "`amount` of ephemeral storage that they may use"),
-		o.about("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`form` of secrets without a template: map or json"),
-		o.aboutSwitch("template-config-exit-on-retry-failure", "TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure", "end an agent when the server refuses a secret again and again"),
-		o.about("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`time` between two reads of secrets without a lease"),
-		o.about("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of connections from an agent's templates to the server"),
-		o.about("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "shortest `time` between two logins that fail"),
-		o.about("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "longest `time` between two logins that fail"),
-		o.about("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "`features` of agents that close idle connections"),
-		o.about("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "`features` of agents that open a connection for each request"),
+		o.annotationOption("vault-address", "VAULT_ADDR", "service", "`URL` of the server"),
+		o.annotationOption("vault-image", "VAULT_IMAGE", "agent-image", "container `image` of agents"),
+		o.annotationOption("vault-auth-type", "VAULT_AUTH_TYPE", "auth-type", "`type` of the auth method"),
+		o.annotationOption("vault-auth-path", "VAULT_AUTH_PATH", "auth-path", "`path` of the auth method"),
+		o.annotationOption("vault-namespace", "VAULT_NAMESPACE", "namespace", "`namespace` of the server"),
+		o.annotationOption("proxy-address", "PROXY_ADDR", "proxy-address", "`URL` of an HTTP proxy between agents and the server"),
+		o.annotationOption("run-as-user", "RUN_AS_USER", "agent-run-as-user", "`number` of the user that agents run as"),
+		o.annotationOption("run-as-group", "RUN_AS_GROUP", "agent-run-as-group", "`number` of their group"),
+		o.annotationBoolOption("run-as-same-user", "RUN_AS_SAME_USER", "agent-run-as-same-user", "run agents as the user of the pod's first container"),
+		o.annotationBoolOption("set-security-context", "SET_SECURITY_CONTEXT", "agent-set-security-context", "give agents a security context"),
+		o.annotationBoolOption("revoke-on-shutdown", "REVOKE_ON_SHUTDOWN", "agent-revoke-on-shutdown", "have agents revoke their token when their pod ends"),
+		o.annotationOption("cpu-request", "CPU_REQUEST", "agent-requests-cpu", "`amount` of processor time that agents request"),
+		o.annotationOption("cpu-limit", "CPU_LIMIT", "agent-limits-cpu", "`amount` of processor time that they may use"),
+		o.annotationOption("memory-request", "MEM_REQUEST", "agent-requests-mem", "`amount` of memory that agents request"),
+		o.annotationOption("memory-limit", "MEM_LIMIT", "agent-limits-mem", "`amount` of memory that they may use"),
+		o.annotationOption("ephemeral-storage-request", "EPHEMERAL_REQUEST", "agent-requests-ephemeral", "`amount` of ephemeral storage that agents request"),
+		o.annotationOption("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral", "`amount` of ephemeral storage that they may use"),
+		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`form` of secrets without a template: map or json"),
+		o.annotationBoolOption("template-config-exit-on-retry-failure", "TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure", "end an agent when the server refuses a secret again and again"),
+		o.annotationOption("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`time` between two reads of secrets without a lease"),
+		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of connections from an agent's templates to the server"),
+		o.annotationOption("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "shortest `time` between two logins that fail"),
+		o.annotationOption("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "longest `time` between two logins that fail"),
+		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "`features` of agents that close idle connections"),
+		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "`features` of agents that open a connection for each request"),
 	}
 }
 
-func (o *options) own() []option {
+func (o *options) injectorOptions() []option {
 	log := o.log.Settings()
 	return []option{
 		{name: "listen", usage: "`address` to listen at", set: settings.Text(&o.listen)},
@@ -114,7 +114,7 @@ func (o *options) own() []option {
 		{name: "tls-min-version", usage: "oldest `version` of TLS: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
 		{name: "tls-cipher-suites", usage: "cipher `suites` of TLS 1.2, with commas between them", set: settings.CipherSuites(&o.suites)},
 		{name: "native-sidecars", usage: "run agents as init containers that stay: `auto`, where every node knows them; true or false", set: settings.OneOf(&o.native, "auto", "true", "false")},
-		{name: "skip-image-check", usage: "accept agent images that are named like Vault's", set: settings.Boolean(&o.skipImageCheck), plain: true},
+		{name: "skip-image-check", usage: "accept agent images that are named like Vault's", set: settings.Boolean(&o.skipImageCheck), isBool: true},
 		{name: "telemetry-path", usage: "`path` of metrics for Prometheus, such as /metrics", set: settings.Text(&o.metrics)},
 		{name: "vault-ca-file", usage: "PEM `file` with the authorities of the server, for agents", set: settings.Text(&o.caFile)},
 		{name: "vault-cacert-bytes", usage: "the same as `text`, which may be base64-encoded", set: settings.Text(&o.ca)},
@@ -125,24 +125,24 @@ func (o *options) own() []option {
 func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*options, error) {
 	o := &options{
 		listen: ":8080", minVersion: tls.VersionTLS12, native: "auto", secret: "vault-injector-certs",
-		log: logs.Options{Level: "info", Format: "standard"}, notes: map[string]string{"agent-image": "strongroom"},
+		log: logs.Options{Level: "info", Format: "standard"}, annotations: map[string]string{"agent-image": "strongroom"},
 	}
 	flags := flag.NewFlagSet("injector", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	var errs []error
-	for _, each := range append(o.own(), o.agents()...) {
-		variable := "AGENT_INJECT_" + cmp.Or(each.variable, strings.ToUpper(strings.ReplaceAll(each.name, "-", "_")))
-		take := func(where, text string) error {
-			return each.set(settings.Field{Name: each.name, At: settings.Position{File: where}, Value: text})
+	for _, opt := range append(o.injectorOptions(), o.agentOptions()...) {
+		variable := "AGENT_INJECT_" + cmp.Or(opt.variable, strings.ToUpper(strings.ReplaceAll(opt.name, "-", "_")))
+		apply := func(origin, text string) error {
+			return opt.set(settings.Field{Name: opt.name, At: settings.Position{File: origin}, Value: text})
 		}
-		if text, ok := lookup(variable); text != "" || ok && each.empty {
-			errs = append(errs, take(variable, text))
+		if text, ok := lookup(variable); text != "" || ok && opt.allowEmpty {
+			errs = append(errs, apply(variable, text))
 		}
 		declare := flags.Func
-		if each.plain {
+		if opt.isBool {
 			declare = flags.BoolFunc
 		}
-		declare(each.name, each.usage+" ("+variable+")", func(text string) error { return take("command line", text) })
+		declare(opt.name, opt.usage+" ("+variable+")", func(text string) error { return apply("command line", text) })
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
@@ -152,7 +152,7 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 		return nil, err
 	}
 	if o.native == "false" {
-		o.notes["agent-native-sidecar"] = "false"
+		o.annotations["agent-native-sidecar"] = "false"
 	}
 	if err = errors.Join(append(errs, err)...); err == nil {
 		err = o.check(flags.Args())
@@ -170,17 +170,17 @@ func (o *options) check(rest []string) error {
 		return errors.New("no certificate: give -tls-cert-file and -tls-key-file, or -tls-auto with the name of the MutatingWebhookConfiguration")
 	case o.certFile == "" && len(o.hosts) == 0:
 		return errors.New("-tls-auto needs -tls-auto-hosts: the names by which the API server calls the webhook, such as vault-agent-injector-svc.vault.svc")
-	case o.notes["service"] == "":
+	case o.annotations["service"] == "":
 		return errors.New("-vault-address is missing: the URL of the server that agents speak to")
-	case !o.skipImageCheck && patch.IsForeignImage(o.notes["agent-image"]):
-		return fmt.Errorf("-vault-image: the agent in %s cannot read this injector's configuration: name Strongroom's image, or add -skip-image-check if this is it", o.notes["agent-image"])
+	case !o.skipImageCheck && patch.IsForeignImage(o.annotations["agent-image"]):
+		return fmt.Errorf("-vault-image: the agent in %s cannot read this injector's configuration: name Strongroom's image, or add -skip-image-check if this is it", o.annotations["agent-image"])
 	}
 	return nil
 }
 
 // cluster is what the options say of all pods.
 func (o *options) cluster() (patch.Cluster, error) {
-	c := patch.Cluster{Defaults: o.notes, CA: []byte(o.ca), Native: o.native == "true", SkipImageCheck: o.skipImageCheck}
+	c := patch.Cluster{Defaults: o.annotations, CA: []byte(o.ca), Native: o.native == "true", SkipImageCheck: o.skipImageCheck}
 	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // PEM is never valid base64
 		c.CA = decoded
 	}

@@ -47,51 +47,51 @@ type status struct {
 func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 	done := i.metrics.begin()
 	defer done()
-	asked := review{}
-	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReview)).Decode(&asked)
-	if err != nil || asked.Request == nil {
+	incoming := review{}
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReview)).Decode(&incoming)
+	if err != nil || incoming.Request == nil {
 		http.Error(w, "an AdmissionReview with a request is needed here", http.StatusBadRequest)
 		return
 	}
-	answer := i.answer(r.Context(), asked.Request)
+	resp := i.admit(r.Context(), incoming.Request)
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(review{APIVersion: asked.APIVersion, Kind: asked.Kind, Response: answer}); err != nil {
+	if err := json.NewEncoder(w).Encode(review{APIVersion: incoming.APIVersion, Kind: incoming.Kind, Response: resp}); err != nil {
 		i.logger.Warn("the API server did not hear the answer", "error", err)
 	}
 }
 
-func (i *Injector) answer(ctx context.Context, r *request) *response {
-	change, err := patch.Make(r.Object, *i.cluster.Load())
+func (i *Injector) admit(ctx context.Context, r *request) *response {
+	change, err := patch.Build(r.Object, *i.cluster.Load())
 	if system := r.Namespace == "kube-system" || r.Namespace == "kube-public"; system && (err != nil || change != nil) {
 		err = fmt.Errorf("the injector changes no pods in %s: remove the annotation %sagent-inject, or use another namespace", r.Namespace, patch.Prefix)
 	}
-	about := owner(r)
+	object := owner(r)
 	switch {
 	case err != nil:
 		i.metrics.failed(r.Namespace)
-		i.logger.Warn("a pod was refused", "namespace", r.Namespace, "of", about.Kind+"/"+about.Name, "error", err)
+		i.logger.Warn("a pod was refused", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "error", err)
 		if !r.DryRun {
-			i.warn(ctx, about, "FailedInjection", "The pod cannot have an agent: "+err.Error())
+			i.warn(ctx, object, "FailedInjection", "The pod cannot have an agent: "+err.Error())
 		}
 		return &response{UID: r.UID, Status: &status{http.StatusBadRequest, err.Error()}}
 	case change == nil:
 		return &response{UID: r.UID, Allowed: true}
 	}
 	i.metrics.injected(r.Namespace, change.Kind)
-	i.logger.Debug("a pod gets an agent", "namespace", r.Namespace, "of", about.Kind+"/"+about.Name, "type", change.Kind)
+	i.logger.Debug("a pod gets an agent", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "type", change.Kind)
 	if len(change.Warnings) > 0 && !r.DryRun {
-		i.warn(ctx, about, "IgnoredAnnotations", strings.Join(change.Warnings, "\n"))
+		i.warn(ctx, object, "IgnoredAnnotations", strings.Join(change.Warnings, "\n"))
 	}
 	return &response{UID: r.UID, Allowed: true, Patch: change.Patch, PatchType: "JSONPatch", Warnings: change.Warnings}
 }
 
 // warn records an event, for those who see no answer of the API server. Its failure must not hold the pod.
-func (i *Injector) warn(ctx context.Context, about kube.Object, reason, message string) {
+func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message string) {
 	ctx = context.WithoutCancel(ctx)
 	i.running.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		if err := i.events.Warn(ctx, about, "vault-agent-injector", reason, message); err != nil {
+		if err := i.events.Warn(ctx, object, "vault-agent-injector", reason, message); err != nil {
 			i.logger.Warn("an event could not be recorded", "error", err)
 		}
 	})

@@ -56,8 +56,8 @@ func Lease(ttl int64, renewable bool) Response {
 func Certificate(notBefore, notAfter time.Duration) Response {
 	return func() (int, any) {
 		public, private, _ := ed25519.GenerateKey(nil) // crypto/rand does not fail
-		plan := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(notBefore), NotAfter: time.Now().Add(notAfter)}
-		der, err := x509.CreateCertificate(rand.Reader, plan, plan, public, private)
+		template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(notBefore), NotAfter: time.Now().Add(notAfter)}
+		der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 		if err != nil {
 			panic(err)
 		}
@@ -65,7 +65,7 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 		return http.StatusOK, object{"data": object{
 			"certificate":   string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 			"private_key":   string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
-			"serial_number": rand.Text(), "expiration": plan.NotAfter.Unix(),
+			"serial_number": rand.Text(), "expiration": template.NotAfter.Unix(),
 		}}
 	}
 }
@@ -79,8 +79,8 @@ func Faults() []Fault {
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
 	empty, malformed := fixed(204, ""), fixed(200, `{"data":`)
-	certificate := func(name string, r Response, most int) Fault {
-		return Fault{Name: "certificate " + name, Secret: r, Write: true, Certificate: true, MaxSecrets: most}
+	certificate := func(name string, r Response, limit int) Fault {
+		return Fault{Name: "certificate " + name, Secret: r, Write: true, Certificate: true, MaxSecrets: limit}
 	}
 	return []Fault{
 		certificate("backdated by a day", Certificate(-24*time.Hour, 2*time.Hour), 1),
@@ -121,8 +121,8 @@ type Server struct {
 	logins, secrets, renewals int
 }
 
-// runaway is the number of requests after which the server hangs. A loop without a pause would otherwise stop synctest's clock.
-const runaway = 3000
+// maxRequests is the number of requests after which the server hangs. A loop without a pause would otherwise stop synctest's clock.
+const maxRequests = 3000
 
 // RoundTrip implements http.RoundTripper.
 func (s *Server) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -151,7 +151,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	s.mu.Lock()
 	*count++
-	hang := *count > runaway
+	hang := *count > maxRequests
 	s.mu.Unlock()
 	if hang {
 		select {
@@ -181,17 +181,17 @@ func (s *Server) Counts() (logins, secrets, renewals int) {
 func (s *Server) Check(t testing.TB) {
 	t.Helper()
 	logins, secrets, renewals := s.Counts()
-	if most := max(s.MaxLogins, 1); logins > most || logins < min(most, 2) {
-		t.Errorf("%d logins, want %d to %d", logins, min(most, 2), most)
+	if limit := max(s.MaxLogins, 1); logins > limit || logins < min(limit, 2) {
+		t.Errorf("%d logins, want %d to %d", logins, min(limit, 2), limit)
 	}
-	least := min(max(s.MaxSecrets, 1), 2)
+	minSecrets := min(max(s.MaxSecrets, 1), 2)
 	if s.Login != nil {
-		least = 0
+		minSecrets = 0
 	}
-	if most := max(s.MaxSecrets, 1); secrets > most || secrets < least {
-		t.Errorf("%d requests for the secret, want %d to %d", secrets, least, most)
+	if limit := max(s.MaxSecrets, 1); secrets > limit || secrets < minSecrets {
+		t.Errorf("%d requests for the secret, want %d to %d", secrets, minSecrets, limit)
 	}
-	if most := int(Duration / time.Second); renewals > most {
-		t.Errorf("%d renewals and lookups, want at most %d", renewals, most)
+	if limit := int(Duration / time.Second); renewals > limit {
+		t.Errorf("%d renewals and lookups, want at most %d", renewals, limit)
 	}
 }

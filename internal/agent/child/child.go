@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Grace is how long a process may take to exit before it is killed.
-const Grace = 30 * time.Second
+// GracePeriod is how long a process may take to exit before it is killed.
+const GracePeriod = 30 * time.Second
 
 const pollInterval = 20 * time.Millisecond
 
@@ -29,9 +29,9 @@ type Process struct {
 	done    chan struct{}
 	code    int
 
-	signalled   tree // as it was before the last forwarded signal, which may have orphaned its members
-	signalledAt time.Time
-	treeHeard   bool // every process of the tree was told to exit
+	signalled     tree // as it was before the last forwarded signal, which may have orphaned its members
+	signalledAt   time.Time
+	treeSignalled bool // every process of the tree was told to exit
 }
 
 // Options say how a process is started.
@@ -58,7 +58,7 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	p := &Process{cmd: cmd, grouped: cmd.SysProcAttr.Setpgid, shell: o.Shell, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
-		p.code = code(cmd.Wait(), cmd.ProcessState)
+		p.code = exitCode(cmd.Wait(), cmd.ProcessState)
 	}()
 	return p, nil
 }
@@ -76,8 +76,8 @@ func Environment(variables map[string]string) []string {
 	return env
 }
 
-// code is what a shell would say of how a process ended: 128 and the number of the signal, where one ended it.
-func code(err error, state *os.ProcessState) int {
+// exitCode is what a shell would say of how a process ended: 128 and the number of the signal, where one ended it.
+func exitCode(err error, state *os.ProcessState) int {
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
 	}
@@ -98,7 +98,7 @@ func (p *Process) Code() int { return p.code }
 func (p *Process) Signal(s os.Signal) {
 	if number, ok := s.(syscall.Signal); ok && p.isShell() {
 		newTree(p.cmd.Process.Pid, p.grouped).signal(number)
-		p.treeHeard = p.treeHeard || number == syscall.SIGTERM || number == syscall.SIGINT
+		p.treeSignalled = p.treeSignalled || number == syscall.SIGTERM || number == syscall.SIGINT
 		return
 	}
 	_ = p.cmd.Process.Signal(s)
@@ -111,7 +111,7 @@ func (p *Process) Forward(s os.Signal) {
 	}
 	switch {
 	case !p.grouped && Heard(s):
-		p.treeHeard = p.treeHeard || p.shell && s == syscall.SIGINT
+		p.treeSignalled = p.treeSignalled || p.shell && s == syscall.SIGINT
 	case (s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2) && p.isShell():
 		// These ask a program to reload. They would kill the shell, and the program's workers.
 		recipients(p.cmd.Process.Pid, s.(syscall.Signal)).signal(s.(syscall.Signal))
@@ -144,12 +144,12 @@ func (p *Process) Stop(s syscall.Signal) {
 	all := p.signalled
 	if !p.exited() || p.grouped {
 		all = newTree(p.cmd.Process.Pid, p.grouped)
-	} else if time.Since(p.signalledAt) > Grace {
+	} else if time.Since(p.signalledAt) > GracePeriod {
 		return // the IDs may belong to other processes by now
 	}
-	signalled := p.isShell() || p.treeHeard // a second signal would cut a graceful shutdown short
+	signalled := p.isShell() || p.treeSignalled // a second signal would cut a graceful shutdown short
 	p.Signal(s)
-	for deadline := time.Now().Add(Grace); time.Now().Before(deadline); time.Sleep(pollInterval) {
+	for deadline := time.Now().Add(GracePeriod); time.Now().Before(deadline); time.Sleep(pollInterval) {
 		if !p.exited() {
 			continue
 		}

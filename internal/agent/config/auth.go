@@ -14,9 +14,9 @@ import (
 
 // Auth is how the agent logs in, and who gets the token.
 type Auth struct {
-	Method Method
-	Sinks  []Sink
-	Follow bool // enable_reauth_on_new_credentials
+	Method         Method
+	Sinks          []Sink
+	ReauthOnChange bool // enable_reauth_on_new_credentials
 }
 
 // Method is a login. Its Way is a *JWT, *AppRole, *Cert, *Password or *TokenFile, or a *Given, which no configuration has.
@@ -42,8 +42,8 @@ type JWT struct {
 	File CredentialFile
 }
 
-// Given logs in like JWT, with a token that this process is given.
-type Given struct {
+// SuppliedJWT logs in like JWT, with a token that this process is given.
+type SuppliedJWT struct {
 	Role  string
 	Token func(ctx context.Context) (string, error)
 }
@@ -82,22 +82,22 @@ type Sink struct {
 	AAD       string
 }
 
-// serviceAccount is where Kubernetes puts the token of a pod.
-const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+// serviceAccountTokenPath is where Kubernetes puts the token of a pod.
+const serviceAccountTokenPath = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
 func (d *decoder) autoAuth(f settings.Field) error {
-	if err := one(f, d.config.Auth != nil); err != nil {
+	if err := rejectDuplicate(f, d.config.Auth != nil); err != nil {
 		return err
 	}
 	a := &Auth{}
 	d.config.Auth = a
-	known := settings.Setters{
+	setters := settings.Setters{
 		"method":                           func(f settings.Field) error { return d.method(f, &a.Method) },
 		"sink":                             func(f settings.Field) error { return d.sink(f, a) },
-		"enable_reauth_on_new_credentials": settings.Boolean(&a.Follow),
+		"enable_reauth_on_new_credentials": settings.Boolean(&a.ReauthOnChange),
 	}
-	known["sinks"] = d.Nested(settings.Setters{"sink": known["sink"]})
-	err := d.Nested(known)(f)
+	setters["sinks"] = d.Nested(settings.Setters{"sink": setters["sink"]})
+	err := d.Nested(setters)(f)
 	if err == nil && a.Method.Type == "" {
 		return f.Errorf("a method block is missing: it says how to log in")
 	}
@@ -105,25 +105,25 @@ func (d *decoder) autoAuth(f settings.Field) error {
 }
 
 func (d *decoder) method(f settings.Field, m *Method) error {
-	if err := one(f, m.Type != ""); err != nil {
+	if err := rejectDuplicate(f, m.Type != ""); err != nil {
 		return err
 	}
-	kind, body, err := typed(f, "config")
+	kind, body, err := typedBlock(f, "config")
 	if err != nil {
 		return err
 	}
 	*m = Method{Type: kind, Mount: "auth/" + kind, MinWait: time.Second, MaxWait: 5 * time.Minute}
-	way, check := d.way(m)
-	if way == nil {
+	methodSetters, check := d.methodConfig(m)
+	if methodSetters == nil {
 		return f.Errorf("auto-auth has no method %q: it has kubernetes, approle, jwt, cert, ldap and userpass, and token_file uses a token that is there", kind)
 	}
 	err = d.Decode(body, settings.Setters{
-		"config":      d.Nested(way),
+		"config":      d.Nested(methodSetters),
 		"mount_path":  settings.Text(&m.Mount),
 		"namespace":   settings.Text(&m.Namespace),
 		"wrap_ttl":    settings.Duration(&m.WrapTTL),
-		"min_backoff": positive(&m.MinWait),
-		"max_backoff": positive(&m.MaxWait),
+		"min_backoff": positiveDuration(&m.MinWait),
+		"max_backoff": positiveDuration(&m.MaxWait),
 		"exit_on_err": settings.Boolean(&m.ExitOnErr),
 	})
 	m.Mount = strings.Trim(m.Mount, "/")
@@ -139,58 +139,58 @@ func (d *decoder) method(f settings.Field, m *Method) error {
 	return nil
 }
 
-// way decodes the config block of m's type. check says what is missing.
-func (d *decoder) way(m *Method) (known settings.Setters, check func() error) {
+// methodConfig decodes the config block of m's type. check says what is missing.
+func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func() error) {
 	switch m.Type {
 	case "kubernetes":
-		w := &JWT{File: CredentialFile{Path: serviceAccount, Every: time.Minute}}
-		m.Way = w
-		return settings.Setters{"role": settings.Text(&w.Role), "token_path": settings.Text(&w.File.Path)}, needed("role", &w.Role)
+		cfg := &JWT{File: CredentialFile{Path: serviceAccountTokenPath, Every: time.Minute}}
+		m.Way = cfg
+		return settings.Setters{"role": settings.Text(&cfg.Role), "token_path": settings.Text(&cfg.File.Path)}, requireFields("role", &cfg.Role)
 	case "jwt":
-		w := &JWT{File: CredentialFile{Remove: true}}
-		m.Way = w
-		known = credentialFile(&w.File, "path", "remove_jwt_after_reading", "remove_jwt_follows_symlinks", "jwt_read_period")
-		known["role"] = settings.Text(&w.Role)
-		return known, needed("role", &w.Role, "path", &w.File.Path)
+		cfg := &JWT{File: CredentialFile{Remove: true}}
+		m.Way = cfg
+		setters = credentialFileSetters(&cfg.File, "path", "remove_jwt_after_reading", "remove_jwt_follows_symlinks", "jwt_read_period")
+		setters["role"] = settings.Text(&cfg.Role)
+		return setters, requireFields("role", &cfg.Role, "path", &cfg.File.Path)
 	case "ldap", "userpass":
-		w := &Password{File: CredentialFile{Remove: true}}
-		m.Way = w
-		known = credentialFile(&w.File, "password_file_path", "remove_password_after_reading", "remove_password_follows_symlinks", "password_read_period")
-		known["username"] = settings.Text(&w.Username)
-		return known, needed("username", &w.Username, "password_file_path", &w.File.Path)
+		cfg := &Password{File: CredentialFile{Remove: true}}
+		m.Way = cfg
+		setters = credentialFileSetters(&cfg.File, "password_file_path", "remove_password_after_reading", "remove_password_follows_symlinks", "password_read_period")
+		setters["username"] = settings.Text(&cfg.Username)
+		return setters, requireFields("username", &cfg.Username, "password_file_path", &cfg.File.Path)
 	case "approle":
-		w := &AppRole{SecretID: CredentialFile{Remove: true}}
-		m.Way = w
+		cfg := &AppRole{SecretID: CredentialFile{Remove: true}}
+		m.Way = cfg
 		return settings.Setters{
-			"role_id_file_path":                   settings.Text(&w.RoleID),
-			"secret_id_file_path":                 settings.Text(&w.SecretID.Path),
-			"remove_secret_id_file_after_reading": settings.Boolean(&w.SecretID.Remove),
-			"secret_id_response_wrapping_path":    settings.Text(&w.Wrapped),
-		}, needed("role_id_file_path", &w.RoleID)
+			"role_id_file_path":                   settings.Text(&cfg.RoleID),
+			"secret_id_file_path":                 settings.Text(&cfg.SecretID.Path),
+			"remove_secret_id_file_after_reading": settings.Boolean(&cfg.SecretID.Remove),
+			"secret_id_response_wrapping_path":    settings.Text(&cfg.Wrapped),
+		}, requireFields("role_id_file_path", &cfg.RoleID)
 	case "cert":
-		w := &Cert{Every: time.Minute}
-		m.Way = w
+		cfg := &Cert{Every: time.Minute}
+		m.Way = cfg
 		return settings.Setters{
-				"name": settings.Text(&w.Role), "ca_cert": settings.Text(&w.CACert), "client_cert": settings.Text(&w.ClientCert),
-				"client_key": settings.Text(&w.ClientKey), "reload": settings.Boolean(&w.Reload), "reload_period": positive(&w.Every),
+				"name": settings.Text(&cfg.Role), "ca_cert": settings.Text(&cfg.CACert), "client_cert": settings.Text(&cfg.ClientCert),
+				"client_key": settings.Text(&cfg.ClientKey), "reload": settings.Boolean(&cfg.Reload), "reload_period": positiveDuration(&cfg.Every),
 			}, func() error {
-				if (w.ClientCert == "") != (w.ClientKey == "") {
+				if (cfg.ClientCert == "") != (cfg.ClientKey == "") {
 					return errors.New("client_cert and client_key belong together")
 				}
 				return nil
 			}
 	case "token_file":
-		w := &TokenFile{}
-		m.Way = w
-		return settings.Setters{"token_file_path": settings.Text(&w.Path)}, needed("token_file_path", &w.Path)
+		cfg := &TokenFile{}
+		m.Way = cfg
+		return settings.Setters{"token_file_path": settings.Text(&cfg.Path)}, requireFields("token_file_path", &cfg.Path)
 	}
 	return nil, nil
 }
 
-// credentialFile are the settings of a file, by the names that a method has for them.
-func credentialFile(c *CredentialFile, path, remove, links, period string) settings.Setters {
+// credentialFileSetters are the settings of a file, by the names that a method has for them.
+func credentialFileSetters(c *CredentialFile, path, remove, links, period string) settings.Setters {
 	return settings.Setters{
-		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positive(&c.Every),
+		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positiveDuration(&c.Every),
 	}
 }
 
@@ -205,8 +205,8 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// needed says which of the named texts is empty.
-func needed(pairs ...any) func() error {
+// requireFields says which of the named texts is empty.
+func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {
 			if *pair[1].(*string) == "" {
@@ -218,7 +218,7 @@ func needed(pairs ...any) func() error {
 }
 
 func (d *decoder) sink(f settings.Field, a *Auth) error {
-	kind, body, err := typed(f, "config")
+	kind, body, err := typedBlock(f, "config")
 	if err != nil {
 		return err
 	}

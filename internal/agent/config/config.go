@@ -21,18 +21,18 @@ import (
 
 // Config says what an agent does. After Load every default is filled in.
 type Config struct {
-	Server   Server
-	Auth     *Auth // nil: no login
-	Render   Render
-	Files    []Template
-	Env      []Template // each becomes an environment variable of Exec
-	Exec     *Exec      // nil: no process
-	Log      logs.Options
-	PIDFile  string // empty: none
-	ExitOnce bool   // exit_after_auth
+	Server        Server
+	Auth          *Auth // nil: no login
+	Render        Render
+	Files         []Template
+	Env           []Template // each becomes an environment variable of Exec
+	Exec          *Exec      // nil: no process
+	Log           logs.Options
+	PIDFile       string // empty: none
+	ExitAfterAuth bool   // exit_after_auth
 
 	Listeners        []Listener
-	Token            string   // use_auto_auth_token: OwnToken, LentToken or ForcedToken; empty is the first
+	UseAutoAuthToken string   // use_auto_auth_token: OwnToken, LentToken or ForcedToken; empty is the first
 	PrependNamespace bool     // the namespace of a request is relative to that of the vault block
 	Cache            bool     // cache responses that have a lease
 	Persist          *Persist // nil: nothing is kept on disk
@@ -49,7 +49,7 @@ type Server struct {
 	Retries               int         // of a failing request; below 0: none
 	NoRedirects           bool        // -disable-redirects
 	Headers               http.Header // for every request
-	Fresh                 []string    // features whose connections are not used again
+	NoKeepAlive           []string    // features whose connections are not used again
 
 	Connections http.RoundTripper `json:"-"` // from remote.Connections, for many clients of one server; nil: each has its own
 }
@@ -87,10 +87,10 @@ type Exec struct {
 
 // Persist is where the agent keeps tokens and leases for the time after a restart: the persist block of cache.
 type Persist struct {
-	Path      string // a folder
-	Keep      bool   // keep_after_import
-	ExitOnErr bool
-	TokenFile string // service_account_token_file: what the cache is encrypted with
+	Path            string // a folder
+	KeepAfterImport bool   // keep_after_import
+	ExitOnErr       bool
+	TokenFile       string // service_account_token_file: what the cache is encrypted with
 }
 
 const (
@@ -115,8 +115,8 @@ func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	if err := settings.Load(paths, func(b *settings.Block) error { return d.Decode(b, d.root()) }); err != nil {
 		return nil, d.Warnings, err
 	}
-	err := errors.Join(d.environment(), d.flags(flags))
-	d.config.namespaces(os.Getenv("VAULT_NAMESPACE") != "" || flags["namespace"] != "")
+	err := errors.Join(d.applyEnvironment(), d.applyFlags(flags))
+	d.config.resolveNamespaces(os.Getenv("VAULT_NAMESPACE") != "" || flags["namespace"] != "")
 	if err == nil {
 		err = d.check()
 	}
@@ -147,8 +147,8 @@ func Check(name string, text []byte) error {
 	return err
 }
 
-// environment overrides the files with the documented variables.
-func (d *decoder) environment() error {
+// applyEnvironment overrides the files with the documented variables.
+func (d *decoder) applyEnvironment() error {
 	return d.override("environment", os.Getenv, map[string]string{
 		"VAULT_ADDR": "address", "VAULT_CACERT": "ca_cert", "VAULT_CAPATH": "ca_path", "VAULT_CLIENT_CERT": "client_cert",
 		"VAULT_CLIENT_KEY": "client_key", "VAULT_SKIP_VERIFY": "tls_skip_verify", "VAULT_TLS_SERVER_NAME": "tls_server_name",
@@ -158,7 +158,7 @@ func (d *decoder) environment() error {
 	})
 }
 
-func (d *decoder) flags(flags map[string]string) error {
+func (d *decoder) applyFlags(flags map[string]string) error {
 	names := map[string]string{}
 	for name := range flags {
 		names[name] = name
@@ -167,30 +167,30 @@ func (d *decoder) flags(flags map[string]string) error {
 }
 
 // override sets what value knows by the names on the left to the settings on the right.
-func (d *decoder) override(where string, value func(string) string, names map[string]string) error {
-	known := d.server()
+func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
+	setters := d.server()
 	for name, set := range d.log() {
-		known[name] = set
+		setters[name] = set
 	}
-	d.connections(known)
-	known["num_retries"] = retries(&d.config.Server.Retries)
-	known["exit_after_auth"] = settings.Boolean(&d.config.ExitOnce)
-	known["disable_redirects"] = settings.Boolean(&d.config.Server.NoRedirects)
-	known["wrap_ttl"] = settings.Refused("there is no login to wrap: add an auto_auth block")
+	d.addConnectionSetters(setters)
+	setters["num_retries"] = retries(&d.config.Server.Retries)
+	setters["exit_after_auth"] = settings.Boolean(&d.config.ExitAfterAuth)
+	setters["disable_redirects"] = settings.Boolean(&d.config.Server.NoRedirects)
+	setters["wrap_ttl"] = settings.Refused("there is no login to wrap: add an auto_auth block")
 	if d.config.Auth != nil {
-		known["wrap_ttl"] = settings.Duration(&d.config.Auth.Method.WrapTTL)
+		setters["wrap_ttl"] = settings.Duration(&d.config.Auth.Method.WrapTTL)
 	}
 	var errs []error
 	for name, key := range names {
 		if text := value(name); text != "" {
-			errs = append(errs, known[key](settings.Field{Name: name, At: settings.Position{File: where}, Value: text}))
+			errs = append(errs, setters[key](settings.Field{Name: name, At: settings.Position{File: origin}, Value: text}))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// namespaces fills in what is not set: the method's and the server's stand in for each other. The environment and the command line win over both.
-func (c *Config) namespaces(overridden bool) {
+// resolveNamespaces fills in what is not set: the method's and the server's stand in for each other. The environment and the command line win over both.
+func (c *Config) resolveNamespaces(overridden bool) {
 	if c.Auth == nil {
 		return
 	}
@@ -202,8 +202,8 @@ func (c *Config) namespaces(overridden bool) {
 	}
 }
 
-// Login tells logins apart: what one was lent is of no use to another.
-func (c *Config) Login() string {
+// LoginFingerprint tells logins apart: what one was lent is of no use to another.
+func (c *Config) LoginFingerprint() string {
 	if c.Auth == nil {
 		return ""
 	}

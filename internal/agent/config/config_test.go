@@ -37,9 +37,9 @@ func TestDocumented(t *testing.T) {
 		return Sink{Path: path, File: files.Options{Mode: 0o640, Owner: -1, Group: -1}}
 	}
 	tests := []struct {
-		name, text string
-		way        any
-		sinks      []Sink
+		name, text   string
+		methodConfig any
+		sinks        []Sink
 	}{
 		{"sinks in a block of their own", `
 auto_auth {
@@ -89,7 +89,7 @@ auto_auth {
       mode = 0600
     }
   }
-}`, &JWT{Role: "app", File: CredentialFile{Path: serviceAccount, Every: time.Minute}}, []Sink{{
+}`, &JWT{Role: "app", File: CredentialFile{Path: serviceAccountTokenPath, Every: time.Minute}}, []Sink{{
 			Path: "/tmp/a", File: files.Options{Mode: 0o600, Owner: -1, Group: -1}, WrapTTL: 5 * time.Minute, KeyFile: "/tmp/key", AAD: "x",
 		}}},
 	}
@@ -99,7 +99,7 @@ auto_auth {
 			t.Errorf("%s: %v, %v", test.name, warnings, err)
 			continue
 		}
-		if !reflect.DeepEqual(c.Auth.Method.Way, test.way) || !reflect.DeepEqual(c.Auth.Sinks, test.sinks) {
+		if !reflect.DeepEqual(c.Auth.Method.Way, test.methodConfig) || !reflect.DeepEqual(c.Auth.Sinks, test.sinks) {
 			t.Errorf("%s: %+v, %+v", test.name, c.Auth.Method.Way, c.Auth.Sinks)
 		}
 	}
@@ -142,7 +142,7 @@ exec {
 	if want := (Exec{Command: []string{"./my-app", "arg1"}, KeepRunning: true, RestartSignal: "SIGINT"}); !reflect.DeepEqual(*c.Exec, want) {
 		t.Errorf("exec: %+v", *c.Exec)
 	}
-	if e := c.Env[0]; e.Variable != "FOO_PASSWORD" || !e.MissingKey {
+	if e := c.Env[0]; e.Variable != "FOO_PASSWORD" || !e.ErrorOnMissingKey {
 		t.Errorf("env_template: %+v", e)
 	}
 
@@ -165,7 +165,7 @@ template {
 	}
 	want := Template{
 		At: c.Files[1].At, Source: "a", Destination: "b", File: files.Options{Mode: 0o600, Owner: 33, Group: -1}, Command: []string{"nginx", "-s", "reload"},
-		CommandLimit: 30 * time.Second, Quiet: 2 * time.Second, Late: 10 * time.Second,
+		CommandTimeout: 30 * time.Second, MinWait: 2 * time.Second, MaxWait: 10 * time.Second,
 	}
 	if !reflect.DeepEqual(c.Files[1], want) || c.Files[1].At == (settings.Position{}) {
 		t.Errorf("template: %+v", c.Files[1])
@@ -197,13 +197,13 @@ func TestLogin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if *c.Persist != (Persist{Path: "/cache", ExitOnErr: true, TokenFile: serviceAccount}) {
+		if *c.Persist != (Persist{Path: "/cache", ExitOnErr: true, TokenFile: serviceAccountTokenPath}) {
 			t.Errorf("%+v", c.Persist)
 		}
-		if other, ok := seen[c.Login()]; ok {
+		if other, ok := seen[c.LoginFingerprint()]; ok {
 			t.Errorf("%q and %q are one login", text, other)
 		}
-		seen[c.Login()] = text
+		seen[c.LoginFingerprint()] = text
 	}
 }
 

@@ -22,35 +22,35 @@ type Listener struct {
 	ClientCAFile           string // empty: the CAs of the system
 	RequireClientCert      bool
 	Socket                 socket.Access // of a unix listener
-	NeedHeader             bool          // require_request_header
-	Quit                   bool          // whoever reaches it may end the agent
+	RequireHeader          bool          // require_request_header
+	EnableQuit             bool          // whoever reaches it may end the agent
 	OnlyMetrics            bool          // role = "metrics_only"
 }
 
 // Whose token a request has that is passed on.
 const (
-	OwnToken    = "false" // that of the client
-	LentToken   = "true"  // the agent's, if the client has none
-	ForcedToken = "force" // always the agent's
+	ClientToken   = "false" // that of the client
+	FallbackToken = "true"  // the agent's, if the client has none
+	ForcedToken   = "force" // always the agent's
 )
 
 func (d *decoder) listener(f settings.Field) error {
-	kind, body, err := typed(f, "agent_api", "proxy_api")
+	kind, body, err := typedBlock(f, "agent_api", "proxy_api")
 	if err != nil {
 		return err
 	}
 	l := Listener{Network: kind, MinVersion: tls.VersionTLS12, Socket: socket.OwnerOnly()}
-	plain, role := kind == "unix", "default"
-	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.Quit)})
-	known := settings.Setters{
-		"address": settings.Text(&l.Address), "tls_disable": settings.Boolean(&plain), "tls_cert_file": settings.Text(&l.CertFile),
-		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.NeedHeader),
+	tlsDisabled, role := kind == "unix", "default"
+	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.EnableQuit)})
+	setters := settings.Setters{
+		"address": settings.Text(&l.Address), "tls_disable": settings.Boolean(&tlsDisabled), "tls_cert_file": settings.Text(&l.CertFile),
+		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.RequireHeader),
 		"role": settings.OneOf(&role, "default", "metrics_only"), "agent_api": api, "proxy_api": api,
 	}
-	known["tls_max_version"], known["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
-	known["tls_client_ca_file"], known["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
-	maps.Copy(known, l.Socket.Settings(&d.Decoder))
-	if err := d.Decode(body, known); err != nil {
+	setters["tls_max_version"], setters["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
+	setters["tls_client_ca_file"], setters["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
+	maps.Copy(setters, l.Socket.Settings(&d.Decoder))
+	if err := d.Decode(body, setters); err != nil {
 		return err
 	}
 	l.OnlyMetrics = role == "metrics_only"
@@ -59,7 +59,7 @@ func (d *decoder) listener(f settings.Field) error {
 		return f.Errorf("%q is no type of listener: it is \"tcp\" or \"unix\"", kind)
 	case kind == "unix" && l.Address == "":
 		return f.Errorf("address is missing: the path of the socket")
-	case l.RequireClientCert && plain:
+	case l.RequireClientCert && tlsDisabled:
 		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_disable = false, tls_cert_file and tls_key_file")
 	case l.ClientCAFile != "" && !l.RequireClientCert:
 		return f.Errorf("tls_client_ca_file alone would keep no client out: add tls_require_and_verify_client_cert = true, or remove it")
@@ -68,7 +68,7 @@ func (d *decoder) listener(f settings.Field) error {
 	case kind == "tcp" && l.Address == "":
 		l.Address = "127.0.0.1:8200"
 	}
-	if plain {
+	if tlsDisabled {
 		l.CertFile, l.KeyFile = "", ""
 	} else if l.CertFile == "" || l.KeyFile == "" {
 		return f.Errorf("tls_cert_file and tls_key_file are needed; for plain HTTP, on this machine alone, say tls_disable = true")
@@ -86,7 +86,7 @@ func (d *decoder) listener(f settings.Field) error {
 func (d *decoder) proxy() settings.Setters {
 	consistent := d.Ignored("reads are always current")
 	return settings.Setters{
-		"use_auto_auth_token": settings.Parsed(&d.config.Token, func(text string) (string, error) {
+		"use_auto_auth_token": settings.Parsed(&d.config.UseAutoAuthToken, func(text string) (string, error) {
 			if text == ForcedToken {
 				return text, nil
 			}
@@ -103,23 +103,23 @@ func (d *decoder) proxy() settings.Setters {
 
 func (d *decoder) cache(f settings.Field) error {
 	d.config.Cache = true
-	known := d.proxy()
-	known["persist"] = d.persist
-	known["disable_caching_dynamic_secrets"] = settings.Not(&d.config.Cache)
-	d.Ignore(known, "key-value secrets are always read from the server", "cache_static_secrets",
+	setters := d.proxy()
+	setters["persist"] = d.persist
+	setters["disable_caching_dynamic_secrets"] = settings.Not(&d.config.Cache)
+	d.Ignore(setters, "key-value secrets are always read from the server", "cache_static_secrets",
 		"static_secret_token_capability_refresh_interval", "static_secret_token_capability_refresh_behavior")
-	return d.Nested(known)(f)
+	return d.Nested(setters)(f)
 }
 
 func (d *decoder) persist(f settings.Field) error {
-	if err := one(f, d.config.Persist != nil); err != nil {
+	if err := rejectDuplicate(f, d.config.Persist != nil); err != nil {
 		return err
 	}
-	p := &Persist{ExitOnErr: true, TokenFile: serviceAccount}
-	kind, body, err := typed(f)
+	p := &Persist{ExitOnErr: true, TokenFile: serviceAccountTokenPath}
+	kind, body, err := typedBlock(f)
 	if err == nil {
 		err = d.Decode(body, settings.Setters{
-			"path": settings.Text(&p.Path), "keep_after_import": settings.Boolean(&p.Keep), "exit_on_err": settings.Boolean(&p.ExitOnErr),
+			"path": settings.Text(&p.Path), "keep_after_import": settings.Boolean(&p.KeepAfterImport), "exit_on_err": settings.Boolean(&p.ExitOnErr),
 			"service_account_token_file": settings.Text(&p.TokenFile),
 		})
 	}
@@ -137,7 +137,7 @@ func (d *decoder) persist(f settings.Field) error {
 
 // checkListeners finds what would pass requests to itself, or has no token to lend.
 func (c *Config) checkListeners() error {
-	if c.Auth == nil && c.Token != "" && c.Token != OwnToken {
+	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
 		return errors.New("use_auto_auth_token needs an auto_auth block: there is no token to lend")
 	}
 	_, server, _ := strings.Cut(c.Server.Address, "://")

@@ -15,7 +15,7 @@ import (
 
 func (d *decoder) root() settings.Setters {
 	c := d.config
-	known := settings.Setters{
+	setters := settings.Setters{
 		"vault":           d.Nested(d.vault()),
 		"auto_auth":       d.autoAuth,
 		"template_config": d.Nested(d.render()),
@@ -23,21 +23,21 @@ func (d *decoder) root() settings.Setters {
 		"env_template":    d.envTemplate,
 		"exec":            d.exec,
 		"pid_file":        settings.Text(&c.PIDFile),
-		"exit_after_auth": settings.Boolean(&c.ExitOnce),
+		"exit_after_auth": settings.Boolean(&c.ExitAfterAuth),
 		"cache":           d.cache,
 		"api_proxy":       d.Nested(d.proxy()),
 		"listener":        d.listener,
 		"telemetry":       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/agent/v1/metrics")),
 	}
-	maps.Copy(known, d.log())
-	d.connections(known)
-	return known
+	maps.Copy(setters, d.log())
+	d.addConnectionSetters(setters)
+	return setters
 }
 
 func (d *decoder) vault() settings.Setters {
-	known := d.server()
-	known["retry"] = d.Nested(settings.Setters{"num_retries": retries(&d.config.Server.Retries)})
-	return known
+	setters := d.server()
+	setters["retry"] = d.Nested(settings.Setters{"num_retries": retries(&d.config.Server.Retries)})
+	return setters
 }
 
 func (d *decoder) server() settings.Setters {
@@ -75,8 +75,8 @@ func retries(to *int) settings.Setter {
 
 func (d *decoder) log() settings.Setters { return d.config.Log.Settings() }
 
-// connections are the settings by which features open a new connection for each request. The two differ in which side closes it, and come to the same.
-func (d *decoder) connections(known settings.Setters) {
+// addConnectionSetters are the settings by which features open a new connection for each request. The two differ in which side closes it, and come to the same.
+func (d *decoder) addConnectionSetters(setters settings.Setters) {
 	set := func(f settings.Field) error {
 		var names []string
 		err := settings.Texts(&names)(f)
@@ -85,17 +85,17 @@ func (d *decoder) connections(known settings.Setters) {
 				err = errors.Join(err, f.Errorf("%q is none of auto-auth, caching, proxying and templating", name))
 			}
 		}
-		d.config.Server.Fresh = append(d.config.Server.Fresh, names...)
+		d.config.Server.NoKeepAlive = append(d.config.Server.NoKeepAlive, names...)
 		return err
 	}
-	known["disable_idle_connections"], known["disable_keep_alives"] = set, set
+	setters["disable_idle_connections"], setters["disable_keep_alives"] = set, set
 }
 
 func (d *decoder) render() settings.Setters {
 	r := &d.config.Render
 	return settings.Setters{
 		"exit_on_retry_failure":         settings.Boolean(&r.ExitOnFailure),
-		"static_secret_render_interval": positive(&r.Interval),
+		"static_secret_render_interval": positiveDuration(&r.Interval),
 		"max_connections_per_host":      settings.Count(&r.Connections, 1, math.MaxInt32),
 		"revoke_on_exit":                settings.Not(&r.KeepLeases),
 		"lease_renewal_threshold": settings.Parsed(&r.Threshold, func(text string) (float64, error) {
@@ -153,16 +153,16 @@ func command(to *[]string) settings.Setter {
 	}
 }
 
-// one is a block that stands there once, such as method.
-func one(f settings.Field, set bool) error {
+// rejectDuplicate is a block that stands there once, such as method.
+func rejectDuplicate(f settings.Field, set bool) error {
 	if set {
 		return f.Errorf("a second %s block: keep one", f.Name)
 	}
 	return nil
 }
 
-// typed is a block with its type: as its label, method "approle" { … }, or as a key, method { type = "approle" }.
-func typed(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
+// typedBlock is a block with its type: as its label, method "approle" { … }, or as a key, method { type = "approle" }.
+func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)
 	if !ok {
 		return "", nil, f.Errorf("a block is needed here: %s { … }", f.Name)

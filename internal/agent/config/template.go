@@ -13,35 +13,35 @@ import (
 type Template struct {
 	At settings.Position
 
-	Variable     string // of env_template
-	Source       string // file; empty: Contents
-	Contents     string
-	Left, Right  string // delimiters; empty: {{ and }}
-	MissingKey   bool   // error_on_missing_key
-	Denied       []string
-	Sandbox      string // folder that the function file may read; empty: any
-	Destination  string
-	File         files.Options
-	Command      []string // after a change; nil: none
-	CommandLimit time.Duration
-	Quiet, Late  time.Duration // wait: how long nothing must change before it is written, and how long that may take
+	Variable          string // of env_template
+	Source            string // file; empty: Contents
+	Contents          string
+	Left, Right       string // delimiters; empty: {{ and }}
+	ErrorOnMissingKey bool   // error_on_missing_key
+	DeniedFunctions   []string
+	Sandbox           string // folder that the function file may read; empty: any
+	Destination       string
+	File              files.Options
+	Command           []string // after a change; nil: none
+	CommandTimeout    time.Duration
+	MinWait, MaxWait  time.Duration // wait: how long nothing must change before it is written, and how long that may take
 }
 
 func (d *decoder) template(f settings.Field) error {
-	t := Template{At: f.At, CommandLimit: 30 * time.Second, File: files.Options{Owner: -1, Group: -1, Folders: true}}
-	known := d.source(&t)
-	limit := settings.Duration(&t.CommandLimit)
-	known["destination"] = settings.Text(&t.Destination)
-	known["perms"] = d.Mode(&t.File.Mode)
+	t := Template{At: f.At, CommandTimeout: 30 * time.Second, File: files.Options{Owner: -1, Group: -1, CreateDirs: true}}
+	setters := d.source(&t)
+	timeout := settings.Duration(&t.CommandTimeout)
+	setters["destination"] = settings.Text(&t.Destination)
+	setters["perms"] = d.Mode(&t.File.Mode)
 	owner, group := settings.Parsed(&t.File.Owner, files.User), settings.Parsed(&t.File.Group, files.Group)
-	known["user"], known["uid"], known["group"], known["gid"] = owner, owner, group, group
-	known["create_dest_dirs"] = settings.Boolean(&t.File.Folders)
-	known["backup"] = settings.Boolean(&t.File.Backup)
-	known["sandbox_path"] = settings.Text(&t.Sandbox)
-	known["command"], known["command_timeout"] = command(&t.Command), limit
-	known["exec"] = d.Nested(settings.Setters{"command": command(&t.Command), "timeout": limit})
-	known["wait"] = d.wait(&t)
-	if err := d.Nested(known)(f); err != nil {
+	setters["user"], setters["uid"], setters["group"], setters["gid"] = owner, owner, group, group
+	setters["create_dest_dirs"] = settings.Boolean(&t.File.CreateDirs)
+	setters["backup"] = settings.Boolean(&t.File.Backup)
+	setters["sandbox_path"] = settings.Text(&t.Sandbox)
+	setters["command"], setters["command_timeout"] = command(&t.Command), timeout
+	setters["exec"] = d.Nested(settings.Setters{"command": command(&t.Command), "timeout": timeout})
+	setters["wait"] = d.wait(&t)
+	if err := d.Nested(setters)(f); err != nil {
 		return err
 	}
 	if t.Destination == "" {
@@ -52,19 +52,19 @@ func (d *decoder) template(f settings.Field) error {
 }
 
 func (d *decoder) envTemplate(f settings.Field) error {
-	take := func(name string, body *settings.Block) error {
+	decode := func(name string, body *settings.Block) error {
 		t := Template{At: f.At, Variable: name}
 		if name == "" || strings.ContainsAny(name, "=\x00") {
 			return f.Errorf("%q cannot be the name of an environment variable", name)
 		}
 		d.config.Env = append(d.config.Env, t)
-		at := &d.config.Env[len(d.config.Env)-1]
-		if err := d.Decode(body, d.source(at)); err != nil {
+		added := &d.config.Env[len(d.config.Env)-1]
+		if err := d.Decode(body, d.source(added)); err != nil {
 			return err
 		}
-		return at.check(f)
+		return added.check(f)
 	}
-	return settings.Labelled("NAME", take)(f)
+	return settings.Labelled("NAME", decode)(f)
 }
 
 // source are the settings of templates for files and variables alike.
@@ -72,12 +72,12 @@ func (d *decoder) source(t *Template) settings.Setters {
 	return settings.Setters{
 		"source":               settings.Text(&t.Source),
 		"contents":             settings.Text(&t.Contents),
-		"error_on_missing_key": settings.Boolean(&t.MissingKey),
+		"error_on_missing_key": settings.Boolean(&t.ErrorOnMissingKey),
 		"error_fatal":          d.Ignored("exit_on_retry_failure in template_config decides that"),
 		"left_delimiter":       settings.Text(&t.Left),
 		"right_delimiter":      settings.Text(&t.Right),
-		"function_denylist":    settings.Texts(&t.Denied),
-		"function_blacklist":   settings.Texts(&t.Denied),
+		"function_denylist":    settings.Texts(&t.DeniedFunctions),
+		"function_blacklist":   settings.Texts(&t.DeniedFunctions),
 	}
 }
 
@@ -93,31 +93,31 @@ func (d *decoder) wait(t *Template) settings.Setter {
 	return func(f settings.Field) error {
 		if _, ok := f.Value.(*settings.Block); ok {
 			f.Value.(*settings.Block).At = f.At
-			if err := d.Nested(settings.Setters{"min": settings.Duration(&t.Quiet), "max": settings.Duration(&t.Late)})(f); err != nil {
+			if err := d.Nested(settings.Setters{"min": settings.Duration(&t.MinWait), "max": settings.Duration(&t.MaxWait)})(f); err != nil {
 				return err
 			}
 		} else {
 			text, _ := f.Value.(string)
-			least, most, _ := strings.Cut(text, ":")
-			part := func(text string, to *time.Duration) error {
+			minText, maxText, _ := strings.Cut(text, ":")
+			parsePart := func(text string, to *time.Duration) error {
 				return settings.Duration(to)(settings.Field{Name: f.Name, At: f.At, Value: text})
 			}
-			if err := errors.Join(part(least, &t.Quiet), part(most, &t.Late)); err != nil {
+			if err := errors.Join(parsePart(minText, &t.MinWait), parsePart(maxText, &t.MaxWait)); err != nil {
 				return err
 			}
 		}
-		if t.Late == 0 {
-			t.Late = 4 * t.Quiet
+		if t.MaxWait == 0 {
+			t.MaxWait = 4 * t.MinWait
 		}
-		if t.Late < t.Quiet {
+		if t.MaxWait < t.MinWait {
 			return f.Errorf("the longest wait is shorter than the shortest")
 		}
 		return nil
 	}
 }
 
-// positive is a duration that is not nought.
-func positive(to *time.Duration) settings.Setter {
+// positiveDuration is a duration that is not nought.
+func positiveDuration(to *time.Duration) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Duration(to)(f)
 		if err == nil && *to <= 0 {

@@ -18,13 +18,13 @@ type Options struct {
 	Mode         os.FileMode // 0: that of the file that is there, or 0644
 	NoAccess     bool        // Mode 0 means no permissions, not the default
 	Owner, Group int         // -1: those of the file that is there, or of this process
-	Folders      bool        // make the folders that are missing
+	CreateDirs   bool        // make the folders that are missing
 	Backup       bool        // keep the former file as PATH.bak
 }
 
 // User is the id of a user, by name or number. An empty name is -1.
 func User(name string) (int, error) {
-	return id(name, func() (string, error) {
+	return lookupID(name, func() (string, error) {
 		u, err := user.Lookup(name)
 		if err != nil {
 			return "", err
@@ -35,7 +35,7 @@ func User(name string) (int, error) {
 
 // Group is the id of a group, by name or number. An empty name is -1.
 func Group(name string) (int, error) {
-	return id(name, func() (string, error) {
+	return lookupID(name, func() (string, error) {
 		g, err := user.LookupGroup(name)
 		if err != nil {
 			return "", err
@@ -44,14 +44,14 @@ func Group(name string) (int, error) {
 	})
 }
 
-func id(name string, look func() (string, error)) (int, error) {
+func lookupID(name string, lookup func() (string, error)) (int, error) {
 	if name == "" {
 		return -1, nil
 	}
 	if n, err := strconv.ParseUint(name, 10, 31); err == nil {
 		return int(n), nil
 	}
-	text, err := look()
+	text, err := lookup()
 	if err != nil {
 		return -1, fmt.Errorf("unknown user or group %q: %w", name, err)
 	}
@@ -61,14 +61,14 @@ func id(name string, look func() (string, error)) (int, error) {
 // Replace puts content at path, unless that has it already, and says whether it did. A file that is there keeps its mode and owner where o names none.
 func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	mode, owner, group := o.Mode, o.Owner, o.Group
-	keep := mode == 0 && !o.NoAccess
+	keepMode := mode == 0 && !o.NoAccess
 	info, err := os.Stat(path)
-	there := err == nil
-	if there {
+	exists := err == nil
+	if exists {
 		if info.IsDir() {
 			return false, fmt.Errorf("%s is a folder: name a file in it", path)
 		}
-		if keep {
+		if keepMode {
 			mode = info.Mode().Perm()
 		}
 		uid, gid := owners(info)
@@ -85,19 +85,19 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
-	if keep && !there {
+	if keepMode && !exists {
 		mode = 0o644
 	}
-	if o.Folders {
+	if o.CreateDirs {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return false, err
 		}
 	}
-	temp, err := write(path, content, mode, owner, group)
+	temp, err := writeTemp(path, content, mode, owner, group)
 	if err != nil {
 		return false, fmt.Errorf("%s cannot be written: %w", path, err)
 	}
-	if there && o.Backup {
+	if exists && o.Backup {
 		err = backup(path)
 	}
 	if err == nil {
@@ -118,15 +118,15 @@ func Writable(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return fmt.Errorf("%s is a directory: name a file in it", path)
 	}
-	temp, err := write(path, nil, 0o600, -1, -1)
+	temp, err := writeTemp(path, nil, 0o600, -1, -1)
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: check that its directory exists and is writable: %w", path, err)
 	}
 	return os.Remove(temp)
 }
 
-// write makes the new file beside path. Nobody else may read it before it has its owner and mode.
-func write(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
+// writeTemp makes the new file beside path. Nobody else may read it before it has its owner and mode.
+func writeTemp(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // CreateTemp's mode is 0600
 	if err != nil {
 		return "", err

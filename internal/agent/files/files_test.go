@@ -10,7 +10,7 @@ import (
 func TestReplace(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "a", "b")
-	free := Options{Owner: -1, Group: -1, Folders: true, Backup: true}
+	defaults := Options{Owner: -1, Group: -1, CreateDirs: true, Backup: true}
 	put := func(content string, o Options, want bool) {
 		t.Helper()
 		if changed, err := Replace(path, []byte(content), o); err != nil || changed != want {
@@ -23,19 +23,19 @@ func TestReplace(t *testing.T) {
 			t.Errorf("the mode is %v, want %v: %v", info.Mode(), want, err)
 		}
 	}
-	put("one", free, true)
+	put("one", defaults, true)
 	mode(0o644)
-	put("one", free, false)
+	put("one", defaults, false)
 	if err := os.Chmod(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	put("two", free, true)
+	put("two", defaults, true)
 	mode(0o600) // that of the file that was there
-	strict := free
+	strict := defaults
 	strict.Mode = 0o440
 	put("two", strict, true)
 	mode(0o440)
-	put("three", free, true)
+	put("three", defaults, true)
 	entries, err := os.ReadDir(filepath.Dir(path))
 	if err != nil || len(entries) != 2 {
 		t.Errorf("left are %v: %v", entries, err)
@@ -43,11 +43,11 @@ func TestReplace(t *testing.T) {
 	if old, err := os.ReadFile(path + ".bak"); err != nil || string(old) != "two" {
 		t.Errorf("the backup has %q: %v", old, err)
 	}
-	if _, err := Replace(dir, nil, free); err == nil || !strings.Contains(err.Error(), "is a folder: name a file in it") {
+	if _, err := Replace(dir, nil, defaults); err == nil || !strings.Contains(err.Error(), "is a folder: name a file in it") {
 		t.Errorf("a folder: %v", err)
 	}
-	free.Folders = false
-	if _, err := Replace(filepath.Join(dir, "c", "d"), nil, free); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
+	defaults.CreateDirs = false
+	if _, err := Replace(filepath.Join(dir, "c", "d"), nil, defaults); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
 		t.Errorf("a folder that is missing: %v", err)
 	}
 }

@@ -68,16 +68,16 @@ func (o *options) parseLetters(kill bool, letters string, args []string) (rest [
 	if kill {
 		known = "efnovx"
 	}
-	valued := strings.TrimLeft(letters, known)
-	o.switches += strings.TrimSuffix(letters, valued)
-	if valued == "" {
+	withValue := strings.TrimLeft(letters, known)
+	o.switches += strings.TrimSuffix(letters, withValue)
+	if withValue == "" {
 		return args, nil
 	}
-	value := valued[1:]
+	value := withValue[1:]
 	if value == "" && len(args) > 0 {
 		value, args = args[0], args[1:]
 	}
-	switch valued[0] {
+	switch withValue[0] {
 	case 'P':
 		if o.parent, err = strconv.Atoi(value); err != nil || o.parent < 0 {
 			err = fmt.Errorf("%q is not a process ID", value)

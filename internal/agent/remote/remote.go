@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/trust"
 )
 
-// patience bounds one request, so that a server that hangs is asked again.
-const patience = 30 * time.Second
+// requestTimeout bounds one request, so that a server that hangs is asked again.
+const requestTimeout = 30 * time.Second
 
 // sharedConnections are enough for clients that ask seldom, but all at once when a secret changes.
 const sharedConnections = 32
@@ -34,14 +34,14 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	c.MaxRetries, c.CloneHeaders = 0, true
 	c.DisableRedirects = c.DisableRedirects || s.NoRedirects
 	if os.Getenv(api.EnvVaultClientTimeout) == "" {
-		c.Timeout = patience
+		c.Timeout = requestTimeout
 	}
 	if s.Connections != nil {
 		c.HttpClient.Transport = s.Connections
-	} else if err := certificates(c, s); err != nil {
+	} else if err := configureTLS(c, s); err != nil {
 		return nil, err
 	} else if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
-		transport.DisableKeepAlives = slices.Contains(s.Fresh, feature)
+		transport.DisableKeepAlives = slices.Contains(s.NoKeepAlive, feature)
 		if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
 			// Not left to the client library: it would modify the shared transport in every Clone.
 			c.Address, transport.Proxy = "http://localhost", nil
@@ -60,18 +60,18 @@ func New(s config.Server, feature string) (*api.Client, error) {
 			client.AddHeader(name, value)
 		}
 	}
-	return As(client, s.Namespace, "")
+	return CloneWith(client, s.Namespace, "")
 }
 
-// certificates has the client show and accept the certificates of s.
-func certificates(c *api.Config, s config.Server) error {
+// configureTLS has the client show and accept the configureTLS of s.
+func configureTLS(c *api.Config, s config.Server) error {
 	return trust.ConfigureTLS(c, api.TLSConfig{
 		CACert: s.CACert, CAPath: s.CAPath, ClientCert: s.ClientCert, ClientKey: s.ClientKey, TLSServerName: s.ServerName, Insecure: s.SkipVerify,
 	})
 }
 
-// Connections are what many clients of one server may share.
-func Connections(s config.Server) (http.RoundTripper, error) {
+// NewSharedTransport are what many clients of one server may share.
+func NewSharedTransport(s config.Server) (http.RoundTripper, error) {
 	c := trust.DefaultConfig()
 	if c.Error != nil {
 		return nil, c.Error
@@ -79,7 +79,7 @@ func Connections(s config.Server) (http.RoundTripper, error) {
 	if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
 		transport.MaxConnsPerHost, transport.MaxIdleConnsPerHost = sharedConnections, sharedConnections
 	}
-	if err := certificates(c, s); err != nil {
+	if err := configureTLS(c, s); err != nil {
 		return nil, err
 	}
 	c.Address, c.AgentAddress = s.Address, ""
@@ -87,8 +87,8 @@ func Connections(s config.Server) (http.RoundTripper, error) {
 	return c.HttpClient.Transport, nil
 }
 
-// As is client with another token and namespace; both may be empty.
-func As(client *api.Client, namespace, token string) (*api.Client, error) {
+// CloneWith is client with another token and namespace; both may be empty.
+func CloneWith(client *api.Client, namespace, token string) (*api.Client, error) {
 	client, err := client.Clone()
 	if err != nil {
 		return nil, err
@@ -104,38 +104,38 @@ func As(client *api.Client, namespace, token string) (*api.Client, error) {
 	return client, nil
 }
 
-// Denied is whether the server said no: another try without a change would hear the same. Anything else is a server that is away, sealed, busy or
+// IsRejected is whether the server said no: another try without a change would hear the same. Anything else is a server that is away, sealed, busy or
 // between two leaders.
-func Denied(err error) bool {
-	var answer *api.ResponseError
-	return errors.As(err, &answer) && answer.StatusCode >= 400 && answer.StatusCode < 500 &&
-		answer.StatusCode != http.StatusTooManyRequests && answer.StatusCode != http.StatusPreconditionFailed && answer.StatusCode != http.StatusRequestTimeout
+func IsRejected(err error) bool {
+	var respErr *api.ResponseError
+	return errors.As(err, &respErr) && respErr.StatusCode >= 400 && respErr.StatusCode < 500 &&
+		respErr.StatusCode != http.StatusTooManyRequests && respErr.StatusCode != http.StatusPreconditionFailed && respErr.StatusCode != http.StatusRequestTimeout
 }
 
-// Forbidden is whether the server refused the token.
-func Forbidden(err error) bool {
-	var answer *api.ResponseError
-	return errors.As(err, &answer) && answer.StatusCode == http.StatusForbidden
+// IsForbidden is whether the server refused the token.
+func IsForbidden(err error) bool {
+	var respErr *api.ResponseError
+	return errors.As(err, &respErr) && respErr.StatusCode == http.StatusForbidden
 }
 
-// Pause is the wait before another try: it doubles from Least to Most.
-type Pause struct {
-	Least, Most time.Duration
-	next        time.Duration
+// Backoff is the wait before another try: it doubles from Least to Most.
+type Backoff struct {
+	Min, Max time.Duration
+	next     time.Duration
 }
 
 // Next is how long to wait now, with some randomness, so that many agents do not come at once.
-func (p *Pause) Next() time.Duration {
-	wait := min(max(p.next, p.Least), p.Most)
+func (p *Backoff) Next() time.Duration {
+	wait := min(max(p.next, p.Min), p.Max)
 	p.next = 2 * wait
-	return Around(wait)
+	return Jitter(wait)
 }
 
 // Reset begins at Least again.
-func (p *Pause) Reset() { p.next = 0 }
+func (p *Backoff) Reset() { p.next = 0 }
 
-// Around is d, or up to a fifth less.
-func Around(d time.Duration) time.Duration {
+// Jitter is d, or up to a fifth less.
+func Jitter(d time.Duration) time.Duration {
 	return d - time.Duration(rand.Float64()*0.2*float64(d)) //nolint:gosec // no secret depends on it
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 func TestTimeout(t *testing.T) {
-	for text, want := range map[string]time.Duration{"": patience, "9s": 9 * time.Second} {
+	for text, want := range map[string]time.Duration{"": requestTimeout, "9s": 9 * time.Second} {
 		t.Setenv("VAULT_CLIENT_TIMEOUT", text)
 		client, err := New(config.Server{Address: "http://127.0.0.1:1"}, "templating")
 		if err != nil || client.ClientTimeout() != want {

@@ -14,7 +14,7 @@ func TestClientsLeaveASealedPod(t *testing.T) {
 			server := config.Server{Address: service.URL, CACert: service.CAFile}
 			if shared {
 				var err error
-				if server.Connections, err = Connections(server); err != nil {
+				if server.Connections, err = NewSharedTransport(server); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -23,55 +23,55 @@ import (
 // errUnusable counts as a refusal: each retry may issue another certificate, so retries get the long backoff.
 var errUnusable = errors.New("the response is not a usable certificate")
 
-// certify publishes a certificate, and returns when that is due for replacement. The first call reuses the certificate at the
+// refreshCertificate publishes a certificate, and returns when that is due for replacement. The first call reuses the certificate at the
 // destination if it is still good. A new login does not replace a certificate.
-func (s *Store) certify(client *api.Client, from *source) error {
-	pems, due := s.present(from)
+func (s *Store) refreshCertificate(client *api.Client, src *source) error {
+	pems, due := s.existingCertificate(src)
 	reused := time.Until(due) > 0
-	if before, ok := s.inherit(from, ""); ok {
-		pems, due = before.value.(dependency.PemEncoded), before.due
-	} else if reused && revoked(from.life, client, from.path, pems) {
+	if inherited, ok := s.takeInherited(src, ""); ok {
+		pems, due = inherited.value.(dependency.PemEncoded), inherited.due
+	} else if reused && isRevoked(src.ctx, client, src.path, pems) {
 		due, reused = time.Time{}, false
 	}
 	if time.Until(due) <= 0 {
-		secret, err := client.Logical().WriteWithContext(from.life, from.path, from.sent(false))
+		secret, err := client.Logical().WriteWithContext(src.ctx, src.path, src.requestBody(false))
 		if err != nil {
 			return err
 		}
-		from.issues.Record()
+		src.issues.Record()
 		if secret == nil {
-			return absent{from.path}
+			return notFoundError{src.path}
 		}
 		var leaf *x509.Certificate
-		if pems, leaf, err = parsePEM(bundle(secret)); err != nil {
+		if pems, leaf, err = parsePEM(pemBundle(secret)); err != nil {
 			return fmt.Errorf("%w: %w", errUnusable, err)
 		}
 		// Count from now. NotBefore is backdated, maybe by more than the certificate's remaining life.
-		due = time.Now().Add(s.share(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
+		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
-	s.publishIssued(from, issued{value: pems, due: due})
+	s.publishIssued(src, issued{value: pems, due: due})
 	// The server revokes the leases of the last agent's token in the background, so one check is not enough.
-	for pause := (remote.Pause{Least: time.Second, Most: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
-		if !remote.Sleep(from.life, min(pause.Next(), time.Until(due))) || revoked(from.life, client, from.path, pems) {
+	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
+		if !remote.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
 			return nil
 		}
 	}
-	remote.Sleep(from.life, time.Until(due))
+	remote.Sleep(src.ctx, time.Until(due))
 	return nil
 }
 
-// share is the part of a lifetime after which a secret that cannot be renewed is replaced.
-func (s *Store) share(life time.Duration) time.Duration {
-	return remote.Around(time.Duration(s.config.Threshold * float64(max(life, 0))))
+// replaceAfter is the part of a lifetime after which a secret that cannot be renewed is replaced.
+func (s *Store) replaceAfter(lifetime time.Duration) time.Duration {
+	return remote.Jitter(time.Duration(s.config.Threshold * float64(max(lifetime, 0))))
 }
 
-// present returns the certificate that an earlier agent left at the destination, and when it is due. The time is zero if there
+// existingCertificate returns the certificate that an earlier agent left at the destination, and when it is due. The time is zero if there
 // is none, or if it lacks its key or has another common name.
-func (s *Store) present(from *source) (pems dependency.PemEncoded, due time.Time) {
+func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, due time.Time) {
 	s.mu.Lock()
-	published := from.value != nil
+	published := src.value != nil
 	s.mu.Unlock()
-	text, err := os.ReadFile(from.at)
+	text, err := os.ReadFile(src.destination)
 	if err != nil || published {
 		return pems, due
 	}
@@ -79,21 +79,21 @@ func (s *Store) present(from *source) (pems dependency.PemEncoded, due time.Time
 	if err == nil {
 		_, err = tls.X509KeyPair([]byte(pems.Cert), []byte(pems.Key))
 	}
-	name, _ := from.body["common_name"].(string)
+	name, _ := src.body["common_name"].(string)
 	if err != nil || name != "" && leaf.Subject.CommonName != name {
 		return pems, due
 	}
-	return pems, leaf.NotBefore.Add(s.share(leaf.NotAfter.Sub(leaf.NotBefore)))
+	return pems, leaf.NotBefore.Add(s.replaceAfter(leaf.NotAfter.Sub(leaf.NotBefore)))
 }
 
-// revoked reports whether the engine that issues at path has revoked a certificate. With generate_lease, the exit of the
+// isRevoked reports whether the engine that issues at path has isRevoked a certificate. With generate_lease, the exit of the
 // last agent did that. If the server does not say, the certificate is taken to be valid.
-func revoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
+func isRevoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
 	if err != nil {
 		return false
 	}
-	if client, err = remote.As(client, client.Namespace(), ""); err != nil { // certificates are public
+	if client, err = remote.CloneWith(client, client.Namespace(), ""); err != nil { // certificates are public
 		return false
 	}
 	serial := strings.ReplaceAll(fmt.Sprintf("% x", leaf.SerialNumber.Bytes()), " ", "-")
@@ -108,8 +108,8 @@ func revoked(ctx context.Context, client *api.Client, path string, pems dependen
 // issuePath matches what follows the mount in the path that issues a certificate.
 var issuePath = regexp.MustCompile(`(/issuer/[^/]+)?/issue/[^/]+$`)
 
-// bundle is everything PEM in an answer.
-func bundle(secret *api.Secret) []byte {
+// pemBundle is everything PEM in an answer.
+func pemBundle(secret *api.Secret) []byte {
 	var text []byte
 	add := func(value any) {
 		if part, ok := value.(string); ok {

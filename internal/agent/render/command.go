@@ -18,14 +18,14 @@ type command struct {
 	args      []string
 	env       map[string]string
 	timeout   time.Duration
-	pages     []*page
+	templates []*templateState
 	limiter   throttle.Limiter
 	due       bool
 	postponed bool // and that was logged
 	inherited bool // it was due before a reload, and is due again once one of its templates is rendered
 }
 
-func (r *Renderer) addCommand(p *page, server config.Server) {
+func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	if len(p.Command) == 0 {
 		return
 	}
@@ -36,14 +36,14 @@ func (r *Renderer) addCommand(p *page, server config.Server) {
 		r.commands = append(r.commands, &command{args: args, env: server.Environment(), limiter: throttle.Limiter{Policy: throttle.Restarts()}})
 	}
 	p.command = r.commands[i]
-	p.command.pages = append(p.command.pages, p)
-	p.command.timeout = max(p.command.timeout, p.CommandLimit)
+	p.command.templates = append(p.command.templates, p)
+	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
 }
 
 // Inherit takes over the commands that the renderer before a reload could not run. Their files will not change again.
-func (r *Renderer) Inherit(before *Renderer) {
+func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
-		c.inherited = slices.ContainsFunc(before.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
+		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
 	}
 }
 
@@ -56,7 +56,7 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	if r.heldSince.IsZero() {
 		r.heldSince = time.Now()
 	}
-	if r.store.unsettled() && !r.reached(r.heldSince.Add(readWait)) {
+	if r.store.unsettled() && !r.dueOrSchedule(r.heldSince.Add(readWait)) {
 		return
 	}
 	r.heldSince = time.Time{}
@@ -65,9 +65,9 @@ func (r *Renderer) runCommands(ctx context.Context) {
 			continue
 		}
 		if delay := c.limiter.Delay(); delay > 0 {
-			r.reached(time.Now().Add(delay))
+			r.dueOrSchedule(time.Now().Add(delay))
 			if !c.postponed {
-				r.logger.Warn("the file changes too often: postponing its command", "destination", c.pages[0].Destination, "next run in", delay.Round(time.Millisecond))
+				r.logger.Warn("the file changes too often: postponing its command", "destination", c.templates[0].Destination, "next run in", delay.Round(time.Millisecond))
 			}
 			c.postponed = true
 			continue
@@ -78,9 +78,9 @@ func (r *Renderer) runCommands(ctx context.Context) {
 
 // awaitedBy returns a template that must be written before c may run, or nil. That is one which has the same command or
 // reads the same secret, and which is delayed by its wait setting or by a failed write.
-func (r *Renderer) awaitedBy(c *command) *page {
-	for _, p := range r.pages {
-		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.pages, func(own *page) bool { return own == p || own.sharesSecret(p) }) {
+func (r *Renderer) awaitedBy(c *command) *templateState {
+	for _, p := range r.templates {
+		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
 			return p
 		}
 	}
@@ -89,7 +89,7 @@ func (r *Renderer) awaitedBy(c *command) *page {
 
 // flushCommands runs the commands that are still due. The next agent finds their files unchanged, and would never run them.
 func (r *Renderer) flushCommands() {
-	for _, p := range r.pages {
+	for _, p := range r.templates {
 		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
 			r.render(p) // cut its wait short
 			if p.pending != nil {
@@ -102,7 +102,7 @@ func (r *Renderer) flushCommands() {
 			continue
 		}
 		if p := r.awaitedBy(c); p != nil {
-			r.logger.Error("a command was not run, because a file of the same change could not be written", "destination", c.pages[0].Destination, "missing", p.name())
+			r.logger.Error("a command was not run, because a file of the same change could not be written", "destination", c.templates[0].Destination, "missing", p.name())
 			continue
 		}
 		r.run(c)
@@ -114,6 +114,6 @@ func (r *Renderer) run(c *command) {
 	c.due, c.postponed = false, false
 	defer c.limiter.Record()
 	if err := child.Run(c.args, c.env, c.timeout); err != nil {
-		r.logger.Error("the command after a change failed", "destination", c.pages[0].Destination, "error", err)
+		r.logger.Error("the command after a change failed", "destination", c.templates[0].Destination, "error", err)
 	}
 }

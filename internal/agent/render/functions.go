@@ -14,17 +14,17 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// errFault makes the library stop; the page's fault says why.
-var errFault = errors.New("see the cause")
+// errAbort makes the library stop; the page's fault says why.
+var errAbort = errors.New("see the cause")
 
-func (p *page) fail(err error) error {
-	p.last.fault = err
-	return errFault
+func (p *templateState) fail(err error) error {
+	p.last.err = err
+	return errAbort
 }
 
 // functions replace those of the library that read something: ours read it from the store. All others are the library's.
-func (p *page) functions() template.FuncMap {
-	secret := func(args []string, as func(*query)) (any, error) {
+func (p *templateState) functions() template.FuncMap {
+	secret := func(args []string, adjust func(*query)) (any, error) {
 		if len(args) == 0 {
 			return nil, p.fail(errors.New("the path of a secret is missing"))
 		}
@@ -32,13 +32,13 @@ func (p *page) functions() template.FuncMap {
 		if err != nil {
 			return nil, p.fail(err)
 		}
-		as(&q)
+		adjust(&q)
 		return p.get(q), nil
 	}
-	known := template.FuncMap{
+	funcs := template.FuncMap{
 		"secret": func(args ...string) (any, error) { return secret(args, func(*query) {}) },
 		"pkiCert": func(args ...string) (any, error) {
-			return secret(args, func(q *query) { q.kind, q.at = certificate, p.Destination })
+			return secret(args, func(q *query) { q.kind, q.destination = certificate, p.Destination })
 		},
 		"secrets": func(path string) ([]string, error) {
 			found, err := secret([]string{path}, func(q *query) { q.kind = list })
@@ -52,14 +52,14 @@ func (p *page) functions() template.FuncMap {
 		"datacenters", "exportedServices", "key", "keyExists", "keyOrDefault", "ls", "safeLs", "node", "nodes", "partitions", "peerings", "service", "connect",
 		"services", "tree", "safeTree", "caRoots", "caLeaf", "nomadServices", "nomadService", "nomadVarList", "nomadVarListSafe", "nomadVar", "nomadVarExists",
 	} {
-		known[name] = func(...any) (any, error) {
+		funcs[name] = func(...any) (any, error) {
 			return nil, p.fail(fmt.Errorf("the function %s asks Consul or Nomad, and this agent speaks to neither", name))
 		}
 	}
-	return known
+	return funcs
 }
 
-func (p *page) get(q query) any {
+func (p *templateState) get(q query) any {
 	value := p.store.get(q, p.reader)
 	p.last.used[q.key()] = true
 	p.last.missing = p.last.missing || value == nil
@@ -67,9 +67,9 @@ func (p *page) get(q query) any {
 }
 
 // file is the content of a file of this machine, which is followed.
-func (p *page) file(path string) (string, error) {
+func (p *templateState) file(path string) (string, error) {
 	if p.Sandbox != "" {
-		if err := within(p.Sandbox, path); err != nil {
+		if err := checkSandbox(p.Sandbox, path); err != nil {
 			return "", p.fail(err)
 		}
 	}
@@ -77,16 +77,16 @@ func (p *page) file(path string) (string, error) {
 	return content, nil
 }
 
-// within refuses a path that leads out of a folder, by symbolic links too.
-func within(folder, path string) error {
+// checkSandbox refuses a path that leads out of a folder, by symbolic links too.
+func checkSandbox(dir, path string) error {
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return err
 	}
-	if folder, err = filepath.EvalSymlinks(folder); err != nil {
+	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return err
 	}
-	relative, err := filepath.Rel(folder, real)
+	relative, err := filepath.Rel(dir, real)
 	if err != nil || !filepath.IsLocal(relative) {
 		return fmt.Errorf("%s is outside sandbox_path", path)
 	}
@@ -95,7 +95,7 @@ func within(folder, path string) error {
 
 // writeToFile notes what is to be written: that happens when the template has all that it reads, so that no file is ever written with half of it.
 // Its arguments are the path, user, group, mode, maybe "append,newline", and the content.
-func (p *page) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
+func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
 		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, maybe \"append\" or \"newline\", and the content"))
 	}
@@ -103,7 +103,7 @@ func (p *page) writeToFile(path, user, group, mode string, rest ...string) (stri
 	if err != nil {
 		return "", p.fail(fmt.Errorf("writeToFile: %q is not a mode such as 0640", mode))
 	}
-	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, Folders: true}}
+	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, CreateDirs: true}}
 	if o.Owner, err = files.User(user); err == nil {
 		o.Group, err = files.Group(group)
 	}
@@ -119,13 +119,13 @@ func (p *page) writeToFile(path, user, group, mode string, rest ...string) (stri
 		p.last.extra = append(p.last.extra, output{})
 	}
 	if len(rest) == 2 && strings.Contains(rest[0], "append") {
-		before := p.last.extra[i].content
+		existing := p.last.extra[i].content
 		if p.last.extra[i].path == "" {
-			if before, err = os.ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if existing, err = os.ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return "", p.fail(fmt.Errorf("writeToFile cannot append: %w", err))
 			}
 		}
-		o.content = append(before, o.content...)
+		o.content = append(existing, o.content...)
 	}
 	p.last.extra[i] = o
 	return "", nil

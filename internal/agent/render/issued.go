@@ -13,31 +13,31 @@ type issued struct {
 }
 
 // Inherit takes over what the store before a reload has issued. It must be called before the first template is parsed.
-func (s *Store) Inherit(before *Store) {
-	before.mu.Lock()
-	defer before.mu.Unlock()
+func (s *Store) Inherit(previous *Store) {
+	previous.mu.Lock()
+	defer previous.mu.Unlock()
 	s.issued = map[string]issued{}
-	for key, from := range before.sources {
-		if from.issued.value != nil {
-			s.issued[key] = from.issued
-		} else if unclaimed, ok := before.issued[key]; ok { // two reloads in quick succession
+	for key, src := range previous.sources {
+		if src.issued.value != nil {
+			s.issued[key] = src.issued
+		} else if unclaimed, ok := previous.issued[key]; ok { // two reloads in quick succession
 			s.issued[key] = unclaimed
 		}
 	}
 }
 
-// inherit returns the value from before a reload, once, if it is not due yet.
-func (s *sourceSet) inherit(from *source, token string) (issued, bool) {
+// takeInherited returns the value from before a reload, once, if it is not due yet.
+func (s *sourceSet) takeInherited(src *source, token string) (issued, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	before, ok := s.issued[from.key()]
-	delete(s.issued, from.key())
-	return before, ok && subtle.ConstantTimeCompare([]byte(before.token), []byte(token)) == 1 && time.Now().Before(before.due)
+	inherited, ok := s.issued[src.key()]
+	delete(s.issued, src.key())
+	return inherited, ok && subtle.ConstantTimeCompare([]byte(inherited.token), []byte(token)) == 1 && time.Now().Before(inherited.due)
 }
 
-func (s *sourceSet) publishIssued(from *source, created issued) {
+func (s *sourceSet) publishIssued(src *source, created issued) {
 	s.mu.Lock()
-	from.issued = created
+	src.issued = created
 	s.mu.Unlock()
-	s.publish(from, created.value, "")
+	s.publish(src, created.value, "")
 }

@@ -30,16 +30,16 @@ const (
 
 // query is something that templates read. Equal queries are read once.
 type query struct {
-	kind kind
-	path string         // with the query of a URL, maybe
-	body map[string]any // of a write
-	at   string         // the destination, for certificates
+	kind        kind
+	path        string         // with the query of a URL, maybe
+	body        map[string]any // of a write
+	destination string         // the destination, for certificates
 }
 
 // key tells queries apart without showing what they send.
 func (q query) key() string {
 	body, _ := json.Marshal(q.body) // it came from text
-	return fmt.Sprintf("%d %s %x %s", q.kind, q.path, sha256.Sum256(body), q.at)
+	return fmt.Sprintf("%d %s %x %s", q.kind, q.path, sha256.Sum256(body), q.destination)
 }
 
 // parseQuery reads the arguments of a template function: a path, and key=value for what is sent.
@@ -65,15 +65,15 @@ func parseQuery(args []string) (query, error) {
 	return q, nil
 }
 
-// absent is the answer to a read of what is not there.
-type absent struct{ path string }
+// notFoundError is the answer to a read of what is not there.
+type notFoundError struct{ path string }
 
-func (a absent) Error() string { return "there is no secret at " + a.path }
+func (a notFoundError) Error() string { return "there is no secret at " + a.path }
 
-// mounts remembers where the server has KV engines of version 2: their secrets lie below data/.
-type mounts struct {
-	mu    sync.Mutex
-	known map[string]mountPoint
+// mountCache remembers where the server has KV engines of version 2: their secrets lie below data/.
+type mountCache struct {
+	mu     sync.Mutex
+	byPath map[string]mountPoint
 }
 
 type mountPoint struct {
@@ -81,17 +81,17 @@ type mountPoint struct {
 	versioned bool
 }
 
-// of is the mount that path lies in. A server that does not tell has none of version 2.
-func (m *mounts) of(ctx context.Context, client *api.Client, path string) (mountPoint, error) {
+// lookup is the mount that path lies in. A server that does not tell has none lookup version 2.
+func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string) (mountPoint, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, mount := range m.known {
+	for _, mount := range m.byPath {
 		if strings.HasPrefix(path+"/", mount.path) {
 			return mount, nil
 		}
 	}
 	secret, err := client.Logical().ReadWithContext(ctx, "sys/internal/ui/mounts/"+path)
-	if err != nil && !remote.Denied(err) {
+	if err != nil && !remote.IsRejected(err) {
 		return mountPoint{}, err
 	}
 	if err != nil || secret == nil {
@@ -105,26 +105,26 @@ func (m *mounts) of(ctx context.Context, client *api.Client, path string) (mount
 		mount.path = path[:i] + mount.path // the path begins with a namespace, which the answer leaves out
 	}
 	if mount.path != "" {
-		m.known[mount.path] = mount
+		m.byPath[mount.path] = mount
 	}
 	return mount, nil
 }
 
-// forget is for when something may have been mounted elsewhere.
-func (m *mounts) forget() {
+// reset is for when something may have been mounted elsewhere.
+func (m *mountCache) reset() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.known = map[string]mountPoint{}
+	m.byPath = map[string]mountPoint{}
 }
 
-// place is path as the API has it, where section is data or metadata.
-func (m mountPoint) place(path, section string) string {
+// apiPath is path as the API has it, where section is data or metadata.
+func (m mountPoint) apiPath(path, section string) string {
 	if !m.versioned {
 		return path
 	}
 	key := strings.TrimPrefix(path+"/", m.path)
-	for _, already := range []string{"data/", "metadata/", "subkeys/"} {
-		if strings.HasPrefix(key, already) {
+	for _, prefix := range []string{"data/", "metadata/", "subkeys/"} {
+		if strings.HasPrefix(key, prefix) {
 			return path
 		}
 	}
@@ -132,7 +132,7 @@ func (m mountPoint) place(path, section string) string {
 }
 
 // fetch carries q out. place is the path that events name.
-func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value any, place string, err error) {
+func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value any, eventPath string, err error) {
 	if q.kind == file {
 		content, err := os.ReadFile(q.path)
 		return string(content), "", err
@@ -142,33 +142,33 @@ func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value a
 	if err != nil {
 		return nil, "", fmt.Errorf("the path %s has a malformed query string", bare)
 	}
-	mount, err := s.mounts.of(ctx, client, bare)
+	mount, err := s.mounts.lookup(ctx, client, bare)
 	if err != nil {
 		return nil, "", err
 	}
 	var secret *api.Secret
 	switch q.kind {
 	case list:
-		place = mount.place(bare, "metadata")
-		secret, err = client.Logical().ListWithContext(ctx, place)
-		return names(secret), place, err
+		eventPath = mount.apiPath(bare, "metadata")
+		secret, err = client.Logical().ListWithContext(ctx, eventPath)
+		return listKeys(secret), eventPath, err
 	case read:
-		place = mount.place(bare, "data")
-		secret, err = client.Logical().ReadWithDataWithContext(ctx, place, values)
+		eventPath = mount.apiPath(bare, "data")
+		secret, err = client.Logical().ReadWithDataWithContext(ctx, eventPath, values)
 	default:
-		place = mount.place(bare, "data")
-		secret, err = client.Logical().WriteWithContext(ctx, place, q.sent(mount.versioned))
+		eventPath = mount.apiPath(bare, "data")
+		secret, err = client.Logical().WriteWithContext(ctx, eventPath, q.requestBody(mount.versioned))
 	}
 	if err != nil {
-		return nil, place, err
+		return nil, eventPath, err
 	}
-	if secret == nil || deleted(secret) {
-		return nil, place, absent{place}
+	if secret == nil || isDeleted(secret) {
+		return nil, eventPath, notFoundError{eventPath}
 	}
-	return secret, place, nil
+	return secret, eventPath, nil
 }
 
-func (q query) sent(versioned bool) map[string]any {
+func (q query) requestBody(versioned bool) map[string]any {
 	body := q.body
 	if body == nil {
 		body = map[string]any{}
@@ -179,8 +179,8 @@ func (q query) sent(versioned bool) map[string]any {
 	return body
 }
 
-// deleted reports whether a response is that of KV version 2 for a deleted version: its metadata, and null for its content.
-func deleted(secret *api.Secret) bool {
+// isDeleted reports whether a response is that of KV version 2 for a isDeleted version: its metadata, and null for its content.
+func isDeleted(secret *api.Secret) bool {
 	metadata, _ := secret.Data["metadata"].(map[string]any)
 	if _, versioned := metadata["deletion_time"]; !versioned {
 		return false
@@ -193,7 +193,7 @@ func deleted(secret *api.Secret) bool {
 	return true
 }
 
-func names(secret *api.Secret) []string {
+func listKeys(secret *api.Secret) []string {
 	list := []string{}
 	if secret != nil {
 		keys, _ := secret.Data["keys"].([]any)

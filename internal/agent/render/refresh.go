@@ -13,111 +13,111 @@ import (
 )
 
 const (
-	longestOutage = lease.LongestOutage
-	never         = 100 * 365 * 24 * time.Hour
-	overdue       = 5 * time.Second // between reads of a static role whose rotation is late
-	fileInterval  = 2 * time.Second // between two looks at a file of this machine
+	maxRetryDelay           = lease.MaxRetryDelay
+	never                   = 100 * 365 * 24 * time.Hour
+	overdueRotationInterval = 5 * time.Second // between reads of a static role whose rotation is late
+	fileInterval            = 2 * time.Second // between two looks at a file of this machine
 )
 
 // refresh reads a source once, and returns when it is to be read again. An error says that it could not be read.
-func (s *Store) refresh(client *api.Client, from *source, next <-chan struct{}) error {
-	if from.kind == certificate {
-		return s.certify(client, from)
+func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan struct{}) error {
+	if src.kind == certificate {
+		return s.refreshCertificate(client, src)
 	}
-	if before, ok := s.inherit(from, client.Token()); ok {
-		s.publishIssued(from, before)
-		s.rest(from, next, time.After(time.Until(before.due)))
+	if inherited, ok := s.takeInherited(src, client.Token()); ok {
+		s.publishIssued(src, inherited)
+		s.waitForRefresh(src, tokenChanged, time.After(time.Until(inherited.due)))
 		return nil
 	}
-	lent, err := s.resume(client, from)
+	resumed, err := s.resume(client, src)
 	if err != nil {
 		return err
 	}
-	value, place := any(lent), ""
-	if lent == nil {
-		if value, place, err = s.fetch(from.life, client, from.query); err != nil {
+	value, eventPath := any(resumed), ""
+	if resumed == nil {
+		if value, eventPath, err = s.fetch(src.ctx, client, src.query); err != nil {
 			return err
 		}
 	}
 	secret, _ := value.(*api.Secret)
 	leased := secret != nil && secret.LeaseID != ""
-	if leased || from.kind == write || secret != nil && secret.Auth != nil {
-		from.issues.Record()
+	if leased || src.kind == write || secret != nil && secret.Auth != nil {
+		src.issues.Record()
 	}
 	if leased { // before anybody sees it: the agent may end at once, and the next one must find what this one has written
-		s.kept.Put(record(from), lease.Lent{Secret: secret, Token: client.Token(), At: time.Now()})
+		s.diskCache.Put(recordName(src), lease.Record{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
-	if from.kind == write && !leased {
-		created := issued{value: value, token: client.Token(), due: time.Now().Add(s.again(from, secret))}
-		s.publishIssued(from, created)
-		s.rest(from, next, time.After(time.Until(created.due)))
+	if src.kind == write && !leased {
+		created := issued{value: value, token: client.Token(), due: time.Now().Add(s.refreshDelay(src, secret))}
+		s.publishIssued(src, created)
+		s.waitForRefresh(src, tokenChanged, time.After(time.Until(created.due)))
 		return nil
 	}
-	s.publish(from, value, place)
+	s.publish(src, value, eventPath)
 	switch {
-	case from.kind == file:
-		s.rest(from, next, time.After(fileInterval))
+	case src.kind == file:
+		s.waitForRefresh(src, tokenChanged, time.After(fileInterval))
 	case leased:
-		s.renew(client, from, secret, next)
+		s.renew(client, src, secret, tokenChanged)
 	default:
-		s.rest(from, next, time.After(s.again(from, secret)))
+		s.waitForRefresh(src, tokenChanged, time.After(s.refreshDelay(src, secret)))
 	}
 	return nil
 }
 
-// record is the name of a leased secret in the file that outlives the agent.
-func record(from *source) string { return "secret/" + from.key() }
+// recordName is the name of a leased secret in the file that outlives the agent.
+func recordName(src *source) string { return "secret/" + src.key() }
 
 // resume is the secret that was leased for a source before a restart, if it still is; nil: it is not, or there was none.
-func (s *Store) resume(client *api.Client, from *source) (*api.Secret, error) {
-	var lent lease.Lent
-	name := record(from)
-	if !s.kept.Left(name, &lent) {
+func (s *Store) resume(client *api.Client, src *source) (*api.Secret, error) {
+	var record lease.Record
+	name := recordName(src)
+	if !s.diskCache.GetInherited(name, &record) {
 		return nil, nil
 	}
-	err := lease.ErrOver
-	if lent.Token == client.Token() && lent.Secret != nil {
-		err = lent.Resume(from.life, client)
+	err := lease.ErrExpired
+	if record.Token == client.Token() && record.Secret != nil {
+		err = record.Resume(src.ctx, client)
 	}
 	switch {
 	case err == nil:
-		return lent.Secret, nil
-	case errors.Is(err, lease.ErrOver):
-		s.kept.Drop(name) // it is read anew
+		return record.Secret, nil
+	case errors.Is(err, lease.ErrExpired):
+		s.diskCache.Delete(name) // it is read anew
 		return nil, nil
 	}
 	return nil, err
 }
 
-// again returns how long a value without a lease is used before it is read again.
-func (s *Store) again(from *source, secret *api.Secret) time.Duration {
-	interval := remote.Around(s.config.Interval)
+// refreshDelay returns how long a value without a lease is used before it is read refreshDelay.
+func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
+	interval := remote.Jitter(s.config.Interval)
 	if secret == nil {
 		return interval
 	}
-	share := func(seconds int64) time.Duration { return s.share(throttle.Seconds(seconds)) }
+	replaceAfter := func(seconds int64) time.Duration { return s.replaceAfter(throttle.Seconds(seconds)) }
 	number := func(name string) int64 {
 		n, _ := secret.Data[name].(json.Number)
 		i, _ := n.Int64()
 		return i
 	}
 	switch {
-	case from.kind == read && isStaticRole(secret):
+	case src.kind == read && isStaticRole(secret):
 		// The interval applies too: a server without events does not report a manual rotation.
 		if number("ttl") <= 0 {
-			return min(interval, overdue)
+			return min(interval, overdueRotationInterval)
 		}
 		return min(interval, throttle.Seconds(number("ttl"))+time.Second)
 	case secret.Data["rotation_period"] != nil && number("ttl") > 0:
 		return throttle.Seconds(number("ttl")) + time.Second
 	case secret.Auth != nil:
-		return orNever(share(int64(secret.Auth.LeaseDuration)))
-	case from.kind == write && secret.Data["certificate"] != nil && number("expiration") > 0:
-		return share(number("expiration") - time.Now().Unix())
-	case from.kind == write && secret.Data["secret_id"] != nil:
-		return orNever(share(number("secret_id_ttl")))
+		return orNever(replaceAfter(int64(secret.Auth.LeaseDuration)))
+	case src.kind == write && secret.Data["certificate"] != nil && number("expiration") > 0:
+		return replaceAfter(number("expiration") - time.Now().Unix())
+	case src.kind == write && secret.Data["secret_id"] != nil:
+		return orNever(replaceAfter(number("secret_id_ttl")))
 	case secret.LeaseDuration > 0:
-		return min(interval, share(int64(secret.LeaseDuration)))
+		return min(interval, replaceAfter(int64(secret.LeaseDuration)))
 	}
 	return interval
 }
@@ -136,32 +136,32 @@ func orNever(lifetime time.Duration) time.Duration {
 }
 
 // renew keeps a lease alive until another secret is needed: the lease cannot go on, or the token that it hangs on is replaced.
-func (s *Store) renew(client *api.Client, from *source, secret *api.Secret, next <-chan struct{}) {
-	life := lease.New(secret.LeaseDuration, secret.Renewable, s.config.Threshold)
-	for from.life.Err() == nil {
-		due, renewable := life.Next()
+func (s *Store) renew(client *api.Client, src *source, secret *api.Secret, tokenChanged <-chan struct{}) {
+	schedule := lease.New(secret.LeaseDuration, secret.Renewable, s.config.Threshold)
+	for src.ctx.Err() == nil {
+		due, renewable := schedule.Next()
 		select { // not from.wake: an event from before the lease existed must not replace it
 		case <-due:
-		case <-next:
+		case <-tokenChanged:
 			return
-		case <-from.life.Done():
+		case <-src.ctx.Done():
 			return
 		}
 		if !renewable {
 			return
 		}
-		renewed, err := client.Sys().RenewWithContext(from.life, secret.LeaseID, 0)
+		renewed, err := client.Sys().RenewWithContext(src.ctx, secret.LeaseID, 0)
 		switch {
 		case err == nil && renewed != nil:
-			life.Renewed(renewed.LeaseDuration, renewed.Renewable)
-		case remote.Denied(err):
-			s.logger.Info("a lease cannot be renewed: reading the secret anew", "path", from.path, "error", err)
+			schedule.Update(renewed.LeaseDuration, renewed.Renewable)
+		case remote.IsRejected(err):
+			s.logger.Info("a lease cannot be renewed: reading the secret anew", "path", src.path, "error", err)
 			return
-		case life.Over():
+		case schedule.Expired():
 			return
 		default:
-			s.logger.Warn("a lease could not be renewed: trying again", "path", from.path, "error", err)
-			life.Retry()
+			s.logger.Warn("a lease could not be renewed: trying again", "path", src.path, "error", err)
+			schedule.ScheduleRetry()
 		}
 	}
 }

@@ -18,11 +18,11 @@ const writeAttempts = 3
 // values, writes all files, and then runs each distinct command once. So a command never sees half of a change, such as a
 // new certificate beside the old key.
 type Renderer struct {
-	store    *Store
-	logger   hclog.Logger
-	pages    []*page
-	commands []*command
-	setEnv   func(name, value string)
+	store     *Store
+	logger    hclog.Logger
+	templates []*templateState
+	commands  []*command
+	setEnv    func(name, value string)
 
 	restoreAt time.Time // when to check that the destinations still have their content
 	heldSince time.Time // since when commands have waited for reads in flight; zero: they don't
@@ -33,11 +33,11 @@ type Renderer struct {
 func NewRenderer(c *config.Config, store *Store, logger hclog.Logger, setEnv func(name, value string)) (*Renderer, error) {
 	r := &Renderer{store: store, logger: logger, setEnv: setEnv, restoreAt: time.Now().Add(c.Render.Interval)}
 	for _, t := range slices.Concat(c.Files, c.Env) {
-		p, err := newPage(t, store)
+		p, err := newTemplateState(t, store)
 		if err != nil {
 			return nil, err
 		}
-		r.pages = append(r.pages, p)
+		r.templates = append(r.templates, p)
 		r.addCommand(p, c.Server)
 	}
 	return r, nil
@@ -47,7 +47,7 @@ func NewRenderer(c *config.Config, store *Store, logger hclog.Logger, setEnv fun
 func (r *Renderer) Run(ctx context.Context, complete func()) {
 	for ctx.Err() == nil {
 		r.round(ctx)
-		if complete != nil && !slices.ContainsFunc(r.pages, func(p *page) bool { return p.written == nil }) {
+		if complete != nil && !slices.ContainsFunc(r.templates, func(p *templateState) bool { return p.written == nil }) {
 			complete()
 			complete = nil
 		}
@@ -68,17 +68,17 @@ func (r *Renderer) round(ctx context.Context) {
 	}
 	r.wakeAt = r.restoreAt
 	changed := r.store.snapshot()
-	for _, p := range r.pages {
+	for _, p := range r.templates {
 		if changed[p.reader] {
 			p.markStale(now)
 		}
-		if p.stale && r.reached(p.renderAt) {
+		if p.stale && r.dueOrSchedule(p.renderAt) {
 			r.render(p)
 		}
 		if restore && p.pending == nil && p.written != nil && p.Variable == "" {
-			p.pending = p.written.missingFrom(p.Destination)
+			p.pending = p.written.repairFor(p.Destination)
 		}
-		if p.pending != nil && r.reached(p.retryAt) {
+		if p.pending != nil && r.dueOrSchedule(p.retryAt) {
 			r.write(p)
 		}
 	}
@@ -86,8 +86,8 @@ func (r *Renderer) round(ctx context.Context) {
 	r.runCommands(ctx)
 }
 
-// reached reports whether a time has come. If not, it schedules a round for it.
-func (r *Renderer) reached(at time.Time) bool {
+// dueOrSchedule reports whether a time has come. If not, it schedules a round for it.
+func (r *Renderer) dueOrSchedule(at time.Time) bool {
 	if !time.Now().Before(at) {
 		return true
 	}
@@ -98,7 +98,7 @@ func (r *Renderer) reached(at time.Time) bool {
 }
 
 // render executes a template, and leaves the result in p.pending.
-func (r *Renderer) render(p *page) {
+func (r *Renderer) render(p *templateState) {
 	p.stale = false
 	result, err := p.execute()
 	if result != nil {
@@ -115,7 +115,7 @@ func (r *Renderer) render(p *page) {
 }
 
 // write puts p.pending in place, or schedules another attempt.
-func (r *Renderer) write(p *page) {
+func (r *Renderer) write(p *templateState) {
 	changed, err := p.pending.write(&p.Template)
 	if c := p.command; c != nil && (changed || c.inherited) {
 		c.due, c.inherited = true, false
@@ -123,7 +123,7 @@ func (r *Renderer) write(p *page) {
 	if err != nil {
 		p.failedWrites++
 		p.retryAt = time.Now().Add(p.backoff.Next())
-		r.reached(p.retryAt)
+		r.dueOrSchedule(p.retryAt)
 		r.logger.Error("a rendered template cannot be written: retrying, and commands that need it wait", "template", p.name(), "error", err)
 		if r.store.config.ExitOnFailure && p.failedWrites >= writeAttempts {
 			r.store.fatal(fmt.Errorf("a template cannot be written, and exit_on_retry_failure is set: %w", err))

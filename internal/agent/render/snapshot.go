@@ -7,10 +7,10 @@ func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	changed := map[*reader]bool{}
-	for _, from := range s.sources {
-		if from.changed {
-			from.visible, from.changed = from.value, false
-			maps.Copy(changed, from.readers)
+	for _, src := range s.sources {
+		if src.changed {
+			src.visible, src.changed = src.value, false
+			maps.Copy(changed, src.readers)
 		}
 	}
 	return changed
@@ -20,8 +20,8 @@ func (s *sourceSet) snapshot() map[*reader]bool {
 func (s *sourceSet) unsettled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, from := range s.sources {
-		if from.fetching || from.changed {
+	for _, src := range s.sources {
+		if src.fetching || src.changed {
 			return true
 		}
 	}
@@ -33,9 +33,9 @@ func (s *sourceSet) unsettled() bool {
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, from := range s.sources {
-		if !used[key] && (complete || from.fault != nil && from.lease == "") {
-			delete(from.readers, r)
+	for key, src := range s.sources {
+		if !used[key] && (complete || src.lastErr != nil && src.leaseID == "") {
+			delete(src.readers, r)
 		}
 	}
 }
@@ -44,12 +44,12 @@ func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 func (s *Store) stopUnused() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, from := range s.sources {
-		if len(from.readers) == 0 {
-			from.stop()
+	for key, src := range s.sources {
+		if len(src.readers) == 0 {
+			src.stop()
 			delete(s.sources, key)
-			if from.lease != "" {
-				s.kept.Drop(record(from))
+			if src.leaseID != "" {
+				s.diskCache.Delete(recordName(src))
 			}
 		}
 	}

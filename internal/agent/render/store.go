@@ -20,31 +20,31 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/agent/kept"
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/reconnect"
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// Login is where the token comes from.
-type Login interface {
+// TokenSource is where the token comes from.
+type TokenSource interface {
 	Token() (token string, next <-chan struct{})
-	Doubt()
+	RecheckToken()
 }
 
 // Store holds what templates read, and keeps it current.
 type Store struct {
-	login   Login
-	client  *api.Client
-	config  config.Render
-	retries int
-	wait    [2]time.Duration // between tries
-	logger  hclog.Logger
-	mounts  mounts
-	life    context.Context //nolint:containedctx // sources live as long as the store
-	fatal   func(error)
-	kept    *kept.File // nil: none
-	running sync.WaitGroup
+	login        TokenSource
+	client       *api.Client
+	config       config.Render
+	retries      int
+	backoffRange [2]time.Duration // between tries
+	logger       hclog.Logger
+	mounts       mountCache
+	ctx          context.Context //nolint:containedctx // sources live as long as the store
+	fatal        func(error)
+	diskCache    *diskcache.File // nil: none
+	running      sync.WaitGroup
 
 	sourceSet
 }
@@ -61,23 +61,23 @@ type sourceSet struct {
 // source is one query with its latest answer. The store's mutex guards all below wake.
 type source struct {
 	query
-	life   context.Context //nolint:containedctx // done when no template uses the source any more
+	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
 	reads  throttle.Limiter // every attempt; only follow's goroutine uses the limiters
 	issues throttle.Limiter // attempts that created something on the server
 	wake   chan struct{}    // look again now
 
-	value    any  // nil: none yet
-	visible  any  // the value in the current snapshot
-	changed  bool // since that snapshot
-	fetching bool
-	issued   issued // if value was created by a write and has no lease
-	fault    error  // why the last try brought none; nil: it did
-	tries    int
-	print    [sha256.Size]byte
-	place    string
-	lease    string
-	readers  map[*reader]bool
+	value       any  // nil: none yet
+	visible     any  // the value in the current snapshot
+	changed     bool // since that snapshot
+	fetching    bool
+	issued      issued // if value was created by a write and has no lease
+	lastErr     error  // why the last try brought none; nil: it did
+	attempts    int
+	fingerprint [sha256.Size]byte
+	eventPath   string
+	leaseID     string
+	readers     map[*reader]bool
 }
 
 // reader is a template, or a Reading.
@@ -85,7 +85,7 @@ type reader struct {
 	wake chan struct{} // of a Reading: receives after each attempt
 }
 
-func nudge(wake chan struct{}) {
+func notify(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default: // it has not taken the last one yet, and will see this too
@@ -93,7 +93,7 @@ func nudge(wake chan struct{}) {
 }
 
 // NewStore makes a store that lives as long as ctx. fatal is called when something fails that the configuration says ends the agent.
-func NewStore(ctx context.Context, c *config.Config, login Login, logger hclog.Logger, fatal func(error)) (*Store, error) {
+func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger hclog.Logger, fatal func(error)) (*Store, error) {
 	client, err := remote.New(c.Server, "templating")
 	if err != nil {
 		return nil, err
@@ -103,72 +103,72 @@ func NewStore(ctx context.Context, c *config.Config, login Login, logger hclog.L
 	}
 	m := c.Auth.Method
 	s := &Store{
-		login: login, client: client, config: c.Render, retries: c.Server.Retries, wait: [2]time.Duration{m.MinWait, m.MaxWait},
-		logger: logger, life: ctx, fatal: fatal, sourceSet: sourceSet{sources: map[string]*source{}, updated: make(chan struct{}, 1)},
+		login: login, client: client, config: c.Render, retries: c.Server.Retries, backoffRange: [2]time.Duration{m.MinWait, m.MaxWait},
+		logger: logger, ctx: ctx, fatal: fatal, sourceSet: sourceSet{sources: map[string]*source{}, updated: make(chan struct{}, 1)},
 	}
-	s.mounts.forget()
+	s.mounts.reset()
 	return s, nil
 }
 
-// Remember has what is leased outlive the agent in a file. It must come before the first template.
-func (s *Store) Remember(f *kept.File) { s.kept = f }
+// SetDiskCache has what is leased outlive the agent in a file. It must come before the first template.
+func (s *Store) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
 // get subscribes r to q, and returns its value in the current snapshot, or nil.
 func (s *Store) get(q query, r *reader) any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := q.key()
-	from := s.sources[key]
-	if from == nil {
-		from = &source{query: q, wake: make(chan struct{}, 1), readers: map[*reader]bool{}, fetching: true}
-		from.life, from.stop = context.WithCancel(s.life)
-		from.reads.Policy, from.issues.Policy = throttle.Reads(), throttle.Issues()
-		s.sources[key] = from
-		s.running.Go(func() { s.follow(from) })
+	src := s.sources[key]
+	if src == nil {
+		src = &source{query: q, wake: make(chan struct{}, 1), readers: map[*reader]bool{}, fetching: true}
+		src.ctx, src.stop = context.WithCancel(s.ctx)
+		src.reads.Policy, src.issues.Policy = throttle.Reads(), throttle.Issues()
+		s.sources[key] = src
+		s.running.Go(func() { s.poll(src) })
 	}
-	from.readers[r] = true
-	return from.visible
+	src.readers[r] = true
+	return src.visible
 }
 
 // publish keeps an answer. Templates hear of it only if it is another one: they may hold a time, and run a command at each change.
-func (s *sourceSet) publish(from *source, value any, place string) {
+func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sum := fingerprint(value)
-	if from.value == nil || sum != from.print {
-		from.value, from.print, from.changed = value, sum, true
+	if src.value == nil || sum != src.fingerprint {
+		src.value, src.fingerprint, src.changed = value, sum, true
 	}
-	from.place, from.lease = place, ""
+	src.eventPath, src.leaseID = eventPath, ""
 	if secret, ok := value.(*api.Secret); ok {
-		from.lease = secret.LeaseID
+		src.leaseID = secret.LeaseID
 	}
-	s.tried(from, nil)
+	s.recordAttempt(src, nil)
 }
 
-// tried records the outcome of an attempt, and wakes the readers. The mutex is held.
-func (s *sourceSet) tried(from *source, fault error) {
-	from.fault, from.fetching = fault, false
-	from.tries++
-	for r := range from.readers {
-		nudge(r.wake)
+// recordAttempt records the outcome of an attempt, and wakes the readers. The mutex is held.
+func (s *sourceSet) recordAttempt(src *source, lastErr error) {
+	src.lastErr, src.fetching = lastErr, false
+	src.attempts++
+	for r := range src.readers {
+		notify(r.wake)
 	}
-	nudge(s.updated)
+	notify(s.updated)
 }
 
-// missed records a failed attempt. It reports whether a secret has just disappeared that a list may have led to. The lists
+// recordFailure records a failed attempt. It reports whether a secret has just disappeared that a list may have led to. The lists
 // are then read again, so that a template which ranges over them stops asking for it.
-func (s *sourceSet) missed(from *source, err error) (relisting bool) {
+func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if from.value != nil && from.fault == nil && errors.As(err, new(absent)) {
+	if src.value != nil && src.lastErr == nil && errors.As(err, new(notFoundError)) {
 		for _, other := range s.sources {
 			if other.kind == list {
-				nudge(other.wake)
+				notify(other.wake)
 				relisting = true
 			}
 		}
 	}
-	s.tried(from, err)
+	s.recordAttempt(src, err)
 	return relisting
 }
 
@@ -190,113 +190,115 @@ func fingerprint(value any) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-// follow reads a source, again and again, until it is stopped.
-func (s *Store) follow(from *source) {
-	pause := remote.Pause{Least: s.wait[0], Most: s.wait[1]}
+// poll reads a source, again and again, until it is stopped.
+func (s *Store) poll(src *source) {
+	backoff := remote.Backoff{Min: s.backoffRange[0], Max: s.backoffRange[1]}
 	failures := 0
-	for s.admit(from) {
-		token, next := s.login.Token()
-		if token == "" && from.kind != file {
+	for s.waitForLimiters(src) {
+		token, tokenChanged := s.login.Token()
+		if token == "" && src.kind != file {
 			select {
-			case <-next:
-			case <-from.life.Done():
+			case <-tokenChanged:
+			case <-src.ctx.Done():
 			}
 			continue
 		}
-		client, err := remote.As(s.client, s.client.Namespace(), token)
+		client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
 		if err == nil {
-			err = s.refresh(client, from, next)
+			err = s.refresh(client, src, tokenChanged)
 		}
 		if err == nil {
-			pause.Reset()
+			backoff.Reset()
 			failures = 0
 			continue
 		}
-		if from.life.Err() != nil {
+		if src.ctx.Err() != nil {
 			return
 		}
-		relisting := s.missed(from, err)
-		wait := pause.Next()
-		if Refused(err) {
+		relisting := s.recordFailure(src, err)
+		wait := backoff.Next()
+		if IsPermanent(err) {
 			failures++
-			s.login.Doubt()
+			s.login.RecheckToken()
 			if s.config.ExitOnFailure && failures > max(0, s.retries) && !relisting {
-				s.fatal(fmt.Errorf("%s cannot be read, and exit_on_retry_failure is set: %w", from.path, err))
+				s.fatal(fmt.Errorf("%s cannot be read, and exit_on_retry_failure is set: %w", src.path, err))
 				return
 			}
 		} else {
-			wait = min(wait, remote.Around(longestOutage))
+			wait = min(wait, remote.Jitter(maxRetryDelay))
 		}
-		s.logger.Warn("a secret cannot be read: what was rendered stays", "path", from.path, "error", err, "next try in", wait.Round(time.Millisecond))
-		s.rest(from, next, time.After(wait))
+		s.logger.Warn("a secret cannot be read: what was rendered stays", "path", src.path, "error", err, "next try in", wait.Round(time.Millisecond))
+		s.waitForRefresh(src, tokenChanged, time.After(wait))
 	}
 }
 
-// admit waits until a source may be fetched, and returns false when the store is closed. Every fetch passes here, whatever
+// waitForLimiters waits until a source may be fetched, and returns false when the store is closed. Every fetch passes here, whatever
 // schedule, event or new token asked for it.
-func (s *Store) admit(from *source) bool {
-	if delay := from.issues.Delay(); delay > 0 {
+func (s *Store) waitForLimiters(src *source) bool {
+	if delay := src.issues.Delay(); delay > 0 {
 		s.logger.Warn("a secret is issued too often: check its TTL, and the clocks of this machine and the server",
-			"path", from.path, "next try in", delay.Round(time.Millisecond))
+			"path", src.path, "next try in", delay.Round(time.Millisecond))
 	}
-	if !from.issues.Wait(from.life) || !from.reads.Wait(from.life) {
+	if !src.issues.Wait(src.ctx) || !src.reads.Wait(src.ctx) {
 		return false
 	}
-	from.reads.Record()
+	src.reads.Record()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	from.fetching = true
+	src.fetching = true
 	return true
 }
 
-// Refused is whether trying again would hear the same, until something changes.
-func Refused(err error) bool {
-	return remote.Denied(err) || errors.As(err, new(absent)) || errors.Is(err, errUnusable) ||
+// IsPermanent is whether trying again would hear the same, until something changes.
+func IsPermanent(err error) bool {
+	return remote.IsRejected(err) || errors.As(err, new(notFoundError)) || errors.Is(err, errUnusable) ||
 		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
 }
 
-// rest waits for the timer, a change, another token, or the end of the store, and says whether the token is another one.
-func (s *Store) rest(from *source, next <-chan struct{}, timer <-chan time.Time) (login bool) {
+// waitForRefresh waits for the timer, a change, another token, or the end of the store, and says whether the token is another one.
+func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer <-chan time.Time) (newToken bool) {
 	select {
 	case <-timer:
-	case <-from.wake:
-	case <-next:
+	case <-src.wake:
+	case <-tokenChanged:
 		return true
-	case <-from.life.Done():
+	case <-src.ctx.Done():
 	}
 	return false
 }
 
 // Wake rereads secrets without a lease: all of them, or those at place and the lists above it. A secret that is missing or
 // denied is reread too, because its place may not be known yet.
-func (s *Store) Wake(place string) {
+func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, from := range s.sources {
+	for _, src := range s.sources {
 		switch {
-		case from.kind != read && from.kind != list || from.lease != "":
-		case place == "", from.place == place, from.value == nil && (from.fault == nil || Refused(from.fault)), from.kind == list && strings.HasPrefix(folder(place), from.place):
-			nudge(from.wake)
+		case src.kind != read && src.kind != list || src.leaseID != "":
+		case eventPath == "", src.eventPath == eventPath, src.value == nil && (src.lastErr == nil || IsPermanent(src.lastErr)), src.kind == list && strings.HasPrefix(metadataPath(eventPath), src.eventPath):
+			notify(src.wake)
 		}
 	}
 }
 
-// folder is where the name of a secret at place is listed.
-func folder(place string) string { return strings.Replace(place, "/data/", "/metadata/", 1) }
+// metadataPath is where the name of a secret at place is listed.
+func metadataPath(eventPath string) string {
+	return strings.Replace(eventPath, "/data/", "/metadata/", 1)
+}
 
 // Revoke ends what the templates have leased.
 func (s *Store) Revoke(ctx context.Context) error {
 	s.mu.Lock()
 	var leases []string
-	for _, from := range s.sources {
-		if from.lease != "" {
-			leases = append(leases, from.lease)
+	for _, src := range s.sources {
+		if src.leaseID != "" {
+			leases = append(leases, src.leaseID)
 		}
 	}
 	s.mu.Unlock()
 	slices.Sort(leases)
 	token, _ := s.login.Token()
-	client, err := remote.As(s.client, s.client.Namespace(), token)
+	client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
 	if err != nil {
 		return err
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// page is a template with its state between rounds. Only the Renderer's goroutine uses it.
-type page struct {
+// templateState is a template with its state between rounds. Only the Renderer's goroutine uses it.
+type templateState struct {
 	config.Template
 	store   *Store
 	parsed  *consul.Template
@@ -35,29 +35,29 @@ type page struct {
 	pending, written *rendering // nil: none
 	failedWrites     int
 	retryAt          time.Time
-	backoff          remote.Pause
+	backoff          remote.Backoff
 }
 
 // execution is what our template functions record during one execution.
 type execution struct {
 	used    map[string]bool // keys of queries
 	missing bool            // a value has not arrived yet
-	fault   error
+	err     error
 	extra   []output
 }
 
-// newPage parses a template.
-func newPage(t config.Template, store *Store) (*page, error) {
-	p := &page{Template: t, store: store, reader: &reader{}, stale: true, backoff: remote.Pause{Least: time.Second, Most: longestOutage}}
+// newTemplateState parses a template.
+func newTemplateState(t config.Template, store *Store) (*templateState, error) {
+	p := &templateState{Template: t, store: store, reader: &reader{}, stale: true, backoff: remote.Backoff{Min: time.Second, Max: maxRetryDelay}}
 	var err error
 	p.parsed, err = consul.NewTemplate(&consul.NewTemplateInput{
-		Contents: t.Contents, Source: t.Source, ReaderFunc: p.readSource, Destination: t.Destination, ErrMissingKey: t.MissingKey,
-		LeftDelim: t.Left, RightDelim: t.Right, FunctionDenylist: t.Denied, SandboxPath: t.Sandbox, ExtFuncMap: p.functions(),
+		Contents: t.Contents, Source: t.Source, ReaderFunc: p.readSource, Destination: t.Destination, ErrMissingKey: t.ErrorOnMissingKey,
+		LeftDelim: t.Left, RightDelim: t.Right, FunctionDenylist: t.DeniedFunctions, SandboxPath: t.Sandbox, ExtFuncMap: p.functions(),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.At, err)
 	}
-	if _, err := p.execute(); errors.As(err, new(malformed)) {
+	if _, err := p.execute(); errors.As(err, new(syntaxError)) {
 		return nil, err // no secret will mend it
 	}
 	return p, nil
@@ -65,41 +65,41 @@ func newPage(t config.Template, store *Store) (*page, error) {
 
 // readSource reads a template file. Its bytes are kept, whatever their encoding, because they become the destination's.
 // UTF-16 is the exception: the parser would find no action in it. A variable gets no byte-order mark.
-func (p *page) readSource(path string) ([]byte, error) {
+func (p *templateState) readSource(path string) ([]byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 	text, err := usertext.Decode(content)
-	marked := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
+	hasBOM := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
 	switch {
-	case err != nil && marked:
+	case err != nil && hasBOM:
 		return nil, fmt.Errorf("%s: %w", path, err)
-	case err == nil && (marked || bytes.IndexByte(content, 0) >= 0 || p.Variable != ""):
+	case err == nil && (hasBOM || bytes.IndexByte(content, 0) >= 0 || p.Variable != ""):
 		return []byte(text), nil
 	}
 	return content, nil
 }
 
-func (p *page) name() string { return cmp.Or(p.Variable, p.Destination) }
+func (p *templateState) name() string { return cmp.Or(p.Variable, p.Destination) }
 
 // markStale schedules an execution: at once, or when nothing has changed for as long as the wait setting says.
 // The first rendering does not wait.
-func (p *page) markStale(now time.Time) {
+func (p *templateState) markStale(now time.Time) {
 	if p.written == nil {
 		p.stale = true
 		return
 	}
 	if !p.stale {
-		p.stale, p.latest = true, now.Add(p.Late)
+		p.stale, p.latest = true, now.Add(p.MaxWait)
 	}
-	if p.renderAt = now.Add(p.Quiet); p.renderAt.After(p.latest) {
+	if p.renderAt = now.Add(p.MinWait); p.renderAt.After(p.latest) {
 		p.renderAt = p.latest
 	}
 }
 
 // sharesSecret reports whether both templates read one value.
-func (p *page) sharesSecret(other *page) bool {
+func (p *templateState) sharesSecret(other *templateState) bool {
 	for key := range p.last.used {
 		if other.last.used[key] {
 			return true
@@ -115,7 +115,7 @@ func Check(c *config.Config) error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	store, err := NewStore(ctx, c, nobody{}, hclog.NewNullLogger(), func(error) {})
+	store, err := NewStore(ctx, c, noLogin{}, hclog.NewNullLogger(), func(error) {})
 	if err != nil {
 		return err
 	}
@@ -123,42 +123,42 @@ func Check(c *config.Config) error {
 	return err
 }
 
-// nobody is a login that never comes.
-type nobody struct{}
+// noLogin is a login that never comes.
+type noLogin struct{}
 
-func (nobody) Token() (string, <-chan struct{}) { return "", nil }
-func (nobody) Doubt()                           {}
+func (noLogin) Token() (string, <-chan struct{}) { return "", nil }
+func (noLogin) RecheckToken()                    {}
 
-// malformed is a fault of a template's own text.
-type malformed struct{ error }
+// syntaxError is a fault of a template's own text.
+type syntaxError struct{ error }
 
 // execute renders the template. It returns neither a result nor an error while a value has not arrived.
-func (p *page) execute() (*rendering, error) {
+func (p *templateState) execute() (*rendering, error) {
 	p.last = execution{used: map[string]bool{}}
 	result, err := p.parsed.Execute(&consul.ExecuteInput{Brain: consul.NewBrain()})
 	p.store.release(p.reader, p.last.used, err == nil && !p.last.missing)
 	switch {
-	case p.last.fault != nil:
-		return nil, fmt.Errorf("%s: %w", p.At, p.last.fault)
+	case p.last.err != nil:
+		return nil, fmt.Errorf("%s: %w", p.At, p.last.err)
 	case p.last.missing:
 		return nil, nil // an error may come from what is missing
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", p.At, discreet(err))
+		return nil, fmt.Errorf("%s: %w", p.At, redactError(err))
 	}
 	return &rendering{result.Output, p.last.extra}, nil
 }
 
-// causes are the ends of errors that name no value.
-var causes = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
+// safeCauses are the ends of errors that name no value.
+var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
 
-// discreet is an error of a template without what it may have read: a function that cannot use a secret says so by showing it.
-func discreet(err error) error {
+// redactError is an error of a template without what it may have read: a function that cannot use a secret says so by showing it.
+func redactError(err error) error {
 	text := err.Error()
 	if strings.HasPrefix(text, "parse: ") {
-		return malformed{err} // nothing had been read yet
+		return syntaxError{err} // nothing had been read yet
 	}
 	where, _, _ := strings.Cut(text, ">: ")
-	if cause := causes.FindString(strings.TrimPrefix(text, where)); cause != "" {
+	if cause := safeCauses.FindString(strings.TrimPrefix(text, where)); cause != "" {
 		return fmt.Errorf("%s>: %s", where, cause)
 	}
 	return errors.New(where + ">: it cannot be evaluated")

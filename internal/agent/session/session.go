@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/agent/kept"
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -23,40 +23,40 @@ import (
 
 // Session is a login that lasts as long as Run.
 type Session struct {
-	auth    config.Auth
-	address string // of the server
-	way     way
-	client  *api.Client // of logins, without a token
-	logger  hclog.Logger
-	doubted chan struct{}
-	success *metrics.Counter
-	failure *metrics.Counter
-	failed  func(error) // nil: nobody else wants to know
-	kept    *kept.File  // nil: none
-	logins  throttle.Limiter
+	auth         config.Auth
+	address      string // of the server
+	method       authMethod
+	client       *api.Client // of logins, without a token
+	logger       hclog.Logger
+	recheck      chan struct{}
+	success      *metrics.Counter
+	failure      *metrics.Counter
+	onLoginError func(error)     // nil: nobody else wants to know
+	diskCache    *diskcache.File // nil: none
+	logins       throttle.Limiter
 
 	// Only Run uses these, and New once Run has returned.
-	current  *api.Secret // the last login; nil: none, or its token must be replaced
-	life     *lease.Life // of its token
-	reloaded bool        // the session before a reload has decided whether its token is kept
-	inSinks  bool        // every sink has the current login
-	shared   bool        // a sink of this or an earlier configuration has the token
+	current  *api.Secret     // the last login; nil: none, or its token must be replaced
+	schedule *lease.Schedule // of its token
+	reloaded bool            // the session before a reload has decided whether its token is kept
+	inSinks  bool            // every sink has the current login
+	shared   bool            // a sink of this or an earlier configuration has the token
 
 	mu      sync.Mutex
 	token   string
 	changed chan struct{} // closed with the next token
 
-	filled chan struct{} // closed when every sink has the first token
+	sinksWritten chan struct{} // closed when every sink has the first token
 }
 
 // New prepares the login that c names. before is the session before a reload, or nil. If it has the same credentials, its
 // token and what it remembers are kept: a secret ID may be valid only once, and its file is gone. Metrics go to r, below name.
-func New(c *config.Config, before *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
+func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{auth: *c.Auth, address: c.Server.Address, client: client, logger: logger, doubted: make(chan struct{}, 1), changed: make(chan struct{}), filled: make(chan struct{})}
+	s := &Session{auth: *c.Auth, address: c.Server.Address, client: client, logger: logger, recheck: make(chan struct{}, 1), changed: make(chan struct{}), sinksWritten: make(chan struct{})}
 	s.logins.Policy = throttle.Logins()
 	s.success, s.failure = r.Counter(name+".auth.success"), r.Counter(name+".auth.failure")
 	r.Watch(func(emit metrics.Emit) {
@@ -66,31 +66,31 @@ func New(c *config.Config, before *Session, r *metrics.Registry, name string, lo
 		}
 		emit(name+".authenticated", authenticated)
 	})
-	s.way, s.shared = newWay(c, logger), len(c.Auth.Sinks) > 0
-	if before != nil {
-		s.inherit(before)
+	s.method, s.shared = newAuthMethod(c, logger), len(c.Auth.Sinks) > 0
+	if previous != nil {
+		s.inherit(previous)
 	}
 	return s, nil
 }
 
 // inherit takes over the login of the session before a reload, if it has the same credentials.
-func (s *Session) inherit(before *Session) {
-	old, m := before.auth.Method, s.auth.Method
+func (s *Session) inherit(previous *Session) {
+	old, m := previous.auth.Method, s.auth.Method
 	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
 		return
 	}
-	inheritCredentials(s.way, before.way)
-	s.reloaded = before.reloaded || before.life != nil
-	if before.current == nil || m.Type != "kubernetes" && s.way.changed() { // Kubernetes replaces its token all the time
+	inheritCredentials(s.method, previous.method)
+	s.reloaded = previous.reloaded || previous.schedule != nil
+	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // Kubernetes replaces its token all the time
 		return
 	}
-	if before.current.Auth == nil && !reflect.DeepEqual(before.auth.Sinks, s.auth.Sinks) {
+	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
 		return // a wrapped token can be used once, so a new sink needs a new login
 	}
-	s.current, s.life, s.shared = before.current, before.life, s.shared || before.shared
-	s.inSinks = s.current.Auth == nil && before.inSinks // a wrapped token may have been used, so it is not written again
-	if before.address != s.address {
-		s.Doubt() // it may be another cluster
+	s.current, s.schedule, s.shared = previous.current, previous.schedule, s.shared || previous.shared
+	s.inSinks = s.current.Auth == nil && previous.inSinks // a wrapped token may have been used, so it is not written again
+	if previous.address != s.address {
+		s.RecheckToken() // it may be another cluster
 	}
 }
 
@@ -101,28 +101,28 @@ func (s *Session) Token() (token string, next <-chan struct{}) {
 	return s.token, s.changed
 }
 
-// Filled is closed when every sink has had a token.
-func (s *Session) Filled() <-chan struct{} { return s.filled }
+// SinksWritten is closed when every sink has had a token.
+func (s *Session) SinksWritten() <-chan struct{} { return s.sinksWritten }
 
-// Tell has failed called with the error of each login that fails. It must come before Run.
-func (s *Session) Tell(failed func(error)) { s.failed = failed }
+// OnLoginError has failed called with the error of each login that fails. It must come before Run.
+func (s *Session) OnLoginError(failed func(error)) { s.onLoginError = failed }
 
-// Remember has the token outlive the agent in a file. It must come before Run.
-func (s *Session) Remember(f *kept.File) { s.kept = f }
+// SetDiskCache has the token outlive the agent in a file. It must come before Run.
+func (s *Session) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
-// Doubt says that the server refused something: the token may have ended.
-func (s *Session) Doubt() {
+// RecheckToken says that the server refused something: the token may have ended.
+func (s *Session) RecheckToken() {
 	select {
-	case s.doubted <- struct{}{}:
+	case s.recheck <- struct{}{}:
 	default: // somebody else did
 	}
 }
 
 // Run logs in, again and again, until ctx ends. It returns an error only if the configuration says that one ends the agent.
 func (s *Session) Run(ctx context.Context) error {
-	markFilled := sync.OnceFunc(func() { close(s.filled) })
+	markSinksWritten := sync.OnceFunc(func() { close(s.sinksWritten) })
 	if s.current == nil && !s.reloaded {
-		s.adopt(s.resume(ctx))
+		s.setLogin(s.resume(ctx))
 	}
 	for ctx.Err() == nil {
 		if s.current == nil {
@@ -130,26 +130,26 @@ func (s *Session) Run(ctx context.Context) error {
 			if secret == nil {
 				return err // nil if ctx is done
 			}
-			s.adopt(secret)
+			s.setLogin(secret)
 		}
 		secret := s.current
 		if secret.Auth != nil { // before anybody sees the token, as the agent may exit at once
-			s.kept.Put(tokenRecord, lease.Lent{Secret: secret, At: time.Now()})
+			s.diskCache.Put(tokenRecord, lease.Record{Secret: secret, At: time.Now()})
 		}
-		life, end := context.WithCancel(ctx)
+		sinkCtx, cancel := context.WithCancel(ctx)
 		var sinks sync.WaitGroup
 		sinks.Go(func() {
-			if s.inSinks = s.inSinks || s.fill(life, secret); s.inSinks {
-				markFilled()
+			if s.inSinks = s.inSinks || s.writeSinks(sinkCtx, secret); s.inSinks {
+				markSinksWritten()
 			}
 		})
 		if secret.Auth == nil {
 			s.awaitCredentials(ctx, nil)
 		} else {
 			s.publish(secret.Auth.ClientToken)
-			s.keep(ctx, secret.Auth)
+			s.keepRenewed(ctx, secret.Auth)
 		}
-		end()
+		cancel()
 		sinks.Wait()
 		if ctx.Err() == nil {
 			s.current, s.inSinks = nil, false
@@ -158,11 +158,11 @@ func (s *Session) Run(ctx context.Context) error {
 	return nil
 }
 
-// adopt makes secret, which may be nil, the current login.
-func (s *Session) adopt(secret *api.Secret) {
+// setLogin makes secret, which may be nil, the current login.
+func (s *Session) setLogin(secret *api.Secret) {
 	s.current = secret
 	if secret != nil && secret.Auth != nil {
-		s.life = lease.New(secret.Auth.LeaseDuration, secret.Auth.Renewable, 0.9)
+		s.schedule = lease.New(secret.Auth.LeaseDuration, secret.Auth.Renewable, 0.9)
 	}
 }
 
@@ -179,26 +179,26 @@ const tokenRecord = "token"
 
 // resume is the login from before a restart, if its token is still good; nil: it is not, or there is none.
 func (s *Session) resume(ctx context.Context) *api.Secret {
-	var lent lease.Lent
-	if _, theirs := s.way.(*tokenFile); theirs || !s.kept.Left(tokenRecord, &lent) || lent.Secret == nil || lent.Secret.Auth == nil {
+	var record lease.Record
+	if _, external := s.method.(*tokenFile); external || !s.diskCache.GetInherited(tokenRecord, &record) || record.Secret == nil || record.Secret.Auth == nil {
 		return nil
 	}
-	pause := remote.Pause{Least: s.auth.Method.MinWait, Most: lease.LongestOutage}
+	backoff := remote.Backoff{Min: s.auth.Method.MinWait, Max: lease.MaxRetryDelay}
 	for {
-		client, err := remote.As(s.client, s.auth.Method.Namespace, lent.Secret.Auth.ClientToken)
+		client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, record.Secret.Auth.ClientToken)
 		if err == nil {
-			err = lent.Resume(ctx, client)
+			err = record.Resume(ctx, client)
 		}
 		switch {
 		case err == nil:
 			s.logger.Info("going on with the token from before the start")
-			note(s.way)
-			return lent.Secret
-		case errors.Is(err, lease.ErrOver):
+			markCredentialsSeen(s.method)
+			return record.Secret
+		case errors.Is(err, lease.ErrExpired):
 			s.logger.Info("the token from before the start is no longer good: logging in", "error", err)
 			return nil
 		}
-		wait := pause.Next()
+		wait := backoff.Next()
 		if ctx.Err() == nil {
 			s.logger.Warn("the token from before the start cannot be checked: trying again", "error", err, "next try in", wait.Round(time.Millisecond))
 		}
@@ -217,9 +217,9 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 		return nil, nil
 	}
 	m := s.auth.Method
-	pause := remote.Pause{Least: m.MinWait, Most: m.MaxWait}
+	backoff := remote.Backoff{Min: m.MinWait, Max: m.MaxWait}
 	for {
-		secret, err := s.attempt(ctx)
+		secret, err := s.attemptLogin(ctx)
 		if err == nil {
 			s.logins.Record()
 			s.success.Add(1)
@@ -230,15 +230,15 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 			return nil, nil
 		}
 		s.failure.Add(1)
-		if s.failed != nil {
-			s.failed(err)
+		if s.onLoginError != nil {
+			s.onLoginError(err)
 		}
 		if m.ExitOnErr {
 			return nil, fmt.Errorf("login with %s failed, and exit_on_err is set: %w", m.Type, err)
 		}
-		wait := pause.Next()
-		if !remote.Denied(err) {
-			wait = min(wait, remote.Around(lease.LongestOutage)) // it is not the login that is wrong
+		wait := backoff.Next()
+		if !remote.IsRejected(err) {
+			wait = min(wait, remote.Jitter(lease.MaxRetryDelay)) // it is not the login that is wrong
 		}
 		s.logger.Error("login failed", "method", m.Type, "error", err, "next try in", wait.Round(time.Millisecond))
 		if !remote.Sleep(ctx, wait) {
@@ -250,33 +250,33 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 // loginGrace is how long a login in flight may go on after a reload or an exit was requested.
 const loginGrace = 2 * time.Second
 
-// attempt logs in once. It is not cancelled at once with ctx: the server may already have used up the secret ID.
-func (s *Session) attempt(ctx context.Context) (*api.Secret, error) {
+// attemptLogin logs in once. It is not cancelled at once with ctx: the server may already have used up the secret ID.
+func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		remote.Sleep(request, loginGrace)
 		cancel()
 	})()
-	return s.way.login(request, s.client)
+	return s.method.login(request, s.client)
 }
 
-// keep renews the token until another is needed.
-func (s *Session) keep(ctx context.Context, auth *api.SecretAuth) {
-	client, err := remote.As(s.client, s.auth.Method.Namespace, auth.ClientToken)
+// keepRenewed renews the token until another is needed.
+func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
+	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, auth.ClientToken)
 	if err != nil {
 		s.logger.Error("the token cannot be renewed", "error", err)
 		return
 	}
-	life := s.life
+	schedule := s.schedule
 	for {
-		due, renewable := life.Next()
-		why := s.awaitCredentials(ctx, due)
+		due, renewable := schedule.Next()
+		cause := s.awaitCredentials(ctx, due)
 		var next *api.Secret
 		switch {
-		case why == ended || why == other || why == timeout && !renewable:
+		case cause == wakeCanceled || cause == wakeNewCredentials || cause == wakeDue && !renewable:
 			return
-		case why == timeout:
+		case cause == wakeDue:
 			if next, err = client.Auth().Token().RenewSelfWithContext(ctx, 0); err == nil && (next == nil || next.Auth == nil) {
 				err = lease.ErrEmpty
 			}
@@ -286,55 +286,55 @@ func (s *Session) keep(ctx context.Context, auth *api.SecretAuth) {
 		switch {
 		case ctx.Err() != nil:
 			return
-		case remote.Denied(err):
+		case remote.IsRejected(err):
 			s.logger.Warn("the token has ended: logging in again", "error", err)
 			return
 		case err != nil:
-			if life.Over() {
+			if schedule.Expired() {
 				return
 			}
 			s.logger.Warn("the token could not be renewed: trying again", "error", err)
-			life.Retry()
+			schedule.ScheduleRetry()
 		case next != nil:
-			life.Renewed(next.Auth.LeaseDuration, next.Auth.Renewable)
+			schedule.Update(next.Auth.LeaseDuration, next.Auth.Renewable)
 			s.logger.Debug("token renewed", "for", time.Duration(next.Auth.LeaseDuration)*time.Second)
 		}
 	}
 }
 
-// reason is why a wait ended.
-type reason int
+// wakeReason is why a wait ended.
+type wakeReason int
 
 const (
-	ended   reason = iota // the agent
-	timeout               // of the timer
-	other                 // credentials are there
-	doubted               // the server refused something
+	wakeCanceled       wakeReason = iota // the agent
+	wakeDue                              // of the timer
+	wakeNewCredentials                   // credentials are there
+	wakeRecheck                          // the server refused something
 )
 
 // awaitCredentials waits until due, until the token is in doubt, or until there are other credentials, if those are followed.
-func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) reason {
-	var look <-chan time.Time
-	if period := s.way.period(); s.auth.Follow && period > 0 {
+func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wakeReason {
+	var poll <-chan time.Time
+	if period := s.method.pollInterval(); s.auth.ReauthOnChange && period > 0 {
 		ticker := time.NewTicker(period)
 		defer ticker.Stop()
-		look = ticker.C
+		poll = ticker.C
 	}
 	for {
 		select {
 		case <-ctx.Done():
-			return ended
+			return wakeCanceled
 		case <-due:
-			return timeout
-		case <-s.doubted:
+			return wakeDue
+		case <-s.recheck:
 			if due == nil {
 				continue // a wrapped token is not ours
 			}
-			return doubted
-		case <-look:
-			if s.way.changed() {
+			return wakeRecheck
+		case <-poll:
+			if s.method.changed() {
 				s.logger.Info("there are new credentials: logging in again")
-				return other
+				return wakeNewCredentials
 			}
 		}
 	}
@@ -343,10 +343,10 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) re
 // Revoke ends the token, and with it everything that was leased with it, unless others have it. It says whether it did.
 func (s *Session) Revoke(ctx context.Context) (bool, error) {
 	token, _ := s.Token()
-	if _, lent := s.way.(*tokenFile); lent || token == "" || s.shared {
+	if _, external := s.method.(*tokenFile); external || token == "" || s.shared {
 		return false, nil
 	}
-	client, err := remote.As(s.client, s.auth.Method.Namespace, token)
+	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, token)
 	if err != nil {
 		return false, err
 	}

@@ -25,14 +25,14 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// fill writes a login to every sink, and retries where it cannot: the key of a reader may come later. It reports whether all have it.
-func (s *Session) fill(ctx context.Context, secret *api.Secret) bool {
-	pause := remote.Pause{Least: time.Second, Most: lease.LongestOutage}
+// writeSinks writes a login to every sink, and retries where it cannot: the key of a reader may come later. It reports whether all have it.
+func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
+	backoff := remote.Backoff{Min: time.Second, Max: lease.MaxRetryDelay}
 	waiting := s.auth.Sinks
 	for {
 		var failed []config.Sink
 		for _, sink := range waiting {
-			if err := s.write(ctx, sink, secret); err != nil && ctx.Err() == nil {
+			if err := s.writeSink(ctx, sink, secret); err != nil && ctx.Err() == nil {
 				s.logger.Error("a sink did not get the token", "path", sink.Path, "error", err)
 				failed = append(failed, sink)
 			}
@@ -43,7 +43,7 @@ func (s *Session) fill(ctx context.Context, secret *api.Secret) bool {
 		if waiting = failed; len(waiting) == 0 {
 			return true
 		}
-		if !remote.Sleep(ctx, pause.Next()) {
+		if !remote.Sleep(ctx, backoff.Next()) {
 			return false
 		}
 	}
@@ -55,7 +55,7 @@ func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
 		created := slices.ContainsFunc(templates, func(t config.Template) bool {
 			below, err := filepath.Rel(filepath.Dir(sink.Path), t.Destination)
-			return t.File.Folders && err == nil && filepath.IsLocal(below)
+			return t.File.CreateDirs && err == nil && filepath.IsLocal(below)
 		})
 		if err := files.Writable(sink.Path); err != nil && (!created || !errors.Is(err, os.ErrNotExist)) {
 			return fmt.Errorf("sink: %w", err)
@@ -64,8 +64,8 @@ func (s *Session) CheckSinks(templates []config.Template) error {
 	return nil
 }
 
-// write puts the token into a file: as it is, wrapped, encrypted, or both, in this order.
-func (s *Session) write(ctx context.Context, sink config.Sink, secret *api.Secret) error {
+// writeSink puts the token into a file: as it is, wrapped, encrypted, or both, in this order.
+func (s *Session) writeSink(ctx context.Context, sink config.Sink, secret *api.Secret) error {
 	var content []byte
 	var err error
 	switch {
@@ -88,7 +88,7 @@ func (s *Session) write(ctx context.Context, sink config.Sink, secret *api.Secre
 
 // wrap puts the token into a cubbyhole that opens once.
 func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]byte, error) {
-	client, err := remote.As(s.client, s.auth.Method.Namespace, token)
+	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, token)
 	if err != nil {
 		return nil, err
 	}
@@ -120,29 +120,29 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: the reader has not written its public key: %w", err)
 	}
-	var theirs publicKey
+	var readerKey publicKey
 	decoded, err := usertext.Decode(text)
 	if err == nil {
-		err = json.Unmarshal([]byte(decoded), &theirs)
+		err = json.Unmarshal([]byte(decoded), &readerKey)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: %s holds no public key: {\"curve25519_public_key\": \"BASE64\"} is needed", sink.KeyFile)
 	}
-	public, err := ecdh.X25519().NewPublicKey(theirs.Key)
+	public, err := ecdh.X25519().NewPublicKey(readerKey.Key)
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: %s: %w", sink.KeyFile, err)
 	}
-	own, err := ecdh.X25519().GenerateKey(rand.Reader)
+	private, err := ecdh.X25519().GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	shared, err := own.ECDH(public)
+	shared, err := private.ECDH(public)
 	if err != nil {
 		return nil, err
 	}
 	defer clear(shared)
 	if sink.DeriveKey { // the lower public key is the salt, and the higher one the context
-		keys := []string{string(public.Bytes()), string(own.PublicKey().Bytes())}
+		keys := []string{string(public.Bytes()), string(private.PublicKey().Bytes())}
 		slices.Sort(keys)
 		if shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared)); err != nil {
 			return nil, err
@@ -161,5 +161,5 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	if _, err := rand.Read(nonce); err != nil {
 		return nil, err
 	}
-	return json.Marshal(envelope{publicKey{own.PublicKey().Bytes()}, nonce, gcm.Seal(nil, nonce, content, []byte(sink.AAD))})
+	return json.Marshal(envelope{publicKey{private.PublicKey().Bytes()}, nonce, gcm.Seal(nil, nonce, content, []byte(sink.AAD))})
 }

@@ -10,9 +10,9 @@ import (
 
 // limitSilence ends a connection whose data nobody acknowledges. Keep-alives alone look only at connections on which nothing was sent.
 func limitSilence(_ context.Context, _, _ string, c syscall.RawConn) error {
-	var failed error
+	var sockoptErr error
 	err := c.Control(func(fd uintptr) {
-		failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(silence.Milliseconds()))
+		sockoptErr = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(deadPeerTimeout.Milliseconds()))
 	})
-	return errors.Join(err, failed)
+	return errors.Join(err, sockoptErr)
 }

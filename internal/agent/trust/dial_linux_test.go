@@ -24,7 +24,7 @@ func TestSilentConnectionsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	var limit int
-	if err := raw.Control(func(fd uintptr) { limit, err = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT) }); err != nil || limit != int(silence.Milliseconds()) {
+	if err := raw.Control(func(fd uintptr) { limit, err = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT) }); err != nil || limit != int(deadPeerTimeout.Milliseconds()) {
 		t.Errorf("data that nobody acknowledges ends the connection after %d ms: %v", limit, err)
 	}
 }

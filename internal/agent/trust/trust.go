@@ -44,7 +44,7 @@ func DefaultConfig() *api.Config {
 	if cert := os.Getenv(movedCert); cert != "" && c.Error == nil && os.Getenv(api.EnvVaultClientCert) == "" {
 		c.Error = ConfigureTLS(c, api.TLSConfig{ClientCert: cert, ClientKey: os.Getenv(movedKey)})
 	}
-	endDead(c)
+	detectDeadPeers(c)
 	return c
 }
 

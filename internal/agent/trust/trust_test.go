@@ -17,7 +17,7 @@ func TestCAFiles(t *testing.T) {
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }))
 	defer s.Close()
 	ca := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
-	asks := func(config *api.Config) error {
+	request := func(config *api.Config) error {
 		config.Address, config.MaxRetries = s.URL, 0
 		client, err := api.NewClient(config)
 		if err != nil {
@@ -34,21 +34,21 @@ func TestCAFiles(t *testing.T) {
 		config := DefaultConfig()
 		if err := ConfigureTLS(config, api.TLSConfig{CACert: file}); err != nil {
 			t.Errorf("%s: %v", name, err)
-		} else if err := asks(config); err != nil {
+		} else if err := request(config); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		t.Setenv(api.EnvVaultCACertBytes, "")
 		t.Setenv(api.EnvVaultCACert, file)
 		if config = DefaultConfig(); config.Error != nil {
 			t.Errorf("%s in the environment: %v", name, config.Error)
-		} else if err := asks(config); err != nil {
+		} else if err := request(config); err != nil {
 			t.Errorf("%s in the environment: %v", name, err)
 		}
 		t.Setenv(api.EnvVaultCACert, "")
 		t.Setenv(api.EnvVaultCACertBytes, "")
 	}
 	t.Setenv(api.EnvVaultCACertBytes, strings.ReplaceAll(ca, "\n", `\n`))
-	if err := asks(DefaultConfig()); err != nil {
+	if err := request(DefaultConfig()); err != nil {
 		t.Errorf("text in the environment: %v", err)
 	}
 	if err := ConfigureTLS(DefaultConfig(), api.TLSConfig{CACert: "absent"}); err == nil {

@@ -17,12 +17,12 @@ import (
 
 // Options say what a Driver works with.
 type Options struct {
-	Name     string // of the CSIDriver object
-	Node     string
-	Kubelet  string // the kubelet's folder, at the same path as on the node
-	Version  string // of this program
-	Defaults volume.Spec
-	Logger   hclog.Logger
+	Name       string // of the CSIDriver object
+	Node       string
+	KubeletDir string // the kubelet's folder, at the same path as on the node
+	Version    string // of this program
+	Defaults   volume.Spec
+	Logger     hclog.Logger
 }
 
 // Driver mounts volumes.
@@ -33,19 +33,19 @@ type Driver struct {
 
 	pool    volume.Pool
 	mu      sync.Mutex
-	volumes map[string]*published // by their path on the node
-	busy    map[string]bool       // paths with a request under way
-	running sync.WaitGroup        // what ends volumes
+	volumes map[string]*publishedVolume // by their path on the node
+	busy    map[string]bool             // paths with a request under way
+	running sync.WaitGroup              // what ends volumes
 }
 
 // New makes a driver.
 func New(o Options) *Driver {
-	return &Driver{Options: o, volumes: map[string]*published{}, busy: map[string]bool{}}
+	return &Driver{Options: o, volumes: map[string]*publishedVolume{}, busy: map[string]bool{}}
 }
 
 // Run serves the kubelet until ctx ends. The volumes stay, and their files too; the next driver keeps them current.
 func (d *Driver) Run(ctx context.Context) error {
-	endpoint := filepath.Join(d.Kubelet, "plugins", d.Name, "csi.sock")
+	endpoint := filepath.Join(d.KubeletDir, "plugins", d.Name, "csi.sock")
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var serving sync.WaitGroup
@@ -56,24 +56,24 @@ func (d *Driver) Run(ctx context.Context) error {
 		csi.RegisterIdentityServer(s, d)
 		csi.RegisterNodeServer(s, d)
 	})
-	serve(filepath.Join(d.Kubelet, "plugins_registry", d.Name+"-reg.sock"), func(s *grpc.Server) {
+	serve(filepath.Join(d.KubeletDir, "plugins_registry", d.Name+"-reg.sock"), func(s *grpc.Server) {
 		registration.RegisterRegistrationServer(s, &Registrar{Name: d.Name, Endpoint: endpoint, Logger: d.Logger, Failed: cancel})
 	})
 	<-ctx.Done()
 	serving.Wait()
-	d.leave()
+	d.stopAll()
 	if cause := context.Cause(ctx); cause != context.Canceled { //nolint:errorlint // the cause itself
 		return cause
 	}
 	return nil
 }
 
-// leave ends the work on all volumes, and lets their pods use what they were lent.
-func (d *Driver) leave() {
+// stopAll ends the work on all volumes, and lets their pods use what they were lent.
+func (d *Driver) stopAll() {
 	d.mu.Lock()
 	for _, v := range d.volumes {
 		d.running.Go(func() {
-			v.halt()
+			v.stopWatching()
 			v.release(false)
 		})
 	}

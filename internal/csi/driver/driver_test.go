@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// names are those in a folder that a program sees, with what they hold.
-func names(t *testing.T, dir string) (all []string) {
+// listFiles are those in a folder that a program sees, with what they hold.
+func listFiles(t *testing.T, dir string) (all []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -65,17 +65,17 @@ func TestReplace(t *testing.T) {
 		if err := replace(dir, step.files, os.Getgid()); err != nil {
 			t.Fatal(err)
 		}
-		if got := names(t, dir); !slices.Equal(got, step.want) {
+		if got := listFiles(t, dir); !slices.Equal(got, step.want) {
 			t.Errorf("the folder has %q, want %q", got, step.want)
 		}
-		if entries, _ := os.ReadDir(dir); len(entries) != 2+len(entriesOf(step.files)) {
+		if entries, _ := os.ReadDir(dir); len(entries) != 2+len(topLevelNames(step.files)) {
 			t.Errorf("something old is left: %v", entries)
 		}
 	}
 }
 
-// entriesOf are the names at the top of a volume.
-func entriesOf(files []volume.File) map[string]bool {
+// topLevelNames are the names at the top of a volume.
+func topLevelNames(files []volume.File) map[string]bool {
 	top := map[string]bool{}
 	for _, f := range files {
 		first, _, _ := strings.Cut(f.Name, "/")

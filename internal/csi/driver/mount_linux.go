@@ -9,51 +9,51 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// size bounds what a volume may hold.
-const size = "size=16m,mode=0755"
+// mountOptions bounds what a volume may hold.
+const mountOptions = "size=16m,mode=0755"
 
 // mount puts a file system in memory at a path, unless there is one. there is whether there was. It is never swapped out, if the kernel is able to.
-func mount(at string) (there bool, err error) {
-	if there, err = mounted(at); there || err != nil {
-		return there, err
+func mount(path string) (isMounted bool, err error) {
+	if isMounted, err = mounted(path); isMounted || err != nil {
+		return isMounted, err
 	}
-	if err := os.MkdirAll(at, 0o750); err != nil {
+	if err := os.MkdirAll(path, 0o750); err != nil {
 		return false, err
 	}
 	const flags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC
-	err = unix.Mount("tmpfs", at, "tmpfs", flags, size+",noswap")
+	err = unix.Mount("tmpfs", path, "tmpfs", flags, mountOptions+",noswap")
 	if errors.Is(err, unix.EINVAL) {
-		err = unix.Mount("tmpfs", at, "tmpfs", flags, size)
+		err = unix.Mount("tmpfs", path, "tmpfs", flags, mountOptions)
 	}
 	if err != nil {
-		return false, fmt.Errorf("a file system in memory cannot be mounted at %s: %w. The driver needs a privileged container", at, err)
+		return false, fmt.Errorf("a file system in memory cannot be mounted at %s: %w. The driver needs a privileged container", path, err)
 	}
 	return false, nil
 }
 
 // mounted is whether the path is a mount of a file system in memory.
-func mounted(at string) (bool, error) {
-	var above, here unix.Stat_t
-	err := unix.Lstat(at, &here)
+func mounted(path string) (bool, error) {
+	var parent, self unix.Stat_t
+	err := unix.Lstat(path, &self)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	if err == nil {
-		err = unix.Lstat(at+"/..", &above)
+		err = unix.Lstat(path+"/..", &parent)
 	}
-	return err == nil && here.Dev != above.Dev, err
+	return err == nil && self.Dev != parent.Dev, err
 }
 
 // unmount takes back what mount did.
-func unmount(at string) error {
-	there, err := mounted(at)
-	if there {
-		err = unix.Unmount(at, 0)
+func unmount(path string) error {
+	isMounted, err := mounted(path)
+	if isMounted {
+		err = unix.Unmount(path, 0)
 	}
 	if err != nil {
-		return fmt.Errorf("unmount %s: %w", at, err)
+		return fmt.Errorf("unmount %s: %w", path, err)
 	}
-	if err := os.Remove(at); !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -20,23 +20,23 @@ import (
 )
 
 const (
-	// patience bounds how long a new pod waits for its files. The kubelet asks again.
-	patience = 20 * time.Second
-	// interval lies between two reads of what has no lease, where the server tells of no changes.
-	interval = 5 * time.Minute
+	// mountTimeout bounds how long a new pod waits for its files. The kubelet asks again.
+	mountTimeout = 20 * time.Second
+	// refreshInterval lies between two reads of what has no lease, where the server tells of no changes.
+	refreshInterval = 5 * time.Minute
 	// groupMode is that of files which belong to the pod's fsGroup.
 	groupMode = 0o640
 )
 
-// published is a volume of a pod.
-type published struct {
+// publishedVolume is a volume of a pod.
+type publishedVolume struct {
 	*volume.Volume
-	path   string
-	group  int    // -1: none
-	stamp  string // of the certificates that it was opened with
-	wallet pod.Wallet
-	logger hclog.Logger
-	last   [sha256.Size]byte // of the files that are written
+	path      string
+	group     int    // -1: none
+	certStamp string // of the certificates that it was opened with
+	tokens    pod.TokenStore
+	logger    hclog.Logger
+	lastSum   [sha256.Size]byte // of the files that are written
 
 	stop    chan struct{}
 	running sync.WaitGroup
@@ -48,34 +48,34 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" || r.GetVolumeCapability() == nil {
 		return nil, status.Error(codes.InvalidArgument, "a request needs a volume, its path and its capability")
 	}
-	done, err := d.claim(path)
+	done, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	tokens := r.GetVolumeContext()[pod.Tokens]
-	if sent := r.GetSecrets()[pod.Tokens]; sent != "" {
+	tokens := r.GetVolumeContext()[pod.TokensAttribute]
+	if sent := r.GetSecrets()[pod.TokensAttribute]; sent != "" {
 		tokens = sent // where the CSIDriver object has serviceAccountTokenInSecrets
 	}
 	d.mu.Lock()
 	v := d.volumes[path]
 	d.mu.Unlock()
-	fresh, spec, err := d.prepare(r)
+	candidate, spec, err := d.prepare(r)
 	if err == nil {
-		err = fresh.wallet.Put(tokens)
+		err = candidate.tokens.Put(tokens)
 	}
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if v != nil && v.stamp == spec.Stamp {
-		_ = v.wallet.Put(tokens) // fresh took them
+	if v != nil && v.certStamp == spec.CertStamp {
+		_ = v.tokens.Put(tokens) // fresh took them
 		return &csi.NodePublishVolumeResponse{}, nil
 	}
 	if v != nil {
 		v.logger.Info("there are other certificates: logging in again")
-		d.forget(v, false)
+		d.removeVolume(v, false)
 	}
-	v = fresh
+	v = candidate
 	if err := d.publish(ctx, v, spec); err != nil {
 		v.logger.Error("a volume cannot be mounted", "role", spec.Role, "error", err)
 		return nil, status.Errorf(codes.FailedPrecondition, "role %s: %v", spec.Role, err)
@@ -83,8 +83,8 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	return &csi.NodePublishVolumeResponse{}, nil
 }
 
-// claim keeps a second request for a path away.
-func (d *Driver) claim(path string) (done func(), err error) {
+// lockPath keeps a second request for a path away.
+func (d *Driver) lockPath(path string) (done func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.busy[path] {
@@ -99,10 +99,10 @@ func (d *Driver) claim(path string) (done func(), err error) {
 }
 
 // prepare reads what the pod asks for.
-func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*published, volume.Spec, error) {
+func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, volume.Spec, error) {
 	attributes := r.GetVolumeContext()
-	who, err := pod.Of(attributes)
-	v := &published{path: r.GetTargetPath(), group: -1, logger: d.Logger.With("pod", who.Namespace+"/"+who.Name), stop: make(chan struct{})}
+	boundPod, err := pod.FromAttributes(attributes)
+	v := &publishedVolume{path: r.GetTargetPath(), group: -1, logger: d.Logger.With("pod", boundPod.Namespace+"/"+boundPod.Name), stop: make(chan struct{})}
 	defaults := d.Defaults
 	if group := r.GetVolumeCapability().GetMount().GetVolumeMountGroup(); group != "" && err == nil {
 		v.group, err = strconv.Atoi(group)
@@ -116,53 +116,53 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*published, volume.Sp
 	case !r.GetReadonly():
 		return v, defaults, errors.New("add readOnly: true to csi in the pod's list of volumes: its files come from the server")
 	}
-	spec, err := volume.Inline(attributes, defaults)
+	spec, err := volume.ParseInline(attributes, defaults)
 	if err == nil {
 		err = d.pool.Join(&spec)
 	}
-	v.stamp = spec.Stamp
+	v.certStamp = spec.CertStamp
 	return v, spec, err
 }
 
 // publish mounts a volume and fills it. If it is there, a former driver has filled it: its files stay until there are newer ones.
-func (d *Driver) publish(ctx context.Context, v *published, spec volume.Spec) (err error) {
+func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Spec) (err error) {
 	token := func(context.Context) (string, error) {
-		if token, _ := v.wallet.Get(spec.Audience); token != "" {
+		if token, _ := v.tokens.Get(spec.Audience); token != "" {
 			return token, nil
 		}
 		return "", errors.New("the kubelet sends no token for the audience " + strconv.Quote(spec.Audience) + ": add it to tokenRequests in the CSIDriver object")
 	}
-	done, err := spec.Turn(ctx)
+	done, err := spec.AcquireSlot(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	there, err := mount(v.path)
+	wasMounted, err := mount(v.path)
 	if err != nil {
 		return err
 	}
-	if v.Volume, err = volume.Open(spec, token, volume.Options{Follow: true, Interval: interval}, v.logger); err == nil && !there {
-		err = v.fill(ctx)
+	if v.Volume, err = volume.Open(spec, token, volume.Options{WatchEvents: true, Interval: refreshInterval}, v.logger); err == nil && !wasMounted {
+		err = v.writeInitialFiles(ctx)
 		if err != nil {
 			err = errors.Join(err, v.Close(true))
 		}
 	}
 	if err != nil {
-		if !there {
+		if !wasMounted {
 			err = errors.Join(err, unmount(v.path))
 		}
 		return err
 	}
-	v.running.Go(v.follow)
+	v.running.Go(v.watch)
 	d.mu.Lock()
 	d.volumes[v.path] = v
 	d.mu.Unlock()
 	return nil
 }
 
-// fill writes the first files.
-func (v *published) fill(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// writeInitialFiles writes the first files.
+func (v *publishedVolume) writeInitialFiles(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
 	files, err := v.Files(ctx)
 	if err != nil {
@@ -172,26 +172,26 @@ func (v *published) fill(ctx context.Context) error {
 }
 
 // write replaces the files, if they are others.
-func (v *published) write(files []volume.File) error {
+func (v *publishedVolume) write(files []volume.File) error {
 	text, err := json.Marshal(files)
 	if err != nil {
 		return err
 	}
 	sum := sha256.Sum256(text)
 	clear(text)
-	if sum == v.last {
+	if sum == v.lastSum {
 		return nil
 	}
 	if err := replace(v.path, files, v.group); err != nil {
 		return err
 	}
-	v.last = sum
+	v.lastSum = sum
 	return nil
 }
 
-// follow keeps the files current. If a secret cannot be read, the files stay as they are.
-func (v *published) follow() {
-	said := ""
+// watch keeps the files current. If a secret cannot be read, the files stay as they are.
+func (v *publishedVolume) watch() {
+	lastLogged := ""
 	for {
 		select {
 		case <-v.Changed():
@@ -202,35 +202,35 @@ func (v *published) follow() {
 		if err == nil {
 			err = v.write(files)
 		}
-		if err != nil && err.Error() != said {
+		if err != nil && err.Error() != lastLogged {
 			v.logger.Warn("the files of a volume stay as they are", "error", err)
 		}
-		said = ""
+		lastLogged = ""
 		if err != nil {
-			said = err.Error()
+			lastLogged = err.Error()
 		}
 	}
 }
 
-// halt ends the writing of files.
-func (v *published) halt() {
+// stopWatching ends the writing of files.
+func (v *publishedVolume) stopWatching() {
 	close(v.stop)
 	v.running.Wait()
 }
 
 // release ends the login.
-func (v *published) release(revoke bool) {
+func (v *publishedVolume) release(revoke bool) {
 	if err := v.Close(revoke); err != nil {
 		v.logger.Warn("a login could not be revoked: it ends by itself", "error", err)
 	}
 }
 
-// forget ends the work on a volume.
-func (d *Driver) forget(v *published, revoke bool) {
+// removeVolume ends the work on a volume.
+func (d *Driver) removeVolume(v *publishedVolume, revoke bool) {
 	d.mu.Lock()
 	delete(d.volumes, v.path)
 	d.mu.Unlock()
-	v.halt()
+	v.stopWatching()
 	d.running.Go(func() { v.release(revoke) }) // the server may be away
 }
 
@@ -240,7 +240,7 @@ func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolu
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" {
 		return nil, status.Error(codes.InvalidArgument, "a request needs a volume and its path")
 	}
-	done, err := d.claim(path)
+	done, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolu
 	v := d.volumes[path]
 	d.mu.Unlock()
 	if v != nil {
-		d.forget(v, true)
+		d.removeVolume(v, true)
 	}
 	if err := unmount(path); err != nil {
 		return nil, status.Error(codes.Internal, err.Error())

@@ -11,37 +11,37 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// data is the link to the folder with the present files, as in Kubernetes' own volumes of secrets: programs that watch for changes watch this.
-const data = "..data"
+// dataLink is the link to the folder with the present files, as in Kubernetes' own volumes of secrets: programs that watch for changes watch this.
+const dataLink = "..data"
 
 // replace makes files the content of a folder in one step: whoever reads sees all the old ones or all the new ones. They belong to group; -1: root's.
 func replace(dir string, files []volume.File, group int) error {
-	fresh, err := os.MkdirTemp(dir, "..")
+	newDir, err := os.MkdirTemp(dir, "..")
 	if err != nil {
 		return err
 	}
-	err = os.Chmod(fresh, 0o755)
+	err = os.Chmod(newDir, 0o755)
 	names := map[string]bool{}
 	for _, f := range files {
-		err = errors.Join(err, write(filepath.Join(fresh, f.Name), f, group))
+		err = errors.Join(err, write(filepath.Join(newDir, f.Name), f, group))
 		first, _, _ := strings.Cut(f.Name, "/")
 		names[first] = true
 	}
-	link := filepath.Join(dir, data)
+	link := filepath.Join(dir, dataLink)
 	next := link + ".next"
-	if removed := os.Remove(next); !errors.Is(removed, fs.ErrNotExist) {
-		err = errors.Join(err, removed)
+	if removeErr := os.Remove(next); !errors.Is(removeErr, fs.ErrNotExist) {
+		err = errors.Join(err, removeErr)
 	}
 	if err == nil {
-		err = os.Symlink(filepath.Base(fresh), next)
+		err = os.Symlink(filepath.Base(newDir), next)
 	}
 	if err == nil {
 		err = os.Rename(next, link)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(fresh))
+		return errors.Join(err, os.RemoveAll(newDir))
 	}
-	return tidy(dir, names, filepath.Base(fresh))
+	return syncLinks(dir, names, filepath.Base(newDir))
 }
 
 func write(to string, f volume.File, group int) error {
@@ -59,8 +59,8 @@ func write(to string, f volume.File, group int) error {
 	return os.Chmod(to, f.Mode)
 }
 
-// tidy makes the names in dir lead to the present files, and removes all else but the folder with these.
-func tidy(dir string, names map[string]bool, present string) error {
+// syncLinks makes the names in dir lead to the present files, and removes all else but the folder with these.
+func syncLinks(dir string, names map[string]bool, current string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -69,12 +69,12 @@ func tidy(dir string, names map[string]bool, present string) error {
 		name := entry.Name()
 		if names[name] {
 			delete(names, name)
-		} else if name != data && name != present {
+		} else if name != dataLink && name != current {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
 		}
 	}
 	for name := range names {
-		err = errors.Join(err, os.Symlink(path.Join(data, name), filepath.Join(dir, name)))
+		err = errors.Join(err, os.Symlink(path.Join(dataLink, name), filepath.Join(dir, name)))
 	}
 	return err
 }

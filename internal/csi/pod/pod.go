@@ -12,11 +12,11 @@ import (
 // prefix is that of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
 const prefix = "csi.storage.k8s.io/"
 
-// Tokens is the attribute with the tokens of the pod's service account.
-const Tokens = prefix + "serviceAccount.tokens"
+// TokensAttribute is the attribute with the tokens of the pod's service account.
+const TokensAttribute = prefix + "serviceAccount.tokens"
 
-// Of is the pod that attributes name.
-func Of(attributes map[string]string) (kube.BoundPod, error) {
+// FromAttributes is the pod that attributes name.
+func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	p := kube.BoundPod{
 		Namespace: attributes[prefix+"pod.namespace"], Name: attributes[prefix+"pod.name"], UID: attributes[prefix+"pod.uid"],
 		ServiceAccount: attributes[prefix+"serviceAccount.name"],
@@ -27,15 +27,15 @@ func Of(attributes map[string]string) (kube.BoundPod, error) {
 	return p, nil
 }
 
-// Wallet holds the tokens of a pod's service account that came with the latest request for its volume.
-type Wallet struct {
+// TokenStore holds the tokens of a pod's service account that came with the latest request for its volume.
+type TokenStore struct {
 	mu     sync.Mutex
 	tokens map[string]string // by audience
 	used   map[string]bool
 }
 
 // Put takes the attribute Tokens of a request; "" changes nothing.
-func (w *Wallet) Put(text string) error {
+func (w *TokenStore) Put(text string) error {
 	if text == "" {
 		return nil
 	}
@@ -48,14 +48,14 @@ func (w *Wallet) Put(text string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.tokens, w.used = map[string]string{}, map[string]bool{}
-	for audience, one := range sent {
-		w.tokens[audience] = one.Token
+	for audience, entry := range sent {
+		w.tokens[audience] = entry.Token
 	}
 	return nil
 }
 
 // Get is the token for an audience, "" if there is none. fresh is whether nobody has had it before.
-func (w *Wallet) Get(audience string) (token string, fresh bool) {
+func (w *TokenStore) Get(audience string) (token string, fresh bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	fresh = !w.used[audience]

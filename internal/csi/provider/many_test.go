@@ -17,7 +17,7 @@ import (
 // BenchmarkVolumes fills the volumes of 500 pods at once, as on a node that starts: when the last is ready, what one needs of memory, and, for volumes that
 // follow changes, when the last has one.
 func BenchmarkVolumes(b *testing.B) {
-	w := newWorld(b)
+	w := newTestEnv(b)
 	for name, follow := range map[string]bool{"provider": false, "driver": true} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
@@ -27,24 +27,24 @@ func BenchmarkVolumes(b *testing.B) {
 	}
 }
 
-func fillMany(b *testing.B, w *world, follow bool) {
+func fillMany(b *testing.B, w *testEnv, follow bool) {
 	const pods = 500
 	spec := w.provider.Defaults
 	spec.Role, spec.Objects = "app", []volume.Object{{Path: "secret/app"}}
 	if err := new(volume.Pool).Join(&spec); err != nil {
 		b.Fatal(err)
 	}
-	wallet := new(pod.Wallet)
-	if err := wallet.Put(w.token); err != nil {
+	tokens := new(pod.TokenStore)
+	if err := tokens.Put(w.token); err != nil {
 		b.Fatal(err)
 	}
-	token := func(context.Context) (string, error) { token, _ := wallet.Get("vault"); return token, nil }
-	before, began := memory(), time.Now()
+	token := func(context.Context) (string, error) { token, _ := tokens.Get("vault"); return token, nil }
+	before, began := memoryInUse(), time.Now()
 	volumes := make([]*volume.Volume, pods)
 	var all sync.WaitGroup
 	for i := range pods {
 		all.Go(func() {
-			v, err := volume.Open(spec, token, volume.Options{Follow: follow, Interval: time.Hour}, hclog.NewNullLogger())
+			v, err := volume.Open(spec, token, volume.Options{WatchEvents: follow, Interval: time.Hour}, hclog.NewNullLogger())
 			if err == nil {
 				_, err = v.Files(b.Context())
 			}
@@ -61,24 +61,24 @@ func fillMany(b *testing.B, w *world, follow bool) {
 	}
 	if follow {
 		began = time.Now()
-		word := began.String()
-		w.write(b, "secret/data/app", map[string]any{"data": map[string]any{"password": word}})
+		password := began.String()
+		w.write(b, "secret/data/app", map[string]any{"data": map[string]any{"password": password}})
 		for _, v := range volumes {
-			for files, err := v.Current(); err != nil || string(files[0].Content) != word; files, err = v.Current() {
+			for files, err := v.Current(); err != nil || string(files[0].Content) != password; files, err = v.Current() {
 				<-v.Changed()
 			}
 		}
 		b.ReportMetric(time.Since(began).Seconds(), "s-until-changed")
 	}
-	b.ReportMetric(float64(memory()-before)/pods/1024, "KiB/volume")
+	b.ReportMetric(float64(memoryInUse()-before)/pods/1024, "KiB/volume")
 	for _, v := range volumes {
 		all.Go(func() { _ = v.Close(true) })
 	}
 	all.Wait()
 }
 
-// memory is what this process has from the system and uses.
-func memory() uint64 {
+// memoryInUse is what this process has from the system and uses.
+func memoryInUse() uint64 {
 	debug.FreeOSMemory()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)

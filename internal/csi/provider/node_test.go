@@ -17,7 +17,7 @@ import (
 // asked for each, and the provider's own memory.
 func BenchmarkNode(b *testing.B) {
 	const pods = 500
-	w := newWorld(b)
+	w := newTestEnv(b)
 	for b.Loop() {
 		socket := filepath.Join(b.TempDir(), "node.sock")
 		provider, err := w.servers.Run("provider", exec.Command(filepath.Join(w.servers.BinDir, "vault"), "csi-provider",
@@ -26,12 +26,12 @@ func BenchmarkNode(b *testing.B) {
 			b.Fatal(err)
 		}
 		w.driver = connect(b, socket)
-		folders := b.TempDir()
-		before, began := w.asked(b), time.Now()
+		dir := b.TempDir()
+		before, began := w.requestCount(b), time.Now()
 		var all sync.WaitGroup
 		for i := range pods {
 			all.Go(func() {
-				path := filepath.Join(folders, strconv.Itoa(i))
+				path := filepath.Join(dir, strconv.Itoa(i))
 				if err := os.Mkdir(path, 0o700); err != nil {
 					b.Error(err)
 				}
@@ -42,8 +42,8 @@ func BenchmarkNode(b *testing.B) {
 		}
 		all.Wait()
 		b.ReportMetric(time.Since(began).Seconds(), "s-until-ready")
-		b.ReportMetric(float64(w.asked(b)-before)/pods, "requests/pod")
-		b.ReportMetric(own(b, provider.PID()), "MiB")
+		b.ReportMetric(float64(w.requestCount(b)-before)/pods, "requests/pod")
+		b.ReportMetric(anonymousMemory(b, provider.PID()), "MiB")
 		if err := provider.Stop(); err != nil {
 			b.Error(err)
 		}
@@ -52,15 +52,15 @@ func BenchmarkNode(b *testing.B) {
 
 var requests = regexp.MustCompile(`(?m)^vault_core_handle(?:_login)?_request_count (\d+)$`)
 
-// asked counts the requests that the server has had.
-func (w *world) asked(b *testing.B) (count int) {
+// requestCount counts the requests that the server has had.
+func (w *testEnv) requestCount(b *testing.B) (count int) {
 	b.Helper()
-	answer, err := w.root.Logical().ReadRawWithDataWithContext(b.Context(), "sys/metrics", map[string][]string{"format": {"prometheus"}})
+	response, err := w.root.Logical().ReadRawWithDataWithContext(b.Context(), "sys/metrics", map[string][]string{"format": {"prometheus"}})
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -71,8 +71,8 @@ func (w *world) asked(b *testing.B) (count int) {
 	return count
 }
 
-// own is the memory in MiB that a process shares with no file.
-func own(b *testing.B, pid int) float64 {
+// anonymousMemory is the memory in MiB that a process shares with no file.
+func anonymousMemory(b *testing.B, pid int) float64 {
 	b.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

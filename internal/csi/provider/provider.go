@@ -24,24 +24,24 @@ import (
 )
 
 const (
-	// patience bounds one answer. The driver asks again.
-	patience = 20 * time.Second
+	// mountTimeout bounds one answer. The driver asks again.
+	mountTimeout = 20 * time.Second
 	// eventTimeout bounds how long a mount waits for its event.
 	eventTimeout = 5 * time.Second
-	// sweep lies between two looks which pods are gone.
-	sweep = 30 * time.Second
+	// sweepInterval lies between two looks which pods are gone.
+	sweepInterval = 30 * time.Second
 	// never is an interval of reads that the driver asks for.
 	never = 24 * 365 * time.Hour
 )
 
 // Options say what a Provider works with.
 type Options struct {
-	Defaults volume.Spec
-	Version  string       // of this program
-	Kube     *kube.Client // makes tokens of service accounts that the driver has not sent; nil: they must come with the request
-	Most     int          // volumes whose login is kept; of others, leases end by themselves
-	Seal     *Seal
-	Logger   hclog.Logger
+	Defaults   volume.Spec
+	Version    string       // of this program
+	Kube       *kube.Client // makes tokens of service accounts that the driver has not sent; nil: they must come with the request
+	MaxVolumes int          // volumes whose login is kept; of others, leases end by themselves
+	Seal       *Seal
+	Logger     hclog.Logger
 }
 
 // Provider fills volumes. It keeps the login of each pod, and renews what that was lent, until the pod's volume is gone.
@@ -51,20 +51,20 @@ type Provider struct {
 
 	pool    volume.Pool
 	mu      sync.Mutex
-	volumes map[string]*kept // by their path on the node
+	volumes map[string]*cachedVolume // by their path on the node
 }
 
-// kept is a volume that has been filled.
-type kept struct {
+// cachedVolume is a volume that has been filled.
+type cachedVolume struct {
 	*volume.Volume
-	sum    [sha256.Size]byte // of what it was asked to hold
-	wallet *pod.Wallet
-	turn   sync.Mutex // one request at a time
+	sum        [sha256.Size]byte // of what it was asked to hold
+	tokenStore *pod.TokenStore
+	mu         sync.Mutex // one request at a time
 }
 
 // New makes a provider. Run has to run beside it.
 func New(o Options) *Provider {
-	return &Provider{Options: o, volumes: map[string]*kept{}}
+	return &Provider{Options: o, volumes: map[string]*cachedVolume{}}
 }
 
 // Version implements the service.
@@ -78,38 +78,38 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	if json.Unmarshal([]byte(r.GetAttributes()), &parameters) != nil {
 		return nil, status.Error(codes.InvalidArgument, "the driver's request has no parameters in JSON")
 	}
-	who, err := pod.Of(parameters)
+	boundPod, err := pod.FromAttributes(parameters)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	logger := p.Logger.With("pod", who.Namespace+"/"+who.Name)
-	spec, warnings, err := volume.Class(parameters, p.Defaults)
+	logger := p.Logger.With("pod", boundPod.Namespace+"/"+boundPod.Name)
+	spec, warnings, err := volume.ParseClass(parameters, p.Defaults)
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "SecretProviderClass %s: %v", parameters["secretProviderClass"], err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
 	if len(warnings) > 0 && len(r.GetCurrentObjectVersion()) == 0 { // at the first mount, not at each rotation
-		p.warn(ctx, who, "SecretProviderClass "+parameters["secretProviderClass"]+": "+strings.Join(warnings, "; "), logger)
+		p.warn(ctx, boundPod, "SecretProviderClass "+parameters["secretProviderClass"]+": "+strings.Join(warnings, "; "), logger)
 	}
-	files, err := p.fill(ctx, request{r.GetTargetPath(), who, parameters[pod.Tokens], spec}, logger)
+	files, err := p.loadFiles(ctx, request{r.GetTargetPath(), boundPod, parameters[pod.TokensAttribute], spec}, logger)
 	if err != nil {
 		logger.Error("a volume cannot be filled", "role", spec.Role, "error", err)
 		return nil, status.Errorf(codes.FailedPrecondition, "role %s: %v", spec.Role, err)
 	}
-	return p.answer(ctx, files), nil
+	return p.mountResponse(ctx, files), nil
 }
 
 // warn reports ignored settings in the log and in an event of the pod, where the manifest's author looks.
-func (p *Provider) warn(ctx context.Context, who kube.BoundPod, message string, logger hclog.Logger) {
+func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message string, logger hclog.Logger) {
 	logger.Warn(message)
 	if p.Kube == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
 	defer cancel()
-	about := kube.Object{APIVersion: "v1", Kind: "Pod", Namespace: who.Namespace, Name: who.Name, UID: who.UID}
-	if err := p.Kube.Warn(ctx, about, "vault-csi-provider", "IgnoredParameters", message); err != nil {
+	object := kube.Object{APIVersion: "v1", Kind: "Pod", Namespace: boundPod.Namespace, Name: boundPod.Name, UID: boundPod.UID}
+	if err := p.Kube.Warn(ctx, object, "vault-csi-provider", "IgnoredParameters", message); err != nil {
 		logger.Warn("an event could not be recorded", "error", err)
 	}
 }
@@ -122,10 +122,10 @@ type request struct {
 	spec   volume.Spec
 }
 
-// token gives a token of the pod's service account: the one that came with the latest request, or a new one.
-func (p *Provider) token(r request, wallet *pod.Wallet) volume.Token {
+// tokenSource gives a tokenSource of the pod's service account: the one that came with the latest request, or a new one.
+func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.TokenFunc {
 	return func(ctx context.Context) (string, error) {
-		token, fresh := wallet.Get(r.spec.Audience)
+		token, fresh := tokenStore.Get(r.spec.Audience)
 		if token != "" && (fresh || p.Kube == nil) {
 			return token, nil
 		}
@@ -136,8 +136,8 @@ func (p *Provider) token(r request, wallet *pod.Wallet) volume.Token {
 	}
 }
 
-// fill gives the files of a volume.
-func (p *Provider) fill(ctx context.Context, r request, logger hclog.Logger) ([]volume.File, error) {
+// loadFiles gives the files of a volume.
+func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger) ([]volume.File, error) {
 	if err := p.pool.Join(&r.spec); err != nil {
 		return nil, err
 	}
@@ -150,59 +150,59 @@ func (p *Provider) fill(ctx context.Context, r request, logger hclog.Logger) ([]
 	v := p.volumes[r.path]
 	p.mu.Unlock()
 	if v != nil && v.sum == sum {
-		return v.again(ctx, r.tokens)
+		return v.refresh(ctx, r.tokens)
 	}
-	done, err := r.spec.Turn(ctx)
+	done, err := r.spec.AcquireSlot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	v = &kept{sum: sum, wallet: new(pod.Wallet)}
-	if err := v.wallet.Put(r.tokens); err != nil {
+	v = &cachedVolume{sum: sum, tokenStore: new(pod.TokenStore)}
+	if err := v.tokenStore.Put(r.tokens); err != nil {
 		return nil, err
 	}
-	if v.Volume, err = volume.Open(r.spec, p.token(r, v.wallet), volume.Options{Interval: never}, logger); err != nil {
+	if v.Volume, err = volume.Open(r.spec, p.tokenSource(r, v.tokenStore), volume.Options{Interval: never}, logger); err != nil {
 		return nil, err
 	}
 	files, err := v.Files(ctx)
 	if err != nil {
 		return nil, errors.Join(err, v.Close(true))
 	}
-	p.keep(r.path, v, logger)
+	p.cacheVolume(r.path, v, logger)
 	return files, nil
 }
 
-// again gives the files as they are now.
-func (v *kept) again(ctx context.Context, tokens string) ([]volume.File, error) {
-	v.turn.Lock()
-	defer v.turn.Unlock()
-	if err := v.wallet.Put(tokens); err != nil {
+// refresh gives the files as they are now.
+func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.File, error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if err := v.tokenStore.Put(tokens); err != nil {
 		return nil, err
 	}
-	if err := v.Again(ctx); err != nil {
+	if err := v.Refresh(ctx); err != nil {
 		return nil, errors.New("the server does not answer")
 	}
 	return v.Files(ctx)
 }
 
-// keep stores v as the volume at path until path is gone. Leases of the volume that it replaces are not revoked.
-func (p *Provider) keep(path string, v *kept, logger hclog.Logger) {
+// cacheVolume stores v as the volume at path until path is gone. Leases of the volume that it replaces are not revoked.
+func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)
 	p.mu.Lock()
-	ends := p.volumes[path]
-	if err == nil && (ends != nil || len(p.volumes) < p.Most) {
+	evicted := p.volumes[path]
+	if err == nil && (evicted != nil || len(p.volumes) < p.MaxVolumes) {
 		p.volumes[path] = v
 	} else {
 		logger.Warn("the login is not kept: what the pod was lent ends by itself", "volumes", len(p.volumes), "error", err)
-		ends = v
+		evicted = v
 	}
 	p.mu.Unlock()
-	if ends != nil {
-		p.drop(ends, false)
+	if evicted != nil {
+		p.closeVolume(evicted, false)
 	}
 }
 
-func (p *Provider) drop(v *kept, revoke bool) {
+func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	if err := v.Close(revoke); err != nil {
 		p.Logger.Warn("a login could not be revoked: it ends by itself", "error", err)
 	}
@@ -210,7 +210,7 @@ func (p *Provider) drop(v *kept, revoke bool) {
 
 // Run revokes the leases of pods that are gone, until ctx ends. The leases of all other pods then expire by themselves.
 func (p *Provider) Run(ctx context.Context) {
-	ticker := time.NewTicker(sweep)
+	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -220,7 +220,7 @@ func (p *Provider) Run(ctx context.Context) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			for _, v := range p.volumes {
-				p.drop(v, false)
+				p.closeVolume(v, false)
 			}
 			return
 		}
@@ -230,7 +230,7 @@ func (p *Provider) Run(ctx context.Context) {
 // sweep ends the volumes whose path is gone.
 func (p *Provider) sweep() {
 	p.mu.Lock()
-	var gone []*kept
+	var gone []*cachedVolume
 	for path, v := range p.volumes {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			gone = append(gone, v)
@@ -239,12 +239,12 @@ func (p *Provider) sweep() {
 	}
 	p.mu.Unlock()
 	for _, v := range gone {
-		p.drop(v, true)
+		p.closeVolume(v, true)
 	}
 }
 
-// answer has the files, and a version of each that tells nothing of its content.
-func (p *Provider) answer(ctx context.Context, files []volume.File) *v1alpha1.MountResponse {
+// mountResponse has the files, and a version of each that tells nothing of its content.
+func (p *Provider) mountResponse(ctx context.Context, files []volume.File) *v1alpha1.MountResponse {
 	r := &v1alpha1.MountResponse{}
 	for _, f := range files {
 		r.Files = append(r.Files, &v1alpha1.File{Path: f.Name, Mode: int32(f.Mode), Contents: f.Content}) //nolint:gosec // at most 0777

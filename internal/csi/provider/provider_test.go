@@ -30,8 +30,8 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// world is a real server that believes the test's tokens, and a provider on a socket.
-type world struct {
+// testEnv is a real server that believes the test's tokens, and a provider on a socket.
+type testEnv struct {
 	servers  *cluster.Cluster
 	provider *Provider
 	driver   v1alpha1.CSIDriverProviderClient
@@ -39,21 +39,21 @@ type world struct {
 	token    string // the attribute with the pod's tokens
 }
 
-func (w *world) write(t testing.TB, path string, body map[string]any) {
+func (w *testEnv) write(t testing.TB, path string, body map[string]any) {
 	t.Helper()
 	if _, err := w.root.Logical().WriteWithContext(t.Context(), path, body); err != nil {
 		t.Fatalf("write %s: %v", path, err)
 	}
 }
 
-func newWorld(t testing.TB) *world {
+func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
 	servers := cluster.NewReady(t, 1)
 	root, err := servers.Nodes[0].Client(servers.Keys.Root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{servers: servers, root: root}
+	w := &testEnv{servers: servers, root: root}
 	w.write(t, "sys/mounts/secret", map[string]any{"type": "kv", "options": map[string]any{"version": "2"}})
 	w.write(t, "sys/mounts/pki", map[string]any{"type": "pki"})
 	w.write(t, "pki/root/generate/internal", map[string]any{"common_name": "Test"})
@@ -61,14 +61,14 @@ func newWorld(t testing.TB) *world {
 	w.write(t, "sys/policies/acl/app", map[string]any{"policy": `path "secret/data/app" { capabilities = ["read"] }
 path "pki/issue/web" { capabilities = ["update"] }`})
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"password": "one"}})
-	w.trust(t)
+	w.setUpJWTAuth(t)
 
 	path := filepath.Join(t.TempDir(), "vault.sock")
 	w.driver = connect(t, path)
 	logger := hclog.New(&hclog.LoggerOptions{Output: t.Output(), Level: hclog.Debug})
 	w.provider = New(Options{
 		Defaults: volume.Spec{Server: config.Server{Address: servers.Nodes[0].Addr}, Mount: "auth/jwt"},
-		Version:  "1.2.3", Most: 10, Logger: logger, Seal: &Seal{Logger: logger},
+		Version:  "1.2.3", MaxVolumes: 10, Logger: logger, Seal: &Seal{Logger: logger},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 2)
@@ -98,8 +98,8 @@ func connect(t testing.TB, path string) v1alpha1.CSIDriverProviderClient {
 	return v1alpha1.NewCSIDriverProviderClient(conn)
 }
 
-// trust makes a role for a service account, whose token the test signs itself.
-func (w *world) trust(t testing.TB) {
+// setUpJWTAuth makes a role for a service account, whose token the test signs itself.
+func (w *testEnv) setUpJWTAuth(t testing.TB) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -126,7 +126,7 @@ func (w *world) trust(t testing.TB) {
 }
 
 // mount asks as the driver does.
-func (w *world) mount(t testing.TB, path string, parameters map[string]string) (map[string]string, map[string]string, error) {
+func (w *testEnv) mount(t testing.TB, path string, parameters map[string]string) (map[string]string, map[string]string, error) {
 	t.Helper()
 	all := map[string]string{
 		"csi.storage.k8s.io/pod.name": "app-0", "csi.storage.k8s.io/pod.namespace": "work", "csi.storage.k8s.io/pod.uid": "u",
@@ -138,11 +138,11 @@ func (w *world) mount(t testing.TB, path string, parameters map[string]string) (
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := w.driver.Mount(t.Context(), &v1alpha1.MountRequest{Attributes: string(text), Secrets: "{}", TargetPath: path, Permission: "420"})
+	response, err := w.driver.Mount(t.Context(), &v1alpha1.MountRequest{Attributes: string(text), Secrets: "{}", TargetPath: path, Permission: "420"})
 	files, versions := map[string]string{}, map[string]string{}
-	for i, f := range answer.GetFiles() {
+	for i, f := range response.GetFiles() {
 		files[f.GetPath()] = string(f.GetContents())
-		versions[answer.GetObjectVersion()[i].GetId()] = answer.GetObjectVersion()[i].GetVersion()
+		versions[response.GetObjectVersion()[i].GetId()] = response.GetObjectVersion()[i].GetVersion()
 	}
 	return files, versions, err
 }
@@ -155,7 +155,7 @@ const objects = `
 
 // TestProvider asks a provider through its socket, with the driver's own client.
 func TestProvider(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	t.Run("follows", func(t *testing.T) { testFollows(t, w) })
 	t.Run("versions", func(t *testing.T) { testVersions(t, w) })
 	t.Run("a static role", func(t *testing.T) { testStaticRole(t, w) })
@@ -163,7 +163,7 @@ func TestProvider(t *testing.T) {
 }
 
 // The driver gets what the class names, again what has changed, and what is leased as long as the pod lives.
-func testFollows(t *testing.T, w *world) {
+func testFollows(t *testing.T, w *testEnv) {
 	if v, err := w.driver.Version(t.Context(), &v1alpha1.VersionRequest{Version: "v1alpha1"}); err != nil || v.GetRuntimeVersion() != "1.2.3" {
 		t.Errorf("version: %v, %v", v, err)
 	}
@@ -209,7 +209,7 @@ func testFollows(t *testing.T, w *world) {
 }
 
 // Only secretPath pins a version. objectVersion gives the latest one, as with Vault's provider.
-func testVersions(t *testing.T, w *world) {
+func testVersions(t *testing.T, w *testEnv) {
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"password": "latest"}})
 	files, _, err := w.mount(t, t.TempDir(), map[string]string{"objects": `
 - {objectName: ignored, secretPath: secret/data/app, secretKey: password, objectVersion: "1"}
@@ -220,7 +220,7 @@ func testVersions(t *testing.T, w *world) {
 }
 
 // A refusal comes at once and says why.
-func testRefuses(t *testing.T, w *world) {
+func testRefuses(t *testing.T, w *testEnv) {
 	began := time.Now()
 	for _, test := range []struct {
 		parameters map[string]string
@@ -238,7 +238,7 @@ func testRefuses(t *testing.T, w *world) {
 			t.Errorf("%v: got %v, %v, want %q", test.parameters, files, err, test.want)
 		}
 	}
-	if took := time.Since(began); took > patience {
+	if took := time.Since(began); took > mountTimeout {
 		t.Errorf("refusals took %v", took)
 	}
 }

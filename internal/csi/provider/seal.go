@@ -30,18 +30,18 @@ type Seal struct {
 }
 
 func (s *Seal) version(ctx context.Context, f volume.File) string {
-	mac := hmac.New(sha256.New, s.load(ctx))
+	mac := hmac.New(sha256.New, s.loadKey(ctx))
 	fmt.Fprintf(mac, "%q %o\n", f.Name, f.Mode)
 	mac.Write(f.Content)
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// load gives the key. Without a Secret it is one of this process: after a restart the driver writes the files again, and nothing worse.
-func (s *Seal) load(ctx context.Context) []byte {
+// loadKey gives the key. Without a Secret it is one of this process: after a restart the driver writes the files again, and nothing worse.
+func (s *Seal) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.key == nil && s.Kube != nil {
-		key, err := s.shared(ctx)
+		key, err := s.loadSharedKey(ctx)
 		if err != nil {
 			s.Logger.Warn("the key of versions is not shared: after a restart, all volumes look changed once", "error", err)
 		}
@@ -59,8 +59,8 @@ func newKey() []byte {
 	return key
 }
 
-// shared reads the key from its Secret, or makes it.
-func (s *Seal) shared(ctx context.Context) ([]byte, error) {
+// loadSharedKey reads the key from its Secret, or makes it.
+func (s *Seal) loadSharedKey(ctx context.Context) ([]byte, error) {
 	for range 2 {
 		secret, err := s.Kube.Secret(ctx, s.Kube.Namespace(), s.Secret)
 		if err == nil {

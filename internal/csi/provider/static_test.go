@@ -13,21 +13,21 @@ import (
 )
 
 // A manual rotation reaches the provider's volumes at the next poll, and our own driver's volumes by an event.
-func testStaticRole(t *testing.T, w *world) {
+func testStaticRole(t *testing.T, w *testEnv) {
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})
 	w.write(t, "auth/jwt/role/app", map[string]any{"role_type": "jwt", "token_policies": "app,static"})
 	path, class := t.TempDir(), map[string]string{"roleName": "app", "objects": `[{secretPath: db/static-creds/app, secretKey: password}]`}
-	spec, _, err := volume.Class(class, w.provider.Defaults)
+	spec, _, err := volume.ParseClass(class, w.provider.Defaults)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var wallet pod.Wallet
-	if err := wallet.Put(w.token); err != nil {
+	var tokens pod.TokenStore
+	if err := tokens.Put(w.token); err != nil {
 		t.Fatal(err)
 	}
-	token := func(context.Context) (string, error) { jwt, _ := wallet.Get("vault"); return jwt, nil }
-	followed, err := volume.Open(spec, token, volume.Options{Follow: true, Interval: never}, hclog.NewNullLogger())
+	token := func(context.Context) (string, error) { jwt, _ := tokens.Get("vault"); return jwt, nil }
+	followed, err := volume.Open(spec, token, volume.Options{WatchEvents: true, Interval: never}, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}

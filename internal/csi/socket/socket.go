@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// farewell bounds how long requests under way may take when the program ends.
-const farewell = 5 * time.Second
+// shutdownTimeout bounds how long requests under way may take when the program ends.
+const shutdownTimeout = 5 * time.Second
 
 // Serve offers services on a socket until ctx ends. A socket that a former process left is replaced. Only root may connect.
 func Serve(ctx context.Context, path string, register func(*grpc.Server)) error {
@@ -27,16 +27,16 @@ func Serve(ctx context.Context, path string, register func(*grpc.Server)) error 
 	}
 	server := grpc.NewServer()
 	register(server)
-	ended := make(chan struct{})
-	defer close(ended)
+	done := make(chan struct{})
+	defer close(done)
 	go func() {
 		select {
 		case <-ctx.Done():
-		case <-ended:
+		case <-done:
 			return
 		}
-		late := time.AfterFunc(farewell, server.Stop)
-		defer late.Stop()
+		forceStop := time.AfterFunc(shutdownTimeout, server.Stop)
+		defer forceStop.Stop()
 		server.GracefulStop()
 	}()
 	return server.Serve(listener)
@@ -66,15 +66,15 @@ func listen(path string) (net.Listener, error) {
 	return listener, os.Chmod(path, 0o600)
 }
 
-// Health answers GET /health/ready at an address until ctx ends. An empty address is none.
-func Health(ctx context.Context, address string) error {
+// ServeHealth answers GET /health/ready at an address until ctx ends. An empty address is none.
+func ServeHealth(ctx context.Context, address string) error {
 	if address == "" {
 		<-ctx.Done()
 		return nil
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /health/ready", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
-	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: farewell}
+	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: shutdownTimeout}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
 	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {

@@ -38,11 +38,11 @@ func checkName(name string) error {
 func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	var all []File
 	for i := range list {
-		made, err := list[i].files(secrets[i])
+		result, err := list[i].files(secrets[i])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", list[i].Path, err)
 		}
-		all = append(all, made...)
+		all = append(all, result...)
 	}
 	slices.SortStableFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(all); i++ {
@@ -59,11 +59,11 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 // files are what one secret becomes.
 func (o *Object) files(secret *api.Secret) ([]File, error) {
 	mode := cmp.Or(os.FileMode(o.Mode), DefaultMode)
-	data := values(secret)
+	data := secretData(secret)
 	if o.Name != "" && o.Key == "" {
-		answer := *secret
-		answer.RequestID = "" // it is another each time, and the secret the same
-		text, err := json.Marshal(answer)
+		response := *secret
+		response.RequestID = "" // it is another each time, and the secret the same
+		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
 	names := map[string]string{o.Key: o.Name}
@@ -76,23 +76,23 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 			names[key] = key
 		}
 	}
-	var made []File
+	var result []File
 	for _, key := range slices.Sorted(maps.Keys(names)) {
-		value, there := data[key]
-		if !there {
+		value, ok := data[key]
+		if !ok {
 			return nil, fmt.Errorf("the secret has no key %q: it has %s", key, strings.Join(slices.Sorted(maps.Keys(data)), ", "))
 		}
 		content, err := o.decode(value)
 		if err != nil {
 			return nil, fmt.Errorf("the value of %q is not %s, as encoding says", key, o.Encoding) // the cause may quote it
 		}
-		made = append(made, File{names[key], mode, content})
+		result = append(result, File{names[key], mode, content})
 	}
-	return made, nil
+	return result, nil
 }
 
-// values are the keys of a secret: in a versioned one they lie a level deeper.
-func values(secret *api.Secret) map[string]any {
+// secretData are the keys of a secret: in a versioned one they lie a level deeper.
+func secretData(secret *api.Secret) map[string]any {
 	inner, nested := secret.Data["data"].(map[string]any)
 	if _, versioned := secret.Data["metadata"].(map[string]any); nested && versioned {
 		return inner
@@ -102,8 +102,8 @@ func values(secret *api.Secret) map[string]any {
 
 // decode is a value as the file has it: a text as it is, all else as JSON.
 func (o *Object) decode(value any) ([]byte, error) {
-	text, plain := value.(string)
-	if !plain {
+	text, isString := value.(string)
+	if !isString {
 		return json.Marshal(value)
 	}
 	switch o.Encoding {

@@ -22,7 +22,7 @@ func TestVolumeNeverLoops(t *testing.T) {
 					spec.Objects[0].Method = "PUT"
 				}
 				token := func(context.Context) (string, error) { return "jwt", nil }
-				v, err := Open(spec, token, Options{Follow: true, Interval: 5 * time.Minute}, hclog.NewNullLogger())
+				v, err := Open(spec, token, Options{WatchEvents: true, Interval: 5 * time.Minute}, hclog.NewNullLogger())
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -16,24 +16,24 @@ import (
 
 // Pool has the volumes of a node share their connections to a server. The zero value is ready.
 type Pool struct {
-	mu    sync.Mutex
-	known map[string]connections // by the settings of the server
+	mu       sync.Mutex
+	byServer map[string]connections // by the settings of the server
 }
 
 type connections struct {
-	stamp string // of the certificates that they were made with
-	turns chan struct{}
+	certStamp string // of the certificates that they were made with
+	slots     chan struct{}
 	http.RoundTripper
 }
 
-// atOnce is how many volumes of a server are filled at a time. More make the last one ready no sooner: they only need memory while they wait.
-const atOnce = 32
+// maxConcurrentFills is how many volumes of a server are filled at a time. More make the last one ready no sooner: they only need memory while they wait.
+const maxConcurrentFills = 32
 
-// Turn waits until a volume of the server may be filled. done must be called when it is.
-func (s *Spec) Turn(ctx context.Context) (done func(), err error) {
+// AcquireSlot waits until a volume of the server may be filled. done must be called when it is.
+func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	select {
-	case s.turns <- struct{}{}:
-		return func() { <-s.turns }, nil
+	case s.slots <- struct{}{}:
+		return func() { <-s.slots }, nil
 	case <-ctx.Done():
 		return nil, errors.New("the server does not answer: other volumes wait for it too")
 	}
@@ -48,27 +48,27 @@ func (p *Pool) Join(s *Spec) error {
 	if err != nil {
 		return err
 	}
-	stamp := stampOf(server)
+	stamp := certStampOf(server)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	shared := p.known[string(settings)]
-	if shared.RoundTripper == nil || shared.stamp != stamp {
-		transport, err := remote.Connections(server)
+	shared := p.byServer[string(settings)]
+	if shared.RoundTripper == nil || shared.certStamp != stamp {
+		transport, err := remote.NewSharedTransport(server)
 		if err != nil {
 			return fmt.Errorf("the server cannot be asked: %w", err)
 		}
-		if p.known == nil {
-			p.known = map[string]connections{}
+		if p.byServer == nil {
+			p.byServer = map[string]connections{}
 		}
-		shared = connections{stamp, make(chan struct{}, atOnce), transport}
-		p.known[string(settings)] = shared
+		shared = connections{stamp, make(chan struct{}, maxConcurrentFills), transport}
+		p.byServer[string(settings)] = shared
 	}
-	s.Server.Connections, s.Stamp, s.turns = shared.RoundTripper, stamp, shared.turns
+	s.Server.Connections, s.CertStamp, s.slots = shared.RoundTripper, stamp, shared.slots
 	return nil
 }
 
-// stampOf changes when a file changes that s names.
-func stampOf(s config.Server) string {
+// certStampOf changes when a file changes that s names.
+func certStampOf(s config.Server) string {
 	files := []string{s.CACert, s.ClientCert, s.ClientKey}
 	if s.CAPath != "" {
 		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // it fails for a wrong pattern only

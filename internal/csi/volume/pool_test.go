@@ -17,23 +17,23 @@ func TestTurn(t *testing.T) {
 		}
 		return s
 	}
-	over, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	var done func()
-	for range atOnce {
+	for range maxConcurrentFills {
 		var err error
-		if done, err = join("http://a").Turn(t.Context()); err != nil {
+		if done, err = join("http://a").AcquireSlot(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := join("http://a").Turn(over); err == nil {
-		t.Errorf("more than %d volumes are filled at once", atOnce)
+	if _, err := join("http://a").AcquireSlot(canceled); err == nil {
+		t.Errorf("more than %d volumes are filled at once", maxConcurrentFills)
 	}
-	if _, err := join("http://b").Turn(t.Context()); err != nil {
+	if _, err := join("http://b").AcquireSlot(t.Context()); err != nil {
 		t.Errorf("another server: %v", err)
 	}
 	done()
-	if _, err := join("http://a").Turn(t.Context()); err != nil {
+	if _, err := join("http://a").AcquireSlot(t.Context()); err != nil {
 		t.Errorf("the next one: %v", err)
 	}
 }

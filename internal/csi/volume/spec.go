@@ -17,15 +17,15 @@ import (
 
 // Spec says what a volume holds, and how its pod logs in.
 type Spec struct {
-	Server   config.Server
-	Mount    string // of the auth method, as auth/kubernetes
-	Role     string
-	Audience string      // of the token of the pod's service account; "": the API server's own
-	Mode     os.FileMode // of files without filePermission; 0: DefaultMode
-	Objects  []Object
-	Stamp    string // see Pool
+	Server    config.Server
+	Mount     string // of the auth method, as auth/kubernetes
+	Role      string
+	Audience  string      // of the token of the pod's service account; "": the API server's own
+	Mode      os.FileMode // of files without filePermission; 0: DefaultMode
+	Objects   []Object
+	CertStamp string // see Pool
 
-	turns chan struct{} // from Pool.Join
+	slots chan struct{} // from Pool.Join
 }
 
 // Object is one secret of a volume. The names of its fields are those of a SecretProviderClass.
@@ -60,17 +60,17 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 
 // names of parameters that a volume knows.
 const (
-	roleName  = "roleName"
-	objects   = "objects"
-	namespace = "vaultNamespace"
-	authMount = "vaultAuthMountPath"
-	kubeMount = "vaultKubernetesMountPath"
-	audience  = "audience"
-	oneSecret = "secretPath"
+	roleName   = "roleName"
+	objects    = "objects"
+	namespace  = "vaultNamespace"
+	authMount  = "vaultAuthMountPath"
+	kubeMount  = "vaultKubernetesMountPath"
+	audience   = "audience"
+	secretPath = "secretPath"
 )
 
-// reach are the parameters that say how the server is reached.
-func reach(s *config.Server) map[string]*string {
+// serverParameters are the parameters that say how the server is reached.
+func serverParameters(s *config.Server) map[string]*string {
 	return map[string]*string{
 		"vaultAddress": &s.Address, "vaultCACertPath": &s.CACert, "vaultCADirectory": &s.CAPath, "vaultTLSServerName": &s.ServerName,
 		"vaultTLSClientCertPath": &s.ClientCert, "vaultTLSClientKeyPath": &s.ClientKey,
@@ -79,10 +79,10 @@ func reach(s *config.Server) map[string]*string {
 
 const skipVerify = "vaultSkipTLSVerify"
 
-// Class reads the parameters of a SecretProviderClass. What they leave out is as in defaults. The warnings are for whoever wrote them.
-func Class(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
+// ParseClass reads the parameters of a SecretProviderClass. What they leave out is as in defaults. The warnings are for whoever wrote them.
+func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
 	s = defaults
-	known := reach(&s.Server)
+	known := serverParameters(&s.Server)
 	for name, into := range known {
 		if value := parameters[name]; value != "" {
 			*into = value
@@ -102,40 +102,40 @@ func Class(parameters map[string]string, defaults Spec) (s Spec, warnings []stri
 	if parameters[audience] != "" {
 		s.Audience = parameters[audience]
 	}
-	names := append(slices.Collect(maps.Keys(known)), skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, oneSecret)
-	warnings, err = unknown(parameters, names)
+	names := append(slices.Collect(maps.Keys(known)), skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, secretPath)
+	warnings, err = checkUnknown(parameters, names)
 	if err != nil {
 		return s, nil, err
 	}
-	ignored, err := s.content(parameters)
+	ignored, err := s.parseCommon(parameters)
 	return s, append(warnings, ignored...), err
 }
 
-// Inline reads the attributes of an inline volume. Whoever runs the cluster says which server it is.
-func Inline(attributes map[string]string, defaults Spec) (Spec, error) {
+// ParseInline reads the attributes of an inline volume. Whoever runs the cluster says which server it is.
+func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
-	for name := range reach(&s.Server) {
+	for name := range serverParameters(&s.Server) {
 		if attributes[name] != "" {
 			return s, fmt.Errorf("%s cannot be set in a pod: the server is the one that the driver was installed for", name)
 		}
 	}
-	strange, err := unknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, oneSecret})
+	unrecognized, err := checkUnknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, secretPath})
 	if err != nil {
 		return s, err
 	}
-	if len(strange) > 0 {
-		return s, errors.New(strange[0] + fmt.Sprintf(": known are %s, %s, %s, %s and %s", roleName, oneSecret, objects, authMount, namespace))
+	if len(unrecognized) > 0 {
+		return s, errors.New(unrecognized[0] + fmt.Sprintf(": known are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
 	// No manifest for Vault has such a volume, so nothing needs to be ignored.
-	ignored, err := s.content(attributes)
+	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])
 	}
 	return s, err
 }
 
-// unknown names the parameters that have no meaning. One that differs from a known name by its case alone is an error.
-func unknown(parameters map[string]string, known []string) (strange []string, err error) {
+// checkUnknown names the parameters that have no meaning. One that differs from a known name by its case alone is an error.
+func checkUnknown(parameters map[string]string, known []string) (unrecognized []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		if strings.Contains(name, "/") || name == "secretProviderClass" || slices.Contains(known, name) {
 			continue // those with a slash are Kubernetes' own
@@ -143,29 +143,29 @@ func unknown(parameters map[string]string, known []string) (strange []string, er
 		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) }); i >= 0 {
 			return nil, fmt.Errorf("there is no parameter %s: write %s", name, known[i])
 		}
-		strange = append(strange, "there is no parameter "+name)
+		unrecognized = append(unrecognized, "there is no parameter "+name)
 	}
-	return strange, nil
+	return unrecognized, nil
 }
 
-// content reads what both kinds of volumes have. The warnings name fields that it ignores.
-func (s *Spec) content(parameters map[string]string) (warnings []string, err error) {
-	if err := s.login(parameters); err != nil {
+// parseCommon reads what both kinds of volumes have. The warnings name fields that it ignores.
+func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err error) {
+	if err := s.parseLogin(parameters); err != nil {
 		return nil, err
 	}
 	listed, warnings, err := parseObjects(parameters[objects])
 	if err != nil {
 		return nil, err
 	}
-	if path := parameters[oneSecret]; path != "" {
+	if path := parameters[secretPath]; path != "" {
 		s.Objects = append(s.Objects, Object{Path: path})
 	}
 	s.Objects = append(s.Objects, listed...)
 	return warnings, s.checkObjects()
 }
 
-// login reads how the pod logs in.
-func (s *Spec) login(parameters map[string]string) error {
+// parseLogin reads how the pod logs in.
+func (s *Spec) parseLogin(parameters map[string]string) error {
 	if parameters[authMount] != "" && parameters[kubeMount] != "" {
 		return fmt.Errorf("%s and %s say the same: remove one", authMount, kubeMount)
 	}
@@ -226,5 +226,5 @@ func (o *Object) check() error {
 	return nil
 }
 
-// writes is whether the secret is the answer to a write.
-func (o *Object) writes() bool { return o.Method == "PUT" || o.Method == "POST" }
+// isWrite is whether the secret is the answer to a write.
+func (o *Object) isWrite() bool { return o.Method == "PUT" || o.Method == "POST" }

@@ -18,7 +18,7 @@ var defaults = Spec{Server: config.Server{Address: "https://here", CACert: "/ca"
 
 // A class with every documented parameter.
 func TestClass(t *testing.T) {
-	s, warnings, err := Class(map[string]string{
+	s, warnings, err := ParseClass(map[string]string{
 		"csi.storage.k8s.io/pod.name": "p", "secretProviderClass": "c", "usePodIdentity": "false",
 		"roleName": "app", "vaultAddress": "https://there", "vaultNamespace": "team", "vaultSkipTLSVerify": "true", "vaultCADirectory": "/cas",
 		"vaultTLSClientCertPath": "/crt", "vaultTLSClientKeyPath": "/key", "vaultTLSServerName": "vault", "vaultAuthMountPath": "other", "audience": "a",
@@ -40,7 +40,7 @@ func TestClass(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := fmt.Sprintf("%+v %s %s %s %v", s.Server, s.Mount, s.Role, s.Audience, warnings)
-	want := "{Address:https://there Namespace:team CACert: CAPath:/cas ClientCert:/crt ClientKey:/key ServerName:vault SkipVerify:true Retries:0 NoRedirects:false Headers:map[] Fresh:[] Connections:<nil>} " +
+	want := "{Address:https://there Namespace:team CACert: CAPath:/cas ClientCert:/crt ClientKey:/key ServerName:vault SkipVerify:true Retries:0 NoRedirects:false Headers:map[] NoKeepAlive:[] Connections:<nil>} " +
 		"auth/other app a [there is no parameter usePodIdentity]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -52,7 +52,7 @@ func TestClass(t *testing.T) {
 	if fmt.Sprint(modes) != "[-rw------- -r--r----- -r--r--r--]" {
 		t.Errorf("modes are %v", modes)
 	}
-	if o := s.Objects[1]; !o.writes() || o.Path != "pki/issue/web" || o.Args["common_name"] != "a.test" {
+	if o := s.Objects[1]; !o.isWrite() || o.Path != "pki/issue/web" || o.Args["common_name"] != "a.test" {
 		t.Errorf("the certificate is %+v", o)
 	}
 }
@@ -85,7 +85,7 @@ func TestClassRefuses(t *testing.T) {
 		{object("objectName: a, filePermission: 4000"), "filePermission: 4000 is no permission such as 0640"},
 		{map[string]string{"roleName": "app", "objects": "- {secretPath: p, objectName: a}\n- {secretPath: q, objectName: a}"}, "two are called a"},
 	} {
-		if _, _, err := Class(test.parameters, defaults); err == nil || !strings.Contains(err.Error(), test.want) {
+		if _, _, err := ParseClass(test.parameters, defaults); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%v: got %v, want %q", test.parameters, err, test.want)
 		}
 	}
@@ -105,11 +105,11 @@ func TestIgnoredFields(t *testing.T) {
 		`objectPath: /b`:        `objects, number 1: unknown field "objectPath"`,
 	} {
 		parameters := map[string]string{"roleName": "app", "objects": "- objectName: a\n  secretPath: p\n  secretKey: k\n  " + fields}
-		s, warnings, err := Class(parameters, defaults)
+		s, warnings, err := ParseClass(parameters, defaults)
 		if err != nil || strings.Join(warnings, "") != want || !reflect.DeepEqual(s.Objects, []Object{{Name: "a", Path: "p", Key: "k"}}) {
 			t.Errorf("%s: %+v, %q, %v", fields, s.Objects, warnings, err)
 		}
-		if _, err := Inline(parameters, defaults); fmt.Sprint(err) != cmp.Or(want, "<nil>") {
+		if _, err := ParseInline(parameters, defaults); fmt.Sprint(err) != cmp.Or(want, "<nil>") {
 			t.Errorf("%s, inline: %v", fields, err)
 		}
 	}
@@ -117,7 +117,7 @@ func TestIgnoredFields(t *testing.T) {
 
 func TestNamesStayAsWritten(t *testing.T) {
 	for _, name := range []string{"on", "no", "y", "1.10", "007", "1e3", "2024-01-01"} {
-		s, _, err := Class(map[string]string{"roleName": "app", "objects": fmt.Sprintf("- {objectName: %s, secretPath: p, secretKey: %[1]s}", name)}, defaults)
+		s, _, err := ParseClass(map[string]string{"roleName": "app", "objects": fmt.Sprintf("- {objectName: %s, secretPath: p, secretKey: %[1]s}", name)}, defaults)
 		if err != nil || s.Objects[0].Name != name || s.Objects[0].Key != name {
 			t.Errorf("%s: %+v, %v", name, s.Objects, err)
 		}
@@ -126,14 +126,14 @@ func TestNamesStayAsWritten(t *testing.T) {
 
 // A pod chooses its secrets, not the server that is sent its token.
 func TestInline(t *testing.T) {
-	s, err := Inline(map[string]string{"csi.storage.k8s.io/ephemeral": "true", "roleName": "app", "secretPath": "secret/app"}, defaults)
+	s, err := ParseInline(map[string]string{"csi.storage.k8s.io/ephemeral": "true", "roleName": "app", "secretPath": "secret/app"}, defaults)
 	if err != nil || s.Server.Address != "https://here" || len(s.Objects) != 1 {
 		t.Errorf("%+v, %v", s, err)
 	}
 	for name, want := range map[string]string{
 		"vaultAddress": "vaultAddress cannot be set in a pod", "vaultCACertPath": "cannot be set in a pod", "vaultSkipTLSVerify": "there is no parameter vaultSkipTLSVerify: known are roleName",
 	} {
-		if _, err := Inline(map[string]string{"roleName": "app", "secretPath": "x", name: "true"}, defaults); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseInline(map[string]string{"roleName": "app", "secretPath": "x", name: "true"}, defaults); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

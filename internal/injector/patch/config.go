@@ -16,27 +16,27 @@ const (
 )
 
 // configs are the configurations of the agent that ends when all files are there, and of the one that stays.
-func (d *draft) configs() (once, always object) {
-	n := d.notes
-	d.folder("secret-volume-path")            // it is there even if nothing is written to it
+func (d *builder) configs() (initConfig, sidecarConfig object) {
+	n := d.annotations
+	d.secretDir("secret-volume-path")         // it is there even if nothing is written to it
 	render := object{"revoke_on_exit": false} // revokeScript does that
-	for key, note := range map[string]string{
+	for key, annotation := range map[string]string{
 		"exit_on_retry_failure": "template-config-exit-on-retry-failure", "static_secret_render_interval": "template-static-secret-render-interval",
 		"max_connections_per_host": "template-max-connections-per-host", "lease_renewal_threshold": "template-lease-renewal-threshold",
 	} {
-		if value := n.text(note); value != "" {
+		if value := n.get(annotation); value != "" {
 			render[key] = value
 		}
 	}
 	auth := object{"method": d.method()}
-	always = object{
+	sidecarConfig = object{
 		"auto_auth": auth, "template_config": render, "template": d.templates(), "pid_file": home + "/.pid",
 		// The probe of the start quotes its last complaint.
 		"log_file": home + "/agent.log", "log_rotate_bytes": 1 << 20, "log_rotate_max_files": -1,
 	}
 	tokens := []string{tokenFile}
-	if n.flag("agent-inject-token") {
-		tokens = append(tokens, d.folder("secret-volume-path")+"/token")
+	if n.getBool("agent-inject-token") {
+		tokens = append(tokens, d.secretDir("secret-volume-path")+"/token")
 	}
 	var sinks []object
 	for _, file := range tokens {
@@ -44,43 +44,43 @@ func (d *draft) configs() (once, always object) {
 	}
 	// The listener is bound before the login, so an application that waits for the token can use it at once.
 	auth["sink"], d.files = sinks, append(d.files, tokens...)
-	once = maps.Clone(always)
-	once["exit_after_auth"] = true
-	maps.Copy(always, listener(n, d.pod))
+	initConfig = maps.Clone(sidecarConfig)
+	initConfig["exit_after_auth"] = true
+	maps.Copy(sidecarConfig, listener(n, d.pod))
 	if cache := d.cache(); cache != nil {
-		once["cache"], always["cache"] = cache, cache
+		initConfig["cache"], sidecarConfig["cache"] = cache, cache
 	}
-	return once, always
+	return initConfig, sidecarConfig
 }
 
 // cache is the persistent cache, or nil. With it, an agent keeps the token and leases of the init container, or its own after a restart.
-func (d *draft) cache() object {
-	const note = "agent-cache-exit-on-err"
-	n := d.notes
-	exit, why := n.flag(note), ""
+func (d *builder) cache() object {
+	const annotation = "agent-cache-exit-on-err"
+	n := d.annotations
+	exit, reason := n.getBool(annotation), ""
 	switch {
-	case revokes(n):
-		why = "agent-revoke-on-shutdown turns the persistent cache off"
-	case n.text("auth-type") != "kubernetes" && !n.flag("agent-cache-enable"):
-		why = "with this auth-type, the persistent cache needs agent-cache-enable"
-	case d.account == "":
-		why = "the persistent cache is encrypted with a service account token, and the pod has none"
+	case revokesOnShutdown(n):
+		reason = "agent-revoke-on-shutdown turns the persistent cache off"
+	case n.get("auth-type") != "kubernetes" && !n.getBool("agent-cache-enable"):
+		reason = "with this auth-type, the persistent cache needs agent-cache-enable"
+	case d.tokenPath == "":
+		reason = "the persistent cache is encrypted with a service account token, and the pod has none"
 	default:
 		return object{"persist": object{
-			"type": "kubernetes", "path": home + "/cache", "service_account_token_file": d.account, "keep_after_import": true, "exit_on_err": exit,
+			"type": "kubernetes", "path": home + "/cache", "service_account_token_file": d.tokenPath, "keep_after_import": true, "exit_on_err": exit,
 		}}
 	}
 	if exit {
-		n.warn(note, "has no effect: %s", why)
+		n.warn(annotation, "has no effect: %s", reason)
 	}
 	return nil
 }
 
 // method is how the agent logs in.
-func (d *draft) method() object {
-	n := d.notes
-	kind, mount := n.text("auth-type"), n.text("auth-path")
-	if n.given["auth-path"] == "" && kind != n.defaults["auth-type"] {
+func (d *builder) method() object {
+	n := d.annotations
+	kind, mount := n.get("auth-type"), n.get("auth-path")
+	if n.explicit["auth-path"] == "" && kind != n.defaults["auth-type"] {
 		mount = "auth/" + kind // the default is for the default method
 	}
 	settings := object{}
@@ -92,13 +92,13 @@ func (d *draft) method() object {
 	case "ldap", "userpass":
 		settings["remove_password_after_reading"] = "false"
 	case "kubernetes":
-		settings["token_path"] = d.account
+		settings["token_path"] = d.tokenPath
 	}
-	role, key := n.text("role"), map[string]string{"kubernetes": "role", "jwt": "role", "cert": "name"}[kind]
+	role, key := n.get("role"), map[string]string{"kubernetes": "role", "jwt": "role", "cert": "name"}[kind]
 	if role != "" && key != "" {
 		settings[key] = role
 	}
-	for name, value := range n.named("auth-config") {
+	for name, value := range n.withPrefix("auth-config") {
 		settings[strings.ReplaceAll(name, "-", "_")] = value
 	}
 	if key == "" {
@@ -110,8 +110,8 @@ func (d *draft) method() object {
 		n.fail("role", "it is missing: the role of %s that the agent logs in with", mount)
 	}
 	method := object{"type": kind, "mount_path": mount, "config": settings}
-	for key, note := range map[string]string{"min_backoff": "auth-min-backoff", "max_backoff": "auth-max-backoff", "exit_on_err": "agent-auto-auth-exit-on-err"} {
-		if value := n.text(note); value != "" {
+	for key, annotation := range map[string]string{"min_backoff": "auth-min-backoff", "max_backoff": "auth-max-backoff", "exit_on_err": "agent-auto-auth-exit-on-err"} {
+		if value := n.get(annotation); value != "" {
 			method[key] = value
 		}
 	}
@@ -119,22 +119,22 @@ func (d *draft) method() object {
 }
 
 // encode is a configuration as a file. connection is added for a look at the whole: the agent refuses nothing later that can be refused now.
-func (d *draft) encode(c, connection object) string {
+func (d *builder) encode(c, connection object) string {
 	text, err := json.Marshal(c)
-	if err == nil && len(d.notes.errs) == 0 {
-		whole := maps.Clone(c)
-		maps.Copy(whole, connection)
-		delete(whole, "log_file")
+	if err == nil && len(d.annotations.errs) == 0 {
+		merged := maps.Clone(c)
+		maps.Copy(merged, connection)
+		delete(merged, "log_file")
 		var probe []byte
-		if probe, err = json.Marshal(whole); err == nil {
+		if probe, err = json.Marshal(merged); err == nil {
 			err = config.Check("annotations", probe)
 		}
 	}
 	if err != nil {
-		d.notes.errs = append(d.notes.errs, fmt.Errorf("the agent cannot do what the annotations say: %s", position.ReplaceAllString(err.Error(), "")))
+		d.annotations.errs = append(d.annotations.errs, fmt.Errorf("the agent cannot do what the annotations say: %s", positionPattern.ReplaceAllString(err.Error(), "")))
 	}
 	return string(text)
 }
 
-// position is a place in the configuration, which nobody has written.
-var position = regexp.MustCompile(`( found in configuration)?( at )?annotations:\d+:\d+(: )?`)
+// positionPattern is a place in the configuration, which nobody has written.
+var positionPattern = regexp.MustCompile(`( found in configuration)?( at )?annotations:\d+:\d+(: )?`)

@@ -8,7 +8,7 @@ import (
 )
 
 // setting is how an agent speaks to the server, or of itself: an annotation, the variable that says it, and where a configuration has it.
-type setting struct{ note, variable, block, key string }
+type setting struct{ annotation, variable, block, key string }
 
 func settings() []setting {
 	return []setting{
@@ -31,16 +31,16 @@ func settings() []setting {
 
 // connection is the environment of an agent, by which commands in its container reach the server too, and the same as parts of a configuration.
 // A ConfigMap says what the annotations do not.
-func (d *draft) connection() (config object, variables []object) {
-	n, vault := d.notes, object{}
+func (d *builder) connection() (config object, variables []object) {
+	n, vault := d.annotations, object{}
 	config = object{"vault": vault}
 	set := func(variable, value string) {
-		variables = append(variables, object{"name": variable, "value": literal(value)})
+		variables = append(variables, object{"name": variable, "value": escapeVariables(value)})
 	}
-	byMap := n.text("agent-configmap") != ""
+	hasConfigMap := n.get("agent-configmap") != ""
 	for _, s := range settings() {
-		value := n.text(s.note)
-		if value == "" || s.note == "ca-key" && n.text("ca-cert") != "" || byMap && n.given[s.note] == "" {
+		value := n.get(s.annotation)
+		if value == "" || s.annotation == "ca-key" && n.get("ca-cert") != "" || hasConfigMap && n.explicit[s.annotation] == "" {
 			continue
 		}
 		set(s.variable, value)
@@ -51,24 +51,24 @@ func (d *draft) connection() (config object, variables []object) {
 			config[s.key] = value
 		}
 	}
-	count := func(text string) (int, error) { return strconv.Atoi(text) }
-	if n.text("client-max-retries") != "" {
+	parseInt := func(text string) (int, error) { return strconv.Atoi(text) }
+	if n.get("client-max-retries") != "" {
 		// The variable cannot turn retries off: the agent takes 0 for its default, and the client library refuses -1.
-		if tries := parsed(n, "client-max-retries", count, "a number"); tries > 0 {
-			set("VAULT_MAX_RETRIES", strconv.Itoa(tries))
+		if retries := parseAnnotation(n, "client-max-retries", parseInt, "a number"); retries > 0 {
+			set("VAULT_MAX_RETRIES", strconv.Itoa(retries))
 		} else {
 			vault["retry"] = object{"num_retries": -1}
 		}
 	}
-	if n.text("client-timeout") != "" {
-		limit := parsed(n, "client-timeout", seconds, "a time such as 60s")
-		set("VAULT_CLIENT_TIMEOUT", limit.String())
+	if n.get("client-timeout") != "" {
+		timeout := parseAnnotation(n, "client-timeout", parseTimeout, "a time such as 60s")
+		set("VAULT_CLIENT_TIMEOUT", timeout.String())
 	}
-	parsed(n, "go-max-procs", count, "a number")
-	if n.text("ca-cert") != "" {
+	parseAnnotation(n, "go-max-procs", parseInt, "a number")
+	if n.get("ca-cert") != "" {
 		n.warn("ca-key", "has no effect: ca-cert takes precedence")
 	}
-	if len(d.cluster.CA) > 0 && n.text("ca-cert")+n.text("ca-key") == "" {
+	if len(d.cluster.CA) > 0 && n.get("ca-cert")+n.get("ca-key") == "" {
 		set("VAULT_CACERT_BYTES", string(d.cluster.CA))
 	}
 	for _, v := range [][2]string{{"NAMESPACE", "metadata.namespace"}, {"HOST_IP", "status.hostIP"}, {"POD_IP", "status.podIP"}} {
@@ -77,14 +77,14 @@ func (d *draft) connection() (config object, variables []object) {
 	return config, variables
 }
 
-// seconds is a time, which may be a plain number of them.
-func seconds(text string) (time.Duration, error) {
+// parseTimeout is a time, which may be a plain number of them.
+func parseTimeout(text string) (time.Duration, error) {
 	if strings.Trim(text, "0123456789") == "" {
 		text += "s"
 	}
-	limit, err := time.ParseDuration(text)
-	if err == nil && limit <= 0 {
+	timeout, err := time.ParseDuration(text)
+	if err == nil && timeout <= 0 {
 		err = fmt.Errorf("%s is no time to wait", text)
 	}
-	return limit, err
+	return timeout, err
 }

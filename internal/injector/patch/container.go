@@ -47,12 +47,12 @@ if test "$stopped"; then code=0; until wait; do :; done; fi
 }
 
 // commands are what the init container and the sidecar run. The script is in args, where JSON patches for Vault's injector expect it.
-func (d *draft) commands() (first, later object) {
+func (d *builder) commands() (initContainer, sidecar object) {
 	connection, variables := d.connection()
 	run := func(script, config string) object {
 		variable := object{"name": "VAULT_CONFIG", "value": base64.StdEncoding.EncodeToString([]byte(config))}
 		position := 0 // JSON patches address variables by index, so these must not move
-		if d.notes.text("agent-configmap") != "" {
+		if d.annotations.get("agent-configmap") != "" {
 			position = len(variables)
 		}
 		return object{"command": []string{"/bin/sh", "-ec"}, "args": []string{script}, "env": slices.Insert(slices.Clone(variables), position, variable)}
@@ -61,36 +61,36 @@ func (d *draft) commands() (first, later object) {
 	if retry := connection["vault"].(object)["retry"]; retry != nil {
 		server["retry"] = retry
 	}
-	if d.notes.text("agent-configmap") == "" {
-		once, always := d.configs()
+	if d.annotations.get("agent-configmap") == "" {
+		initConfig, sidecarConfig := d.configs()
 		if len(server) > 0 {
-			once["vault"], always["vault"] = server, server
+			initConfig["vault"], sidecarConfig["vault"] = server, server
 		}
 		script := startScript
-		if revokes(d.notes) {
-			script = revokeScript(d.notes.flag("agent-inject-token"))
+		if revokesOnShutdown(d.annotations) {
+			script = revokeScript(d.annotations.getBool("agent-inject-token"))
 		}
-		return run(startScript, d.encode(once, connection)), run(script, d.encode(always, connection))
+		return run(startScript, d.encode(initConfig, connection)), run(script, d.encode(sidecarConfig, connection))
 	}
-	d.warnOfConfigs()
+	d.warnOfConfigMapConflicts()
 	// The ConfigMap's file is read second, so its own address takes precedence over the injector's.
-	server["address"] = cmp.Or(d.notes.text("service"), d.notes.defaults["service"])
+	server["address"] = cmp.Or(d.annotations.get("service"), d.annotations.defaults["service"])
 	defaults, _ := json.Marshal(object{"vault": server}) // strings and numbers
-	const second = startScript + " -config=/vault/configs/"
-	return run(second+"config-init.hcl", string(defaults)), run(second+"config.hcl", string(defaults))
+	const withConfigMap = startScript + " -config=/vault/configs/"
+	return run(withConfigMap+"config-init.hcl", string(defaults)), run(withConfigMap+"config.hcl", string(defaults))
 }
 
-// warnOfConfigs names the annotations that say what a ConfigMap says already.
-func (d *draft) warnOfConfigs() {
-	n, files := d.notes, d.files
+// warnOfConfigMapConflicts names the annotations that say what a ConfigMap says already.
+func (d *builder) warnOfConfigMapConflicts() {
+	n, files := d.annotations, d.files
 	before, errs, warnings := map[string]bool{}, n.errs, n.warnings
 	for name := range n.read {
 		before[name] = true
 	}
 	d.configs()
-	n.errs, n.warnings, d.files, d.folders = errs, warnings, files, nil
-	d.folder("secret-volume-path")
-	for name := range n.given {
+	n.errs, n.warnings, d.files, d.secretDirs = errs, warnings, files, nil
+	d.secretDir("secret-volume-path")
+	for name := range n.explicit {
 		switch {
 		case !n.read[name] || before[name] || name == "secret-volume-path":
 		case strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-"):
@@ -102,42 +102,42 @@ func (d *draft) warnOfConfigs() {
 }
 
 // container is an agent's, with all that both have. The annotation patch changes it in the end.
-func (d *draft) container(name string, c object, patch string) any {
-	n := d.notes
-	c["name"], c["image"], c["volumeMounts"] = name, n.text("agent-image"), d.mounts
-	checkImage(n, d.cluster, "agent-image", n.text("agent-image"))
-	c["resources"] = object{"requests": d.amounts("requests"), "limits": d.amounts("limits")}
+func (d *builder) container(name string, c object, patch string) any {
+	n := d.annotations
+	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts
+	checkImage(n, d.cluster, "agent-image", n.get("agent-image"))
+	c["resources"] = object{"requests": d.resourceList("requests"), "limits": d.resourceList("limits")}
 	c["terminationMessagePolicy"] = "FallbackToLogsOnError"
 	if context := d.securityContext(); context != nil {
 		c["securityContext"] = context
 	}
-	text := n.text(patch)
+	text := n.get(patch)
 	if text == "" {
 		return c
 	}
-	whole, err := patchContainer(c, text)
+	encoded, err := patchContainer(c, text)
 	if err != nil {
 		n.fail(patch, "%w", err)
 		return c
 	}
 	var patched struct{ Image string }
-	if json.Unmarshal(whole, &patched) == nil && patched.Image != c["image"] {
+	if json.Unmarshal(encoded, &patched) == nil && patched.Image != c["image"] {
 		checkImage(n, d.cluster, patch, patched.Image)
 	}
-	return json.RawMessage(whole)
+	return json.RawMessage(encoded)
 }
 
-// amounts are the limits or requests of an agent. An empty annotation is none.
-func (d *draft) amounts(kind string) object {
+// resourceList are the limits or requests of an agent. An empty annotation is none.
+func (d *builder) resourceList(kind string) object {
 	all := object{}
 	for short, name := range map[string]string{"cpu": "cpu", "mem": "memory", "ephemeral": "ephemeral-storage"} {
-		note := "agent-" + kind + "-" + short
-		text := d.notes.text(note)
+		annotation := "agent-" + kind + "-" + short
+		text := d.annotations.get(annotation)
 		if text == "" {
 			continue
 		}
 		if _, err := resource.ParseQuantity(text); err != nil {
-			d.notes.fail(note, "%q is no amount such as 500m or 128Mi", text)
+			d.annotations.fail(annotation, "%q is no amount such as 500m or 128Mi", text)
 		}
 		all[name] = text
 	}
@@ -145,27 +145,27 @@ func (d *draft) amounts(kind string) object {
 }
 
 // securityContext passes Pod Security's level restricted. Nil leaves it to the cluster.
-func (d *draft) securityContext() object {
-	n := d.notes
+func (d *builder) securityContext() object {
+	n := d.annotations
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
-	user, group := parsed(n, "agent-run-as-user", number, "a user's number"), parsed(n, "agent-run-as-group", number, "a group's number")
-	same := n.flag("agent-run-as-same-user")
+	user, group := parseAnnotation(n, "agent-run-as-user", number, "a user's number"), parseAnnotation(n, "agent-run-as-group", number, "a group's number")
+	same := n.getBool("agent-run-as-same-user")
 	// A pod that names a user overrides the injector's default, but not its own annotation.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
-	named := n.given[users[0]]+n.given[users[1]] != "" || same && n.given[users[2]] != ""
-	if !n.flag("agent-set-security-context") && (!named || n.given["agent-set-security-context"] != "") {
+	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""
+	if !n.getBool("agent-set-security-context") && (!named || n.explicit["agent-set-security-context"] != "") {
 		for _, name := range users {
 			n.warn(name, "has no effect: agent-set-security-context is false")
 		}
 		return nil
 	}
 	if same {
-		const note = "agent-run-as-same-user"
+		const annotation = "agent-run-as-same-user"
 		switch first := d.pod.Spec.Containers[0]; {
 		case first.SecurityContext.RunAsUser == nil:
-			n.fail(note, "the container %s has no securityContext.runAsUser: add it", first.Name)
+			n.fail(annotation, "the container %s has no securityContext.runAsUser: add it", first.Name)
 		case *first.SecurityContext.RunAsUser == 0:
-			n.fail(note, "the container %s runs as root, and the agent must not: set %sagent-run-as-user", first.Name, Prefix)
+			n.fail(annotation, "the container %s runs as root, and the agent must not: set %sagent-run-as-user", first.Name, Prefix)
 		default:
 			user = *first.SecurityContext.RunAsUser
 		}
@@ -177,29 +177,29 @@ func (d *draft) securityContext() object {
 }
 
 // probe holds the application back until every file is there.
-func (d *draft) probe() object {
-	command := []string{"/bin/sh", "-c", literal(readyScript), "sh"}
+func (d *builder) probe() object {
+	command := []string{"/bin/sh", "-c", escapeVariables(readyScript), "sh"}
 	for _, file := range d.files {
-		command = append(command, literal(file))
+		command = append(command, escapeVariables(file))
 	}
 	return object{"exec": object{"command": command}, "periodSeconds": 1, "timeoutSeconds": 5, "failureThreshold": 1 << 30}
 }
 
-// revokes reports whether the sidecar revokes its token when the pod stops. A token from a file belongs to whoever wrote the file.
-func revokes(n *notes) bool {
-	const note = "agent-revoke-on-shutdown"
-	if n.flag(note) && n.text("auth-type") == "token_file" {
-		n.warn(note, "has no effect: the agent does not revoke a token that it was given")
+// revokesOnShutdown reports whether the sidecar revokesOnShutdown its token when the pod stops. A token from a file belongs to whoever wrote the file.
+func revokesOnShutdown(n *annotationSet) bool {
+	const annotation = "agent-revoke-on-shutdown"
+	if n.getBool(annotation) && n.get("auth-type") == "token_file" {
+		n.warn(annotation, "has no effect: the agent does not revoke a token that it was given")
 		return false
 	}
-	return n.flag(note)
+	return n.getBool(annotation)
 }
 
 // lifecycle delays the revocation of the token, to give the application time to stop. A native sidecar stops after the application anyway.
 // It is never nil: JSON patches add hooks to it.
-func lifecycle(n *notes, native bool) object {
-	grace := parsed(n, "agent-revoke-grace", func(text string) (int, error) { return strconv.Atoi(strings.TrimSuffix(text, "s")) }, "a number of seconds")
-	if native || grace <= 0 || !revokes(n) || n.text("agent-configmap") != "" {
+func lifecycle(n *annotationSet, native bool) object {
+	grace := parseAnnotation(n, "agent-revoke-grace", func(text string) (int, error) { return strconv.Atoi(strings.TrimSuffix(text, "s")) }, "a number of seconds")
+	if native || grace <= 0 || !revokesOnShutdown(n) || n.get("agent-configmap") != "" {
 		return object{}
 	}
 	return object{"preStop": object{"exec": object{"command": []string{"sleep", strconv.Itoa(grace)}}}}

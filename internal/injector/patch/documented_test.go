@@ -200,7 +200,7 @@ func TestHostNetworkKeepsTheToken(t *testing.T) {
 }
 
 func TestPodThatDoesNotShareProcesses(t *testing.T) {
-	_, err := Make(withSpec(t, `"shareProcessNamespace": false`, annotations{"agent-share-process-namespace": "true"}), cluster(true))
+	_, err := Build(withSpec(t, `"shareProcessNamespace": false`, annotations{"agent-share-process-namespace": "true"}), cluster(true))
 	if err == nil || !strings.Contains(err.Error(), "agent-share-process-namespace: the pod sets shareProcessNamespace: false") {
 		t.Errorf("got %v", err)
 	}

@@ -15,8 +15,8 @@ var foreignImage = regexp.MustCompile(`^(` +
 func IsForeignImage(image string) bool { return foreignImage.MatchString(image) }
 
 // checkImage refuses an agent that would exit on the generated configuration. Any agent can run with the user's own ConfigMap.
-func checkImage(n *notes, c Cluster, annotation, image string) {
-	if !c.SkipImageCheck && IsForeignImage(image) && n.text("agent-configmap") == "" {
+func checkImage(n *annotationSet, c Cluster, annotation, image string) {
+	if !c.SkipImageCheck && IsForeignImage(image) && n.get("agent-configmap") == "" {
 		n.fail(annotation, "the agent in %s cannot read this injector's configuration: remove the image to use Strongroom's, or give the agent its own configuration with %sagent-configmap", image, Prefix)
 	}
 }

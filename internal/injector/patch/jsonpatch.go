@@ -17,11 +17,11 @@ func patchContainer(c object, text string) ([]byte, error) {
 		return nil, fmt.Errorf("it is no JSON patch: %w", err)
 	}
 	apply := func(c object) ([]byte, error) {
-		whole, err := json.Marshal(c)
+		encoded, err := json.Marshal(c)
 		if err != nil {
 			return nil, err
 		}
-		return steps.Apply(whole)
+		return steps.Apply(encoded)
 	}
 	patched, err := apply(c)
 	if err == nil && runsScript(patched) {

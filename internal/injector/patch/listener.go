@@ -7,10 +7,10 @@ import (
 )
 
 // listener returns the blocks with which the sidecar serves the other containers: its cache, metrics and quit endpoint.
-func listener(n *notes, p *pod) object {
-	cache, quit := n.flag("agent-cache-enable"), n.flag("agent-enable-quit")
+func listener(n *annotationSet, p *pod) object {
+	cache, quit := n.getBool("agent-cache-enable"), n.getBool("agent-enable-quit")
 	blocks := object{}
-	l := object{"type": "tcp", "address": "127.0.0.1:" + n.text("agent-cache-listener-port"), "tls_disable": true}
+	l := object{"type": "tcp", "address": "127.0.0.1:" + n.get("agent-cache-listener-port"), "tls_disable": true}
 	if settings := telemetry(n); len(settings) > 0 {
 		blocks["telemetry"], l["role"] = settings, "metrics_only"
 	}
@@ -36,25 +36,25 @@ func listener(n *notes, p *pod) object {
 
 // useAutoAuthToken returns the value of use_auto_auth_token, or "" for none. Whoever reaches the listener then acts with the pod's role.
 // With hostNetwork that is every process on the node, so such a pod must ask for it.
-func useAutoAuthToken(n *notes, p *pod, cache bool) string {
-	const note = "agent-cache-use-auto-auth-token"
-	if given := n.text(note); given != "" || !cache {
-		return given
+func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
+	const annotation = "agent-cache-use-auto-auth-token"
+	if value := n.get(annotation); value != "" || !cache {
+		return value
 	}
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "does not use the agent's token: with hostNetwork, every process on the node could. Set %s to true or false", note)
+		n.warn("agent-cache-enable", "does not use the agent's token: with hostNetwork, every process on the node could. Set %s to true or false", annotation)
 		return ""
 	}
-	if len(n.list("agent-inject-containers")) > 0 {
-		n.warn("agent-cache-enable", "lets all containers use the agent's token, not only those of agent-inject-containers. Set %s to true or false", note)
+	if len(n.getList("agent-inject-containers")) > 0 {
+		n.warn("agent-cache-enable", "lets all containers use the agent's token, not only those of agent-inject-containers. Set %s to true or false", annotation)
 	}
 	return "true"
 }
 
 // telemetry returns the telemetry block. An annotation may hold a JSON list or string, as for Vault's injector.
-func telemetry(n *notes) object {
+func telemetry(n *annotationSet) object {
 	settings := object{}
-	for name, text := range n.named("agent-telemetry") {
+	for name, text := range n.withPrefix("agent-telemetry") {
 		var value any = text
 		if list := []string{}; strings.HasPrefix(text, "[") && json.Unmarshal([]byte(text), &list) == nil {
 			value = list

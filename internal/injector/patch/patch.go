@@ -26,21 +26,21 @@ type Change struct {
 }
 
 const (
-	statusNote = "agent-inject-status"
-	injected   = "injected"
+	statusAnnotation = "agent-inject-status"
+	injected         = "injected"
 )
 
-// Make is the change that a pod asks for; nil: none. An error names every annotation that cannot be honoured.
-func Make(text []byte, cluster Cluster) (*Change, error) {
+// Build is the change that a pod asks for; nil: none. An error names every annotation that cannot be honoured.
+func Build(text []byte, cluster Cluster) (*Change, error) {
 	p, err := parsePod(text)
 	if err != nil {
 		return nil, err
 	}
-	n := newNotes(p.Metadata.Annotations, cluster.Defaults)
-	if wanted := n.flag("agent-inject"); n.errs == nil && (!wanted || n.text(statusNote) == injected) {
+	n := newAnnotationSet(p.Metadata.Annotations, cluster.Defaults)
+	if wanted := n.getBool("agent-inject"); n.errs == nil && (!wanted || n.get(statusAnnotation) == injected) {
 		return nil, nil
 	}
-	d := &draft{pod: p, notes: n, cluster: cluster}
+	d := &builder{pod: p, annotations: n, cluster: cluster}
 	steps, kind := d.steps()
 	if err := n.check(); err != nil {
 		return nil, err
@@ -50,68 +50,68 @@ func Make(text []byte, cluster Cluster) (*Change, error) {
 	return &Change{patched, kind, slices.Compact(n.warnings)}, err
 }
 
-// draft collects what one pod gets.
-type draft struct {
-	pod     *pod
-	notes   *notes
-	cluster Cluster
+// builder collects what one pod gets.
+type builder struct {
+	pod         *pod
+	annotations *annotationSet
+	cluster     Cluster
 
-	folders []string // for secrets
-	files   []string // that are there when the agent has done its work
-	account string   // the file with the service account's token; empty: the agent has none
-	volumes []object
-	mounts  []object // of the agent
+	secretDirs []string // for secrets
+	files      []string // that are there when the agent has done its work
+	tokenPath  string   // the file with the service account's token; empty: the agent has none
+	volumes    []object
+	mounts     []object // of the agent
 }
 
 // steps are the patch, and the kind of the change.
-func (d *draft) steps() (steps []operation, kind string) {
-	n, spec := d.notes, d.pod.Spec
-	before, only, native := n.flag("agent-pre-populate"), n.flag("agent-pre-populate-only"), n.flag("agent-native-sidecar") && d.cluster.Native
-	if only && !before {
+func (d *builder) steps() (steps []operation, kind string) {
+	n, spec := d.annotations, d.pod.Spec
+	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
+	if initOnly && !prePopulate {
 		n.fail("agent-pre-populate-only", "agent-pre-populate is false, so that no agent would run: remove one of them")
 	}
-	d.place()
-	first, later := d.commands()
-	shared := d.folderMounts()
+	d.addAgentVolumes()
+	initContainer, sidecarBase := d.commands()
+	shared := d.secretMounts()
 
 	// One agent does both where it can stay: what it leases for the start of the application is used from then on.
-	patched := n.text("agent-init-json-patch") != ""
-	whole := native && before && !only && n.text("agent-configmap") == "" && !patched
-	warnOfMissingContainer(n, before, only)
-	var starting, beside []any
-	if before && !whole {
-		starting = append(starting, d.container("vault-agent-init", first, "agent-init-json-patch"))
+	patched := n.get("agent-init-json-patch") != ""
+	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !patched
+	warnOfMissingContainer(n, prePopulate, initOnly)
+	var initContainers, containers []any
+	if prePopulate && !singleAgent {
+		initContainers = append(initContainers, d.container("vault-agent-init", initContainer, "agent-init-json-patch"))
 	}
 	kind = "init_only"
-	if !only {
+	if !initOnly {
 		kind = "init_and_sidecar"
-		if !before {
+		if !prePopulate {
 			kind = "sidecar_only"
 		}
-		sidecar := later
+		sidecar := sidecarBase
 		if native {
 			sidecar["restartPolicy"] = "Always"
 		}
-		if whole {
+		if singleAgent {
 			sidecar["startupProbe"] = d.probe()
 		}
 		sidecar["lifecycle"] = lifecycle(n, native)
 		if c := d.container("vault-agent", sidecar, "agent-json-patch"); native {
-			starting = append(starting, c)
+			initContainers = append(initContainers, c)
 		} else {
-			beside = append(beside, c)
+			containers = append(containers, c)
 		}
 	}
-	steps = append(steps, add("/spec/volumes", len(spec.Volumes), d.volumes...)...)
-	steps = append(steps, d.share(shared)...)
-	steps = append(steps, d.start(starting)...)
-	steps = append(steps, add("/spec/containers", len(spec.Containers), beside...)...)
+	steps = append(steps, appendOps("/spec/volumes", len(spec.Volumes), d.volumes...)...)
+	steps = append(steps, d.mountSecrets(shared)...)
+	steps = append(steps, d.addInitContainers(initContainers)...)
+	steps = append(steps, appendOps("/spec/containers", len(spec.Containers), containers...)...)
 	steps = append(steps, shareProcesses(n, d.pod)...)
-	return append(steps, operation{"add", "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusNote, injected}), kind
+	return append(steps, operation{"add", "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation, injected}), kind
 }
 
 // warnOfMissingContainer names the annotations that configure a container which the pod does not get.
-func warnOfMissingContainer(n *notes, init, onlyInit bool) {
+func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	if !init {
 		n.warn("agent-init-json-patch", "has no effect: agent-pre-populate is false, so there is no init container")
 	}
@@ -119,35 +119,35 @@ func warnOfMissingContainer(n *notes, init, onlyInit bool) {
 		return
 	}
 	const warning = "has no effect: agent-pre-populate-only is true, so there is no sidecar"
-	if n.text("agent-json-patch") != "" {
+	if n.get("agent-json-patch") != "" {
 		n.warn("agent-json-patch", warning)
 	}
-	n.text("agent-revoke-grace")
+	n.get("agent-revoke-grace")
 	for _, name := range []string{"agent-cache-enable", "agent-enable-quit", "agent-revoke-on-shutdown"} {
-		if n.flag(name) {
+		if n.getBool(name) {
 			n.warn(name, warning)
 		}
 	}
 }
 
 // shareProcesses sets shareProcessNamespace. A pod that turns it off keeps its containers apart on purpose.
-func shareProcesses(n *notes, p *pod) []operation {
-	const note = "agent-share-process-namespace"
-	if n.text(note) == "" {
+func shareProcesses(n *annotationSet, p *pod) []operation {
+	const annotation = "agent-share-process-namespace"
+	if n.get(annotation) == "" {
 		return nil
 	}
-	share := n.flag(note)
+	share := n.getBool(annotation)
 	if set := p.Spec.ShareProcessNamespace; share && set != nil && !*set {
-		n.fail(note, "the pod sets shareProcessNamespace: false: remove one of them")
+		n.fail(annotation, "the pod sets shareProcessNamespace: false: remove one of them")
 	}
 	return []operation{{"add", "/spec/shareProcessNamespace", share}}
 }
 
-// start adds containers to those that run before the application: after the others, or before them.
-func (d *draft) start(containers []any) (steps []operation) {
-	there := len(d.pod.Spec.InitContainers)
-	if !d.notes.flag("agent-init-first") || there == 0 {
-		return add("/spec/initContainers", there, containers...)
+// addInitContainers adds containers to those that run before the application: after the others, or before them.
+func (d *builder) addInitContainers(containers []any) (steps []operation) {
+	existing := len(d.pod.Spec.InitContainers)
+	if !d.annotations.getBool("agent-init-first") || existing == 0 {
+		return appendOps("/spec/initContainers", existing, containers...)
 	}
 	for _, c := range slices.Backward(containers) {
 		steps = append(steps, operation{"add", "/spec/initContainers/0", c})
@@ -155,18 +155,18 @@ func (d *draft) start(containers []any) (steps []operation) {
 	return steps
 }
 
-// share mounts the folders with secrets in the containers of the application.
-func (d *draft) share(mounts []object) (steps []operation) {
-	wanted := d.notes.list("agent-inject-containers")
+// mountSecrets mounts the folders with secrets in the containers of the application.
+func (d *builder) mountSecrets(mounts []object) (steps []operation) {
+	wanted := d.annotations.getList("agent-inject-containers")
 	for _, name := range wanted {
-		if !slices.ContainsFunc(d.pod.all(), func(c container) bool { return c.Name == name }) {
-			d.notes.fail("agent-inject-containers", "the pod has no container %q", name)
+		if !slices.ContainsFunc(d.pod.allContainers(), func(c container) bool { return c.Name == name }) {
+			d.annotations.fail("agent-inject-containers", "the pod has no container %q", name)
 		}
 	}
 	mount := func(list string, containers []container) {
 		for i, c := range containers {
 			if len(wanted) == 0 || slices.Contains(wanted, c.Name) {
-				steps = append(steps, add(fmt.Sprintf("/spec/%s/%d/volumeMounts", list, i), len(c.VolumeMounts), mounts...)...)
+				steps = append(steps, appendOps(fmt.Sprintf("/spec/%s/%d/volumeMounts", list, i), len(c.VolumeMounts), mounts...)...)
 			}
 		}
 	}

@@ -67,7 +67,7 @@ func inject(t *testing.T, c Cluster, a annotations) (*corev1.Pod, *Change) {
 
 func apply(t *testing.T, c Cluster, text []byte) (*corev1.Pod, *Change) {
 	t.Helper()
-	change, err := Make(text, c)
+	change, err := Build(text, c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,12 +137,12 @@ func mounts(c *corev1.Container) map[string]string {
 func TestContainers(t *testing.T) {
 	secret := annotations{"agent-inject-secret-db": "secret/data/db"}
 	for _, test := range []struct {
-		name               string
-		native             bool
-		a                  annotations
-		starting, beside   string
-		kind, restarts     string
-		probed, initShares bool
+		name                       string
+		native                     bool
+		a                          annotations
+		initContainers, containers string
+		kind, restarts             string
+		probed, initShares         bool
 	}{
 		{"a new cluster", true, nil, " migrate vault-agent", " app log", "init_and_sidecar", "Always", true, true},
 		{"an old one", false, nil, " migrate vault-agent-init", " app log vault-agent", "init_and_sidecar", "", false, true},
@@ -158,10 +158,10 @@ func TestContainers(t *testing.T) {
 			a := maps.Clone(secret)
 			maps.Copy(a, test.a)
 			pod, change := inject(t, cluster(test.native), a)
-			if got := names(pod.Spec.InitContainers); got != test.starting {
+			if got := names(pod.Spec.InitContainers); got != test.initContainers {
 				t.Errorf("before the start:%s", got)
 			}
-			if got := names(pod.Spec.Containers); got != test.beside {
+			if got := names(pod.Spec.Containers); got != test.containers {
 				t.Errorf("beside the application:%s", got)
 			}
 			if change.Kind != test.kind || pod.Annotations[Prefix+"agent-inject-status"] != "injected" {
@@ -331,7 +331,7 @@ func TestConfigMap(t *testing.T) {
 
 func TestUntouched(t *testing.T) {
 	for _, a := range []annotations{{}, {"agent-inject": "false", "typo": "x"}, {"role": "x"}, {"agent-inject": "true", "agent-inject-status": "injected"}} {
-		if change, err := Make(a.pod(t), cluster(true)); change != nil || err != nil {
+		if change, err := Build(a.pod(t), cluster(true)); change != nil || err != nil {
 			t.Errorf("%v: %v, %v", a, change, err)
 		}
 	}
@@ -367,7 +367,7 @@ func TestRefused(t *testing.T) {
 	} {
 		all := annotations{"agent-inject": "true", "role": "app", "agent-inject-secret-db": "x"}
 		maps.Copy(all, a)
-		if _, err := Make(all.pod(t), cluster(true)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Build(all.pod(t), cluster(true)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", a, err, want)
 		}
 	}

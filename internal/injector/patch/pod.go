@@ -43,14 +43,14 @@ func parsePod(text []byte) (*pod, error) {
 	return p, nil
 }
 
-// all are the containers of p, those for its start first.
-func (p *pod) all() []container {
+// allContainers are the containers of p, those for its start first.
+func (p *pod) allContainers() []container {
 	return append(append([]container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
 
-// mount is the mount of a volume, or at a path, that any container has.
-func (p *pod) mount(key, value string) object {
-	for _, c := range p.all() {
+// findMount is the findMount of a volume, or at a path, that any container has.
+func (p *pod) findMount(key, value string) object {
+	for _, c := range p.allContainers() {
 		for _, m := range c.VolumeMounts {
 			if text, _ := m[key].(string); strings.TrimSuffix(text, "/") == value {
 				return m
@@ -60,8 +60,8 @@ func (p *pod) mount(key, value string) object {
 	return nil
 }
 
-// literal keeps Kubernetes from replacing $(NAME) in a text: that is for commands, their arguments, and the environment.
-func literal(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+// escapeVariables keeps Kubernetes from replacing $(NAME) in a text: that is for commands, their arguments, and the environment.
+func escapeVariables(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
 // operation is a step of a JSON patch.
 type operation struct {
@@ -70,12 +70,12 @@ type operation struct {
 	Value any    `json:"value"`
 }
 
-// add puts values at the end of a list, which may not be there yet.
-func add[T any](path string, there int, values ...T) (steps []operation) {
+// appendOps puts values at the end of a list, which may not be there yet.
+func appendOps[T any](path string, length int, values ...T) (steps []operation) {
 	if len(values) == 0 {
 		return nil
 	}
-	if there == 0 {
+	if length == 0 {
 		return []operation{{"add", path, values}}
 	}
 	for _, value := range values {

@@ -12,23 +12,23 @@ import (
 )
 
 // templates are the template blocks of the agent: one for each secret that annotations name.
-func (d *draft) templates() (blocks []object) {
-	n := d.notes
-	paths, texts, sources, names := n.named("agent-inject-secret"), n.named("agent-inject-template"), n.named("agent-inject-template-file"), map[string]bool{}
+func (d *builder) templates() (blocks []object) {
+	n := d.annotations
+	paths, texts, sources, names := n.withPrefix("agent-inject-secret"), n.withPrefix("agent-inject-template"), n.withPrefix("agent-inject-template-file"), map[string]bool{}
 	n.read["agent-inject-default-template"], n.read["preserve-secret-case"] = true, true // valid even if no secret needs them
 	for name := range texts {
 		if strings.HasPrefix(name, "file-") { // it speaks of the secret whose name follows
 			delete(texts, name)
 		}
 	}
-	for _, of := range []map[string]string{paths, texts, sources} {
-		for name := range of {
+	for _, byName := range []map[string]string{paths, texts, sources} {
+		for name := range byName {
 			names[name] = true
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		block := object{"destination": d.destination(name)}
-		left, right := n.text(n.of("agent-template-left-delim", name)), n.text(n.of("agent-template-right-delim", name))
+		left, right := n.get(n.keyFor("agent-template-left-delim", name)), n.get(n.keyFor("agent-template-right-delim", name))
 		switch {
 		case sources[name] != "" && texts[name] != "":
 			n.fail("agent-inject-template-file-"+name, "agent-inject-template-%s gives the template already: remove one of them", name)
@@ -40,7 +40,7 @@ func (d *draft) templates() (blocks []object) {
 		case paths[name] == "":
 			n.fail("agent-inject-secret-"+name, "the path of the secret is missing")
 		default:
-			block["contents"], left, right = d.standard(paths[name]), "", ""
+			block["contents"], left, right = d.defaultTemplate(paths[name]), "", ""
 		}
 		set := func(key, value string) {
 			if value != "" {
@@ -49,11 +49,11 @@ func (d *draft) templates() (blocks []object) {
 		}
 		set("left_delimiter", left)
 		set("right_delimiter", right)
-		set("perms", n.text(n.of("agent-inject-perms", name)))
-		if n.flag(n.of("error-on-missing-key", name)) {
+		set("perms", n.get(n.keyFor("agent-inject-perms", name)))
+		if n.getBool(n.keyFor("error-on-missing-key", name)) {
 			block["error_on_missing_key"] = true
 		}
-		if command := n.text(n.of("agent-inject-command", name)); command != "" {
+		if command := n.get(n.keyFor("agent-inject-command", name)); command != "" {
 			block["exec"] = object{"command": []string{"/bin/sh", "-c", command}}
 		}
 		blocks = append(blocks, block)
@@ -61,72 +61,74 @@ func (d *draft) templates() (blocks []object) {
 	return blocks
 }
 
-// standard is the template of a secret that has none of its own.
-func (d *draft) standard(path string) string {
+// defaultTemplate is the template of a secret that has none of its own.
+func (d *builder) defaultTemplate(path string) string {
 	body := "{{ range $k, $v := .Data }}{{ $k }}: {{ $v }}\n{{ end }}"
-	switch kind := d.notes.text("agent-inject-default-template"); strings.ToLower(kind) {
+	switch kind := d.annotations.get("agent-inject-default-template"); strings.ToLower(kind) {
 	case "map":
 	case "json":
 		body = "{{ .Data | toJSON }}\n"
 	default:
-		d.notes.fail("agent-inject-default-template", "%q is neither map nor json", kind)
+		d.annotations.fail("agent-inject-default-template", "%q is neither map nor json", kind)
 	}
 	return fmt.Sprintf("{{ with secret %s }}%s{{ end }}", strconv.Quote(path), body)
 }
 
 // checkTemplate finds faults of the syntax. Nothing is executed here: the functions of a template read files and run programs.
-func (d *draft) checkTemplate(name, text, left, right string) {
+func (d *builder) checkTemplate(name, text, left, right string) {
 	tree := parse.New(name)
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse(text, left, right, map[string]*parse.Tree{}); err != nil {
-		d.notes.fail("agent-inject-template-"+name, "%w", err)
+		d.annotations.fail("agent-inject-template-"+name, "%w", err)
 	}
 }
 
 // destination is the file that a secret is written to, in a folder that the application sees.
-func (d *draft) destination(name string) string {
-	n := d.notes
-	folder := d.folder(n.of("secret-volume-path", name))
+func (d *builder) destination(name string) string {
+	n := d.annotations
+	dir := d.secretDir(n.keyFor("secret-volume-path", name))
 	file := name
-	if !n.flag(n.of("preserve-secret-case", name)) {
+	if !n.getBool(n.keyFor("preserve-secret-case", name)) {
 		file = strings.ToLower(name)
 	}
 	key := "agent-inject-file-" + name
-	if given := n.text(key); given != "" {
-		if file = strings.TrimLeft(given, "/"); !filepath.IsLocal(file) || strings.HasSuffix(file, "/") {
-			n.fail(key, "%q is no file below %s", given, folder)
+	if custom := n.get(key); custom != "" {
+		if file = strings.TrimLeft(custom, "/"); !filepath.IsLocal(file) || strings.HasSuffix(file, "/") {
+			n.fail(key, "%q is no file below %s", custom, dir)
 		}
 	}
-	file = path.Join(folder, file)
+	file = path.Join(dir, file)
 	d.files = append(d.files, file)
 	return file
 }
 
-// folder is where an annotation puts secrets. It is in memory.
-func (d *draft) folder(note string) string {
-	text := d.notes.text(note)
-	folder := path.Clean(text)
-	if !path.IsAbs(folder) || folder == "/" {
-		d.notes.fail(note, "%q is no folder: an absolute path is needed, such as /vault/secrets", text)
+// secretDir is where an annotation puts secrets. It is in memory.
+func (d *builder) secretDir(annotation string) string {
+	text := d.annotations.get(annotation)
+	dir := path.Clean(text)
+	if !path.IsAbs(dir) || dir == "/" {
+		d.annotations.fail(annotation, "%q is no folder: an absolute path is needed, such as /vault/secrets", text)
 	}
-	if !slices.Contains(d.folders, folder) {
-		d.folders = append(d.folders, folder)
+	if !slices.Contains(d.secretDirs, dir) {
+		d.secretDirs = append(d.secretDirs, dir)
 	}
-	return folder
+	return dir
 }
 
-// folderMounts gives each folder for secrets a volume, and returns the mounts, which the agent has too.
-func (d *draft) folderMounts() (mounts []object) {
-	for i, folder := range d.folders {
+// secretMounts gives each folder for secrets a volume, and returns the mounts, which the agent has too.
+func (d *builder) secretMounts() (mounts []object) {
+	for i, dir := range d.secretDirs {
 		name := "vault-secrets"
 		if i > 0 {
 			name += "-" + strconv.Itoa(i)
 		}
-		d.volumes = append(d.volumes, memory(name))
-		mounts = append(mounts, object{"name": name, "mountPath": folder})
+		d.volumes = append(d.volumes, memoryVolume(name))
+		mounts = append(mounts, object{"name": name, "mountPath": dir})
 	}
 	d.mounts = append(d.mounts, mounts...)
 	return mounts
 }
 
-func memory(name string) object { return object{"name": name, "emptyDir": object{"medium": "Memory"}} }
+func memoryVolume(name string) object {
+	return object{"name": name, "emptyDir": object{"medium": "Memory"}}
+}

@@ -7,26 +7,26 @@ import (
 
 // Where containers have their service account's token: all of them, and those that are given one for the server alone.
 const (
-	accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount"
-	vaultFolder   = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
+	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
+	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
 )
 
-// place gives the agent what it reads: its configuration, certificates, credentials, and the volumes of another container.
-func (d *draft) place() {
-	n := d.notes
-	d.volumes = append(d.volumes, memory("vault-agent-home"))
+// addAgentVolumes gives the agent what it reads: its configuration, certificates, credentials, and the volumes of another container.
+func (d *builder) addAgentVolumes() {
+	n := d.annotations
+	d.volumes = append(d.volumes, memoryVolume("vault-agent-home"))
 	d.mounts = append(d.mounts, object{"name": "vault-agent-home", "mountPath": home})
-	for _, v := range []struct{ note, name, path, kind, key string }{
+	for _, v := range []struct{ annotation, name, path, kind, key string }{
 		{"agent-configmap", "vault-config", "/vault/configs", "configMap", "name"},
 		{"tls-secret", "vault-tls-secrets", "/vault/tls", "secret", "secretName"},
 		{"agent-extra-secret", "extra-secrets", "/vault/custom", "secret", "secretName"},
 	} {
-		if source := n.text(v.note); source != "" {
+		if source := n.get(v.annotation); source != "" {
 			d.volumes = append(d.volumes, object{"name": v.name, v.kind: object{v.key: source}})
 			d.mounts = append(d.mounts, object{"name": v.name, "mountPath": v.path, "readOnly": true})
 		}
 	}
-	d.placeAccount()
+	d.mountServiceAccountToken()
 	d.copyMounts()
 }
 
@@ -39,62 +39,62 @@ func appendMount(mounts []object, m object) []object {
 }
 
 // copyMounts gives the agent the mounts of another container.
-func (d *draft) copyMounts() {
-	const note = "agent-copy-volume-mounts"
-	name := d.notes.text(note)
+func (d *builder) copyMounts() {
+	const annotation = "agent-copy-volume-mounts"
+	name := d.annotations.get(annotation)
 	if name == "" {
 		return
 	}
-	for _, c := range d.pod.all() {
+	for _, c := range d.pod.allContainers() {
 		if c.Name != name {
 			continue
 		}
 		for _, m := range c.VolumeMounts {
 			if m["subPathExpr"] != nil {
-				d.notes.fail(note, "a mount of %s has a subPathExpr, which needs the environment of that container", name)
+				d.annotations.fail(annotation, "a mount of %s has a subPathExpr, which needs the environment of that container", name)
 			}
-			if m["mountPath"] != accountFolder {
+			if m["mountPath"] != serviceAccountDir {
 				d.mounts = appendMount(d.mounts, m)
 			}
 		}
 		return
 	}
-	d.notes.fail(note, "the pod has no container %q", name)
+	d.annotations.fail(annotation, "the pod has no container %q", name)
 }
 
-// placeAccount gives the agent the token of the pod's service account. Where the application must not have one, the agent gets its own.
-func (d *draft) placeAccount() {
-	const note = "agent-service-account-token-volume-name"
-	standard := d.pod.mount("mountPath", accountFolder)
-	if standard != nil {
-		d.account, d.mounts = accountFolder+"/token", append(d.mounts, standard)
+// mountServiceAccountToken gives the agent the token of the pod's service account. Where the application must not have one, the agent gets its own.
+func (d *builder) mountServiceAccountToken() {
+	const annotation = "agent-service-account-token-volume-name"
+	defaultMount := d.pod.findMount("mountPath", serviceAccountDir)
+	if defaultMount != nil {
+		d.tokenPath, d.mounts = serviceAccountDir+"/token", append(d.mounts, defaultMount)
 	}
-	if name := d.notes.text(note); name != "" {
-		file := d.pod.tokenIn(name)
+	if name := d.annotations.get(annotation); name != "" {
+		file := d.pod.tokenPathIn(name)
 		if file == "" {
-			d.notes.fail(note, "the pod has no projected volume %q with a serviceAccountToken", name)
+			d.annotations.fail(annotation, "the pod has no projected volume %q with a serviceAccountToken", name)
 			return
 		}
-		mount := d.pod.mount("name", name)
+		mount := d.pod.findMount("name", name)
 		if mount == nil {
-			mount = object{"name": name, "mountPath": vaultFolder, "readOnly": true}
+			mount = object{"name": name, "mountPath": vaultTokenDir, "readOnly": true}
 		}
-		folder, _ := mount["mountPath"].(string)
-		d.account = strings.TrimSuffix(folder, "/") + "/" + file
+		dir, _ := mount["mountPath"].(string)
+		d.tokenPath = strings.TrimSuffix(dir, "/") + "/" + file
 		d.mounts = appendMount(d.mounts, mount)
 		return
 	}
-	if standard == nil && d.notes.text("auth-type") == "kubernetes" {
+	if defaultMount == nil && d.annotations.get("auth-type") == "kubernetes" {
 		const name = "vault-agent-token"
-		d.account = accountFolder + "/token"
+		d.tokenPath = serviceAccountDir + "/token"
 		token := object{"serviceAccountToken": object{"path": "token", "expirationSeconds": 3600}}
 		d.volumes = append(d.volumes, object{"name": name, "projected": object{"sources": []object{token}}})
-		d.mounts = append(d.mounts, object{"name": name, "mountPath": accountFolder, "readOnly": true})
+		d.mounts = append(d.mounts, object{"name": name, "mountPath": serviceAccountDir, "readOnly": true})
 	}
 }
 
-// tokenIn is the file with a service account's token in a volume; empty: there is none.
-func (p *pod) tokenIn(name string) string {
+// tokenPathIn is the file with a service account's token in a volume; empty: there is none.
+func (p *pod) tokenPathIn(name string) string {
 	for _, v := range p.Spec.Volumes {
 		for _, source := range v.Projected.Sources {
 			if v.Name == name && source.ServiceAccountToken != nil {

@@ -1,4 +1,4 @@
-package gateway
+package apiproxy
 
 import (
 	"net/http"
@@ -15,7 +15,7 @@ func TestCacheDoesNotServeRequestsForASnapshot(t *testing.T) {
 	counter := metrics.New(metrics.Options{}).Counter("cache")
 	c := newCache(server, nil, counter, counter, hclog.NewNullLogger())
 	const path = "/v1/pki/issue/app"
-	c.entries[fingerprint(httptest.NewRequest(http.MethodPut, path, nil), nil)] = &entry{answer: answer{Status: http.StatusOK}}
+	c.entries[cacheKey(httptest.NewRequest(http.MethodPut, path, nil), nil)] = &entry{cachedResponse: cachedResponse{Status: http.StatusOK}}
 	for _, request := range []struct {
 		query, header string
 		want          int

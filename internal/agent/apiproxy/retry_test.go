@@ -1,4 +1,4 @@
-package gateway
+package apiproxy
 
 import (
 	"net/http"
@@ -31,12 +31,12 @@ func TestPatient(t *testing.T) {
 				test.first(w, r)
 			}
 		}))
-		client := &http.Client{Transport: &patient{http.DefaultTransport, 5}}
-		answer, err := client.Post(server.URL+"/v1/secret/data/a", "application/json", strings.NewReader("value"))
+		client := &http.Client{Transport: &retryTransport{http.DefaultTransport, 5}}
+		response, err := client.Post(server.URL+"/v1/secret/data/a", "application/json", strings.NewReader("value"))
 		status := 0
 		if err == nil {
-			status = answer.StatusCode
-			answer.Body.Close()
+			status = response.StatusCode
+			response.Body.Close()
 		}
 		if status != test.status || sent.Load() != test.sent {
 			t.Errorf("%s: status %d after %d requests, want %d after %d (%v)", test.name, status, sent.Load(), test.status, test.sent, err)

@@ -1,4 +1,4 @@
-package gateway
+package apiproxy
 
 import (
 	"bytes"
@@ -18,37 +18,37 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/agent/kept"
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
 const (
-	largest = 1 << 20 // bytes of a request or an answer that is remembered
-	most    = 10_000  // answers; the oldest goes first
+	maxBodySize = 1 << 20 // bytes of a request or an answer that is remembered
+	maxEntries  = 10_000  // answers; the oldest goes first
 )
 
 // cache remembers answers that lend something, a token or a secret with a lease, and keeps that alive. Everything else is passed on.
 type cache struct {
-	next   http.Handler
-	client *api.Client
-	logger hclog.Logger
-	owned  func() string   // the agent's own token
-	life   context.Context //nolint:containedctx // leases are renewed as long as the gateway runs
-	begun  chan struct{}
-	hit    *metrics.Counter
-	miss   *metrics.Counter
-	kept   *kept.File // nil: none
-	// returning has the answers from before a restart, by their keys. A channel closes once the server was asked about its answer.
-	returning map[string]chan struct{}
+	next       http.Handler
+	client     *api.Client
+	logger     hclog.Logger
+	agentToken func() string   // the agent's own token
+	ctx        context.Context //nolint:containedctx // leases are renewed as long as the gateway runs
+	started    chan struct{}
+	hit        *metrics.Counter
+	miss       *metrics.Counter
+	diskCache  *diskcache.File // nil: none
+	// restoring has the answers from before a restart, by their keys. A channel closes once the server was asked about its answer.
+	restoring map[string]chan struct{}
 
 	mu      sync.Mutex
 	entries map[string]*entry
 }
 
-// answer is what is remembered of one, also on disk.
-type answer struct {
+// cachedResponse is what is remembered of one, also on disk.
+type cachedResponse struct {
 	Path      string      `json:"path"` // of the request
 	Namespace string      `json:"namespace,omitempty"`
 	Token     string      `json:"token,omitempty"` // of the request; "" of a login
@@ -60,65 +60,65 @@ type answer struct {
 
 // entry is an answer, and what it is found by.
 type entry struct {
-	answer
-	key            string
-	made, accessor string // the token in the answer
-	lease          string
-	end            context.CancelFunc
+	cachedResponse
+	key                   string
+	issuedToken, accessor string // the token in the answer
+	leaseID               string
+	cancel                context.CancelFunc
 }
 
 func newCache(next http.Handler, client *api.Client, hit, miss *metrics.Counter, logger hclog.Logger) *cache {
-	return &cache{next: next, client: client, hit: hit, miss: miss, logger: logger, owned: func() string { return "" }, begun: make(chan struct{}), entries: map[string]*entry{}}
+	return &cache{next: next, client: client, hit: hit, miss: miss, logger: logger, agentToken: func() string { return "" }, started: make(chan struct{}), entries: map[string]*entry{}}
 }
 
 // run lets leases be renewed until ctx ends.
 func (c *cache) run(ctx context.Context) {
-	c.life = ctx
-	close(c.begun)
+	c.ctx = ctx
+	close(c.started)
 	c.restore()
 	<-ctx.Done()
 }
 
 // ServeHTTP answers from memory, or passes the request on and remembers what is lent.
 func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Header.Get("Upgrade") != "" || recovers(r) || r.ContentLength < 0 || r.ContentLength > largest || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
+	if r.Header.Get("Upgrade") != "" || targetsSnapshot(r) || r.ContentLength < 0 || r.ContentLength > maxBodySize || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
 		c.next.ServeHTTP(w, r)
 		return
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, "the body ended too early")
+		writeError(w, http.StatusBadRequest, "the body ended too early")
 		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	key := fingerprint(r, body)
-	if known := c.known(r.Context(), key); known != nil {
+	key := cacheKey(r, body)
+	if cached := c.lookup(r.Context(), key); cached != nil {
 		c.hit.Add(1)
-		known.write(w)
+		cached.write(w)
 		return
 	}
 	c.miss.Add(1)
 	w.Header().Set("X-Cache", "MISS")
-	seen := &recorder{ResponseWriter: w, status: http.StatusOK}
-	c.next.ServeHTTP(seen, r)
-	if seen.status >= 300 || seen.long {
+	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
+	c.next.ServeHTTP(recorded, r)
+	if recorded.status >= 300 || recorded.tooLarge {
 		return
 	}
-	c.heed(r, body)
-	if e := c.lent(r, seen); e != nil {
+	c.evictRevoked(r, body)
+	if e := c.trackLease(r, recorded); e != nil {
 		e.key = key
-		c.keep(e)
+		c.add(e)
 	}
 }
 
-// recovers reports whether a header names a loaded snapshot. Such a request must not get the response to one about the live data.
+// targetsSnapshot reports whether a header names a loaded snapshot. Such a request must not get the response to one about the live data.
 // A snapshot in the query is part of the fingerprint, and what is read from one has no lease, so it is never cached.
-func recovers(r *http.Request) bool {
+func targetsSnapshot(r *http.Request) bool {
 	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
 }
 
-// fingerprint tells requests apart that may have different answers.
-func fingerprint(r *http.Request, body []byte) string {
+// cacheKey tells requests apart that may have different answers.
+func cacheKey(r *http.Request, body []byte) string {
 	sum := sha256.New()
 	for _, part := range []string{
 		r.Method, r.URL.RequestURI(), r.Header.Get("X-Vault-Token"), r.Header.Get("Authorization"), r.Header.Get("X-Vault-Namespace"), r.Header.Get("X-Vault-Wrap-TTL"),
@@ -142,9 +142,9 @@ func (e *entry) write(w http.ResponseWriter) {
 // recorder keeps a copy of an answer that is not too long.
 type recorder struct {
 	http.ResponseWriter
-	status int
-	body   bytes.Buffer
-	long   bool
+	status   int
+	body     bytes.Buffer
+	tooLarge bool
 }
 
 func (r *recorder) WriteHeader(status int) {
@@ -153,7 +153,7 @@ func (r *recorder) WriteHeader(status int) {
 }
 
 func (r *recorder) Write(part []byte) (int, error) {
-	if r.long = r.long || r.body.Len()+len(part) > largest; !r.long {
+	if r.tooLarge = r.tooLarge || r.body.Len()+len(part) > maxBodySize; !r.tooLarge {
 		r.body.Write(part)
 	}
 	return r.ResponseWriter.Write(part)
@@ -162,36 +162,36 @@ func (r *recorder) Write(part []byte) (int, error) {
 // Unwrap lets http.ResponseController flush.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
-// lent is the entry for an answer that lends something, or nil. The token of the request must be one that is looked after here, since nobody else
+// trackLease is the entry for an answer that lends something, or nil. The token of the request must be one that is looked after here, since nobody else
 // would say when it has ended.
-func (c *cache) lent(r *http.Request, seen *recorder) *entry {
-	secret, err := api.ParseSecret(bytes.NewReader(seen.body.Bytes()))
+func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
+	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
 		return nil
 	}
-	ctx, e := found(answer{
-		Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Namespace: strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"), Token: bearer(r),
-		Status: seen.status, Header: seen.Header().Clone(), Body: bytes.Clone(seen.body.Bytes()), At: time.Now(),
+	ctx, e := newEntry(cachedResponse{
+		Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Namespace: strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"), Token: requestToken(r),
+		Status: recorded.status, Header: recorded.Header().Clone(), Body: bytes.Clone(recorded.body.Bytes()), At: time.Now(),
 	}, secret)
-	if e.Token != "" && e.Token != c.owned() && !c.has(func(other *entry) bool { return other.made == e.Token }) {
-		e.end()
+	if e.Token != "" && e.Token != c.agentToken() && !c.has(func(other *entry) bool { return other.issuedToken == e.Token }) {
+		e.cancel()
 		return nil
 	}
 	go c.renew(ctx, e, secret) // ends with the entry, or with the gateway
 	return e
 }
 
-// found is the entry for an answer that holds secret, without its key. The context lasts as long.
-func found(a answer, secret *api.Secret) (context.Context, *entry) {
+// newEntry is the entry for an answer that holds secret, without its key. The context lasts as long.
+func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())
-	e := &entry{answer: a, lease: secret.LeaseID, end: cancel}
+	e := &entry{cachedResponse: a, leaseID: secret.LeaseID, cancel: cancel}
 	if secret.Auth != nil {
-		e.made, e.accessor = secret.Auth.ClientToken, secret.Auth.Accessor
+		e.issuedToken, e.accessor = secret.Auth.ClientToken, secret.Auth.Accessor
 	}
 	return ctx, e
 }
 
-func bearer(r *http.Request) string {
+func requestToken(r *http.Request) string {
 	if token := r.Header.Get("X-Vault-Token"); token != "" {
 		return token
 	}
@@ -209,15 +209,15 @@ func (c *cache) has(matches func(*entry) bool) bool {
 	return false
 }
 
-func (c *cache) keep(e *entry) {
+func (c *cache) add(e *entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if before := c.entries[e.key]; before != nil {
-		before.end()
+	if old := c.entries[e.key]; old != nil {
+		old.cancel()
 	}
 	c.entries[e.key] = e
-	c.kept.Put(e.record(), e.answer)
-	if len(c.entries) <= most {
+	c.diskCache.Put(e.recordName(), e.cachedResponse)
+	if len(c.entries) <= maxEntries {
 		return
 	}
 	oldest := e
@@ -231,14 +231,14 @@ func (c *cache) keep(e *entry) {
 
 // drop forgets an answer, and those that were got with the token in it; the mutex is held.
 func (c *cache) drop(e *entry) {
-	e.end()
+	e.cancel()
 	delete(c.entries, e.key)
-	c.kept.Drop(e.record())
-	if e.made == "" {
+	c.diskCache.Delete(e.recordName())
+	if e.issuedToken == "" {
 		return
 	}
 	for _, child := range c.entries {
-		if child.Token == e.made {
+		if child.Token == e.issuedToken {
 			c.drop(child)
 		}
 	}
@@ -247,44 +247,44 @@ func (c *cache) drop(e *entry) {
 // renew keeps alive what was lent, and forgets the answer before it ends.
 func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	select {
-	case <-c.begun:
+	case <-c.started:
 	case <-ctx.Done():
 		return
 	}
 	seconds, renewable := secret.LeaseDuration, secret.Renewable
-	if e.made != "" {
+	if e.issuedToken != "" {
 		seconds, renewable = secret.Auth.LeaseDuration, secret.Auth.Renewable
 	}
-	client, err := remote.As(c.client, e.Namespace, e.bearer())
-	life := lease.New(seconds, renewable, 0.9)
+	client, err := remote.CloneWith(c.client, e.Namespace, e.owningToken())
+	schedule := lease.New(seconds, renewable, 0.9)
 	for err == nil {
-		due, renewable := life.Next()
+		due, renewable := schedule.Next()
 		select {
 		case <-due:
 		case <-ctx.Done():
 			return
-		case <-c.life.Done():
+		case <-c.ctx.Done():
 			return
 		}
-		if !renewable || life.Over() {
+		if !renewable || schedule.Expired() {
 			break
 		}
 		var renewed *api.Secret
-		if e.made != "" {
+		if e.issuedToken != "" {
 			renewed, err = client.Auth().Token().RenewSelfWithContext(ctx, 0)
 		} else {
-			renewed, err = client.Sys().RenewWithContext(ctx, e.lease, 0)
+			renewed, err = client.Sys().RenewWithContext(ctx, e.leaseID, 0)
 		}
 		switch {
 		case err == nil && renewed == nil:
-			life.Retry()
+			schedule.ScheduleRetry()
 		case err == nil && renewed.Auth != nil:
-			life.Renewed(renewed.Auth.LeaseDuration, renewed.Auth.Renewable)
+			schedule.Update(renewed.Auth.LeaseDuration, renewed.Auth.Renewable)
 		case err == nil:
-			life.Renewed(renewed.LeaseDuration, renewed.Renewable)
-		case !remote.Denied(err):
+			schedule.Update(renewed.LeaseDuration, renewed.Renewable)
+		case !remote.IsRejected(err):
 			err = nil
-			life.Retry()
+			schedule.ScheduleRetry()
 		}
 	}
 	c.logger.Debug("forgetting what was lent", "path", e.Path, "error", err)
@@ -295,14 +295,14 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	}
 }
 
-// clearance is what to forget, as the API for it has it.
-type clearance struct {
+// clearRequest is what to forget, as the API for it has it.
+type clearRequest struct {
 	Type      string `json:"type"`
 	Value     string `json:"value"`
 	Namespace string `json:"namespace"`
 }
 
-func (w clearance) check() error {
+func (w clearRequest) check() error {
 	if !slices.Contains([]string{"all", "request_path", "lease", "token", "token_accessor"}, w.Type) {
 		return errors.New("type must be all, request_path, lease, token or token_accessor")
 	}
@@ -312,57 +312,57 @@ func (w clearance) check() error {
 	return nil
 }
 
-func (w clearance) matches(e *entry) bool {
+func (w clearRequest) matches(e *entry) bool {
 	switch w.Type {
 	case "all":
 		return true
 	case "request_path":
 		return strings.HasPrefix(e.Path, strings.TrimPrefix(strings.TrimPrefix(w.Value, "/"), "v1/")) && e.Namespace == strings.Trim(w.Namespace, "/")
 	case "lease":
-		return e.lease != "" && strings.HasPrefix(e.lease, w.Value)
+		return e.leaseID != "" && strings.HasPrefix(e.leaseID, w.Value)
 	case "token":
-		return e.made == w.Value || e.Token == w.Value
+		return e.issuedToken == w.Value || e.Token == w.Value
 	}
 	return e.accessor == w.Value
 }
 
-func (c *cache) clear(what clearance) {
+func (c *cache) clear(request clearRequest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.entries {
-		if what.matches(e) {
+		if request.matches(e) {
 			c.drop(e)
 		}
 	}
 }
 
-// heed forgets what a request has revoked.
-func (c *cache) heed(r *http.Request, body []byte) {
+// evictRevoked forgets what a request has revoked.
+func (c *cache) evictRevoked(r *http.Request, body []byte) {
 	path := strings.TrimPrefix(r.URL.Path, "/v1/")
 	if !strings.Contains(path, "revoke") {
 		return
 	}
-	var sent struct {
+	var params struct {
 		Token    string `json:"token"`
 		Accessor string `json:"accessor"`
 		Lease    string `json:"lease_id"`
 	}
-	_ = json.Unmarshal(body, &sent)
-	rest := func(prefix string) string {
+	_ = json.Unmarshal(body, &params)
+	pathAfter := func(prefix string) string {
 		_, after, _ := strings.Cut(path, prefix)
 		return strings.TrimPrefix(after, "/")
 	}
 	switch {
 	case path == "auth/token/revoke-self":
-		c.clear(clearance{Type: "token", Value: bearer(r)})
+		c.clear(clearRequest{Type: "token", Value: requestToken(r)})
 	case path == "auth/token/revoke-accessor":
-		c.clear(clearance{Type: "token_accessor", Value: sent.Accessor})
+		c.clear(clearRequest{Type: "token_accessor", Value: params.Accessor})
 	case path == "auth/token/revoke", path == "auth/token/revoke-orphan":
-		c.clear(clearance{Type: "token", Value: sent.Token})
+		c.clear(clearRequest{Type: "token", Value: params.Token})
 	case strings.HasPrefix(path, "sys/leases/revoke-"), strings.HasPrefix(path, "sys/revoke-"):
-		_, prefix, _ := strings.Cut(rest("revoke-"), "/")
-		c.clear(clearance{Type: "lease", Value: prefix})
+		_, prefix, _ := strings.Cut(pathAfter("revoke-"), "/")
+		c.clear(clearRequest{Type: "lease", Value: prefix})
 	case strings.HasPrefix(path, "sys/leases/revoke"), strings.HasPrefix(path, "sys/revoke"):
-		c.clear(clearance{Type: "lease", Value: sent.Lease + rest("revoke")})
+		c.clear(clearRequest{Type: "lease", Value: params.Lease + pathAfter("revoke")})
 	}
 }

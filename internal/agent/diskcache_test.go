@@ -8,7 +8,7 @@ import (
 )
 
 // The next agent goes on with the token and the leases of the last one, though its credentials are gone, and Kubernetes has replaced the service account's token.
-func testKept(t *testing.T, w *world) {
+func testDiskCache(t *testing.T, w *testEnv) {
 	path := w.configure(t, `}
 cache {
   use_auto_auth_token = true
@@ -29,17 +29,17 @@ template {
 `)
 	issue := func() string {
 		t.Helper()
-		secret, err := w.through(t).Logical().Write("pki/issue/web", map[string]any{"common_name": "proxy.test"})
+		secret, err := w.proxyClient(t).Logical().Write("pki/issue/web", map[string]any{"common_name": "proxy.test"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return secret.LeaseID
 	}
-	save(t, w.path("account"), "first\n")
+	writeFile(t, w.path("account"), "first\n")
 	a := start(t, "-config="+path)
-	rendered, lent := awaitAny(t, w.path("lease")), issue()
+	rendered, leaseID := awaitContent(t, w.path("lease")), issue()
 	for _, account := range []string{"second", "third"} {
-		save(t, w.path("account"), account)
+		writeFile(t, w.path("account"), account)
 		if code := a.stop(); code != 0 {
 			t.Fatalf("exit code %d", code)
 		}
@@ -51,10 +51,10 @@ template {
 			t.Fatal(err)
 		}
 		a = start(t, "-config="+path)
-		if now := issue(); now != lent { // asked for at once, while the agent still asks the server about it
-			t.Errorf("after a restart the lease %s was replaced by %s", lent, now)
+		if now := issue(); now != leaseID { // asked for at once, while the agent still asks the server about it
+			t.Errorf("after a restart the lease %s was replaced by %s", leaseID, now)
 		}
-		await(t, w.path("lease"), rendered)
+		awaitFile(t, w.path("lease"), rendered)
 		if !strings.Contains(a.log.String(), "going on with the token from before the start") {
 			t.Error("the agent has logged in again")
 		}

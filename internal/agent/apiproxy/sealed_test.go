@@ -1,4 +1,4 @@
-package gateway
+package apiproxy
 
 import (
 	"net/http"
@@ -21,7 +21,7 @@ func TestProxyLeavesASealedPod(t *testing.T) {
 			t.Fatal(err)
 		}
 		response := httptest.NewRecorder()
-		g.pass.ServeHTTP(response, httptest.NewRequest(http.MethodPut, "/v1/secret/app", strings.NewReader("{}")))
+		g.reverseProxy.ServeHTTP(response, httptest.NewRequest(http.MethodPut, "/v1/secret/app", strings.NewReader("{}")))
 		if response.Code != http.StatusOK {
 			t.Errorf("%d %s", response.Code, response.Body)
 		}

@@ -1,4 +1,4 @@
-package kept
+package diskcache
 
 import (
 	"encoding/base64"
@@ -12,11 +12,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// place is a fresh folder with a service account's token.
-func place(t *testing.T) *config.Persist {
+// newPersistConfig is a fresh folder with a service account's token.
+func newPersistConfig(t *testing.T) *config.Persist {
 	t.Helper()
 	dir := t.TempDir()
-	p := &config.Persist{Path: filepath.Join(dir, "cache"), TokenFile: filepath.Join(dir, "token"), Keep: true, ExitOnErr: true}
+	p := &config.Persist{Path: filepath.Join(dir, "cache"), TokenFile: filepath.Join(dir, "token"), KeepAfterImport: true, ExitOnErr: true}
 	write(t, p.TokenFile, "secret")
 	return p
 }
@@ -28,41 +28,41 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// next is what the next agent finds under the name "a".
-func next(t *testing.T, p *config.Persist, login string) (*File, string) {
+// reopen is what the reopen agent finds under the name "a".
+func reopen(t *testing.T, p *config.Persist, login string) (*File, string) {
 	t.Helper()
 	f, err := Open(p, login, nil, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var value string
-	f.Left("a", &value)
+	f.GetInherited("a", &value)
 	return f, value
 }
 
 func TestNext(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(*config.Persist)
-		login  string
-		want   string
-		lasts  bool
+		change     func(*config.Persist)
+		login      string
+		want       string
+		persistent bool
 	}{
 		"the same":                        {func(*config.Persist) {}, "x", "kept", true},
 		"another login":                   {func(*config.Persist) {}, "y", "", true},
 		"another token":                   {func(p *config.Persist) { write(t, p.TokenFile, "other") }, "x", "", true},
-		"a cache that is handed over":     {func(p *config.Persist) { p.Keep = false }, "x", "kept", false},
-		"a damaged one, which may be one": {func(p *config.Persist) { p.ExitOnErr = false; write(t, filepath.Join(p.Path, name), "?") }, "x", "", true},
+		"a cache that is handed over":     {func(p *config.Persist) { p.KeepAfterImport = false }, "x", "kept", false},
+		"a damaged one, which may be one": {func(p *config.Persist) { p.ExitOnErr = false; write(t, filepath.Join(p.Path, fileName), "?") }, "x", "", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := place(t)
-			f, _ := next(t, p, "x")
+			p := newPersistConfig(t)
+			f, _ := reopen(t, p, "x")
 			f.Put("a", "kept")
 			f.Save()
 			test.change(p)
-			f, got := next(t, p, test.login)
+			f, got := reopen(t, p, test.login)
 			_, err := os.Stat(f.path())
-			if got != test.want || f.Lasts() != test.lasts || (err == nil) != test.lasts {
-				t.Errorf("the next agent finds %q, want %q; it keeps on: %t; the file: %v", got, test.want, f.Lasts(), err)
+			if got != test.want || f.Persistent() != test.persistent || (err == nil) != test.persistent {
+				t.Errorf("the next agent finds %q, want %q; it keeps on: %t; the file: %v", got, test.want, f.Persistent(), err)
 			}
 		})
 	}
@@ -70,30 +70,30 @@ func TestNext(t *testing.T) {
 
 // A record that was read stays for the next agent until another takes its place: this one may end in between.
 func TestEndsAtOnce(t *testing.T) {
-	p := place(t)
-	f, _ := next(t, p, "x")
+	p := newPersistConfig(t)
+	f, _ := reopen(t, p, "x")
 	f.Put("a", "first")
 	f.Save()
-	f, _ = next(t, p, "x") // which reads it
+	f, _ = reopen(t, p, "x") // which reads it
 	f.Save()
-	f, got := next(t, p, "x")
+	f, got := reopen(t, p, "x")
 	if got != "first" {
 		t.Errorf("an agent that ended at once left %q", got)
 	}
 	f.Put("a", "second")
-	var left string
-	if f.Left("a", &left) {
-		t.Errorf("%q is still there after another record took its place", left)
+	var inherited string
+	if f.GetInherited("a", &inherited) {
+		t.Errorf("%q is still there after another record took its place", inherited)
 	}
 }
 
 func TestRefuses(t *testing.T) {
 	for want, change := range map[string]func(*config.Persist){
-		"no cache of an agent; delete the file, or set exit_on_err = false": func(p *config.Persist) { _ = os.Mkdir(p.Path, 0o700); write(t, filepath.Join(p.Path, name), "?") },
+		"no cache of an agent; delete the file, or set exit_on_err = false": func(p *config.Persist) { _ = os.Mkdir(p.Path, 0o700); write(t, filepath.Join(p.Path, fileName), "?") },
 		"path must be a folder": func(p *config.Persist) { write(t, p.Path, "") },
 		"outside of Kubernetes, name a file with a long random secret": func(p *config.Persist) { write(t, p.TokenFile, " \n") },
 	} {
-		p := place(t)
+		p := newPersistConfig(t)
 		change(p)
 		if _, err := Open(p, "x", nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

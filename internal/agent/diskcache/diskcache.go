@@ -1,5 +1,5 @@
 // Package kept owns the file in which an agent keeps its tokens and leases for the time after a restart. docs/format/agent-cache.md specifies it.
-package kept
+package diskcache
 
 import (
 	"bytes"
@@ -24,10 +24,10 @@ import (
 )
 
 const (
-	name      = "agent-cache" // of the file, in its folder
-	together  = 200 * time.Millisecond
-	tokenLook = 5 * time.Second // between two looks whether Kubernetes has replaced the token
-	settling  = time.Minute     // within which an agent asks again for what it needs of the last one's records
+	fileName          = "agent-cache" // of the file, in its folder
+	minSaveDelay      = 200 * time.Millisecond
+	tokenPollInterval = 5 * time.Second // between two looks whether Kubernetes has replaced the token
+	claimWindow       = time.Minute     // within which an agent asks again for what it needs of the last one's records
 )
 
 // File keeps records by their names. A nil File keeps nothing.
@@ -37,12 +37,12 @@ type File struct {
 	logger  hclog.Logger
 	changed chan struct{}
 
-	mu     sync.Mutex
-	before map[string]json.RawMessage // what the last agent left, as long as nobody has taken it
-	now    map[string]json.RawMessage
-	secret []byte // that the file is encrypted with
-	over   bool   // nothing is written: there is no path, or another cache took over the content
-	opened time.Time
+	mu         sync.Mutex
+	inherited  map[string]json.RawMessage // what the last agent left, as long as nobody has taken it
+	current    map[string]json.RawMessage
+	secret     []byte // that the file is encrypted with
+	memoryOnly bool   // nothing is written: there is no path, or another cache took over the content
+	opened     time.Time
 }
 
 // content is the file when it is decrypted.
@@ -53,26 +53,26 @@ type content struct {
 
 // Open reads what the last agent has left. login tells logins apart: another one may use nothing of it. former is the File
 // before a reload, or nil. Without o, the File stays in memory, and only carries records over a reload.
-func Open(o *config.Persist, login string, former *File, logger hclog.Logger) (*File, error) {
+func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
 		o = &config.Persist{}
 	}
-	if former != nil && former.Persist == *o && former.login == login {
-		former.mu.Lock()
-		defer former.mu.Unlock()
-		former.before, former.now, former.opened = former.records(), map[string]json.RawMessage{}, time.Now()
-		return former, nil
+	if previous != nil && previous.Persist == *o && previous.login == login {
+		previous.mu.Lock()
+		defer previous.mu.Unlock()
+		previous.inherited, previous.current, previous.opened = previous.records(), map[string]json.RawMessage{}, time.Now()
+		return previous, nil
 	}
 	f := &File{
 		Persist: *o, login: login, logger: logger, changed: make(chan struct{}, 1), opened: time.Now(),
-		before: map[string]json.RawMessage{}, now: map[string]json.RawMessage{},
+		inherited: map[string]json.RawMessage{}, current: map[string]json.RawMessage{},
 	}
 	if f.Path == "" {
-		f.over = true
+		f.memoryOnly = true
 		return f, nil
 	}
 	var err error
-	if f.secret, err = f.key(); err != nil {
+	if f.secret, err = f.readSecret(); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(f.Path, 0o700); err != nil {
@@ -88,10 +88,10 @@ func Open(o *config.Persist, login string, former *File, logger hclog.Logger) (*
 	return f, nil
 }
 
-func (f *File) path() string { return filepath.Join(f.Path, name) }
+func (f *File) path() string { return filepath.Join(f.Path, fileName) }
 
-// key is what the file is encrypted with.
-func (f *File) key() ([]byte, error) {
+// readSecret is what the file is encrypted with.
+func (f *File) readSecret() ([]byte, error) {
 	secret, err := os.ReadFile(f.TokenFile)
 	if err == nil && len(bytes.TrimSpace(secret)) == 0 {
 		err = errors.New("it is empty")
@@ -112,14 +112,14 @@ func (f *File) restore() error {
 	if err != nil {
 		return err
 	}
-	text, err := open(sealed, f.secret)
-	if errors.Is(err, errOther) {
+	plaintext, err := open(sealed, f.secret)
+	if errors.Is(err, errWrongKey) {
 		f.logger.Warn("the cache is not used", "path", f.path(), "reason", err)
 		return nil
 	}
 	var c content
 	if err == nil {
-		err = json.Unmarshal(text, &c)
+		err = json.Unmarshal(plaintext, &c)
 	}
 	if err != nil {
 		return err
@@ -128,16 +128,16 @@ func (f *File) restore() error {
 		f.logger.Info("the cache is not used: the login or the server is another one now", "path", f.path())
 		return nil
 	}
-	f.before = c.Records
-	if f.Keep {
+	f.inherited = c.Records
+	if f.KeepAfterImport {
 		return nil
 	}
-	f.over = true
+	f.memoryOnly = true
 	return os.Remove(f.path())
 }
 
-// Lasts is whether there will be a file when the agent has ended.
-func (f *File) Lasts() bool { return f != nil && !f.over }
+// Persistent is whether there will be a file when the agent has ended.
+func (f *File) Persistent() bool { return f != nil && !f.memoryOnly }
 
 // Put keeps a record in place of what the last agent left under that name.
 func (f *File) Put(name string, record any) {
@@ -149,33 +149,33 @@ func (f *File) Put(name string, record any) {
 		f.logger.Error("a record of the cache cannot be written", "error", err)
 		return
 	}
-	f.change(func() { f.now[name] = text; delete(f.before, name) })
+	f.update(func() { f.current[name] = text; delete(f.inherited, name) })
 }
 
-// Drop forgets a record.
-func (f *File) Drop(name string) {
+// Delete forgets a record.
+func (f *File) Delete(name string) {
 	if f != nil {
-		f.change(func() { delete(f.now, name); delete(f.before, name) })
+		f.update(func() { delete(f.current, name); delete(f.inherited, name) })
 	}
 }
 
-func (f *File) change(what func()) {
+func (f *File) update(apply func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	what()
+	apply()
 	select {
 	case f.changed <- struct{}{}:
 	default: // it will be written in any case
 	}
 }
 
-// Left reads a record of the last agent, and says whether there was one.
-func (f *File) Left(name string, into any) bool {
+// GetInherited reads a record of the last agent, and says whether there was one.
+func (f *File) GetInherited(name string, into any) bool {
 	if f == nil {
 		return false
 	}
 	f.mu.Lock()
-	text := f.before[name]
+	text := f.inherited[name]
 	f.mu.Unlock()
 	if text == nil {
 		return false
@@ -185,14 +185,14 @@ func (f *File) Left(name string, into any) bool {
 	return decoder.Decode(into) == nil
 }
 
-// Names are those of the records that the last agent left and that begin with prefix.
-func (f *File) Names(prefix string) (names []string) {
+// InheritedNames are those of the records that the last agent left and that begin with prefix.
+func (f *File) InheritedNames(prefix string) (names []string) {
 	if f == nil {
 		return nil
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for name := range f.before {
+	for name := range f.inherited {
 		if strings.HasPrefix(name, prefix) {
 			names = append(names, name)
 		}
@@ -202,30 +202,30 @@ func (f *File) Names(prefix string) (names []string) {
 
 // Run writes the file soon after each change until ctx ends. When Kubernetes replaces the token, the next agent has the new one only.
 func (f *File) Run(ctx context.Context) {
-	ticker := time.NewTicker(tokenLook)
+	ticker := time.NewTicker(tokenPollInterval)
 	defer ticker.Stop()
-	for pause := together; ; {
+	for delay := minSaveDelay; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-f.changed:
-			if !remote.Sleep(ctx, pause) {
+			if !remote.Sleep(ctx, delay) {
 				return
 			}
 		case <-ticker.C:
-			if secret, err := f.key(); err != nil || subtle.ConstantTimeCompare(secret, f.secret) == 1 {
+			if secret, err := f.readSecret(); err != nil || subtle.ConstantTimeCompare(secret, f.secret) == 1 {
 				continue
 			}
 		}
-		began := time.Now()
+		start := time.Now()
 		f.Save()
-		pause = max(together, 20*time.Since(began)) // a large file is written less often
+		delay = max(minSaveDelay, 20*time.Since(start)) // a large file is written less often
 	}
 }
 
 // Save writes the file now.
 func (f *File) Save() {
-	if !f.Lasts() {
+	if !f.Persistent() {
 		return
 	}
 	if err := f.save(); err != nil {
@@ -236,15 +236,15 @@ func (f *File) Save() {
 // records returns the current records, and inherited ones that may still be claimed. The mutex is held.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
-	if time.Since(f.opened) < settling {
-		maps.Copy(records, f.before)
+	if time.Since(f.opened) < claimWindow {
+		maps.Copy(records, f.inherited)
 	}
-	maps.Copy(records, f.now)
+	maps.Copy(records, f.current)
 	return records
 }
 
 func (f *File) save() error {
-	secret, err := f.key()
+	secret, err := f.readSecret()
 	if err != nil {
 		return err
 	}
@@ -252,11 +252,11 @@ func (f *File) save() error {
 	f.mu.Lock()
 	records := f.records()
 	f.mu.Unlock()
-	text, err := json.Marshal(content{f.login, records})
+	plaintext, err := json.Marshal(content{f.login, records})
 	if err != nil {
 		return err
 	}
-	sealed, err := seal(text, secret)
+	sealed, err := seal(plaintext, secret)
 	if err != nil {
 		return err
 	}

@@ -23,50 +23,50 @@ func Defaults() map[string]string {
 	}
 }
 
-// notes are the annotations of one pod. Each is read by its name without the prefix; those that nobody has read in the end mean nothing.
-type notes struct {
-	given    map[string]string // by the pod
+// annotationSet are the annotations of one pod. Each is read by its name without the prefix; those that nobody has read in the end mean nothing.
+type annotationSet struct {
+	explicit map[string]string // by the pod
 	defaults map[string]string // by the injector
 	read     map[string]bool
 	errs     []error
 	warnings []string
 }
 
-func newNotes(annotations, defaults map[string]string) *notes {
-	n := &notes{given: map[string]string{}, defaults: Defaults(), read: map[string]bool{}}
+func newAnnotationSet(annotations, defaults map[string]string) *annotationSet {
+	n := &annotationSet{explicit: map[string]string{}, defaults: Defaults(), read: map[string]bool{}}
 	maps.Copy(n.defaults, defaults)
 	for name, value := range annotations {
 		if short, ours := strings.CutPrefix(name, Prefix); ours {
-			n.given[short] = value
+			n.explicit[short] = value
 		}
 	}
 	return n
 }
 
 // fail notes that the annotation called name cannot be honoured.
-func (n *notes) fail(name, format string, args ...any) {
+func (n *annotationSet) fail(name, format string, args ...any) {
 	n.errs = append(n.errs, fmt.Errorf("%s%s: %w", Prefix, name, fmt.Errorf(format, args...)))
 }
 
 // warn records a warning about an annotation, if the pod has it.
-func (n *notes) warn(name, format string, args ...any) {
-	if n.given[name] != "" {
+func (n *annotationSet) warn(name, format string, args ...any) {
+	if n.explicit[name] != "" {
 		n.warnings = append(n.warnings, Prefix+name+" "+fmt.Sprintf(format, args...))
 	}
 }
 
-// text is the value of an annotation, or its default.
-func (n *notes) text(name string) string {
+// get is the value of an annotation, or its default.
+func (n *annotationSet) get(name string) string {
 	n.read[name] = true
-	if value, ok := n.given[name]; ok {
+	if value, ok := n.explicit[name]; ok {
 		return value
 	}
 	return n.defaults[name]
 }
 
-// parsed is the value of an annotation in another type. An empty one is nought.
-func parsed[T any](n *notes, name string, parse func(string) (T, error), wanted string) (value T) {
-	text := strings.TrimSpace(n.text(name))
+// parseAnnotation is the value of an annotation in another type. An empty one is nought.
+func parseAnnotation[T any](n *annotationSet, name string, parse func(string) (T, error), wanted string) (value T) {
+	text := strings.TrimSpace(n.get(name))
 	if text == "" {
 		return value
 	}
@@ -77,13 +77,13 @@ func parsed[T any](n *notes, name string, parse func(string) (T, error), wanted 
 	return value
 }
 
-func (n *notes) flag(name string) bool {
-	return parsed(n, name, strconv.ParseBool, "true or false")
+func (n *annotationSet) getBool(name string) bool {
+	return parseAnnotation(n, name, strconv.ParseBool, "true or false")
 }
 
-// list is a value that has several, with commas between them.
-func (n *notes) list(name string) (values []string) {
-	for value := range strings.SplitSeq(n.text(name), ",") {
+// getList is a value that has several, with commas between them.
+func (n *annotationSet) getList(name string) (values []string) {
+	for value := range strings.SplitSeq(n.get(name), ",") {
 		if value = strings.TrimSpace(value); value != "" {
 			values = append(values, value)
 		}
@@ -91,10 +91,10 @@ func (n *notes) list(name string) (values []string) {
 	return values
 }
 
-// named are the values of the annotations FAMILY-NAME, by NAME.
-func (n *notes) named(family string) map[string]string {
+// withPrefix are the values of the annotations FAMILY-NAME, by NAME.
+func (n *annotationSet) withPrefix(family string) map[string]string {
 	values := map[string]string{}
-	for key, value := range n.given {
+	for key, value := range n.explicit {
 		if name, ok := strings.CutPrefix(key, family+"-"); ok && name != "" {
 			n.read[key] = true
 			values[name] = value
@@ -103,10 +103,10 @@ func (n *notes) named(family string) map[string]string {
 	return values
 }
 
-// of is the name of the annotation that speaks of one secret: FAMILY-NAME, or FAMILY, which speaks of all.
-func (n *notes) of(family, name string) string {
+// keyFor is the name keyFor the annotation that speaks keyFor one secret: FAMILY-NAME, or FAMILY, which speaks keyFor all.
+func (n *annotationSet) keyFor(family, name string) string {
 	n.read[family] = true
-	if _, ok := n.given[family+"-"+name]; ok {
+	if _, ok := n.explicit[family+"-"+name]; ok {
 		return family + "-" + name
 	}
 	return family
@@ -121,19 +121,19 @@ func families() []string {
 }
 
 // check is all that cannot be honoured, annotations that nobody has read among it.
-func (n *notes) check() error {
-	for _, key := range slices.Sorted(maps.Keys(n.given)) {
+func (n *annotationSet) check() error {
+	for _, key := range slices.Sorted(maps.Keys(n.explicit)) {
 		if n.read[key] {
 			continue
 		}
-		of := slices.IndexFunc(families(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
+		index := slices.IndexFunc(families(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
 		switch {
-		case of < 0:
+		case index < 0:
 			n.fail(key, "there is no such annotation: correct its name, or remove it")
-		case key == families()[of]:
+		case key == families()[index]:
 			n.fail(key, "the name of a secret is missing at its end: write %s-NAME", key)
 		default:
-			name := strings.TrimPrefix(key, families()[of]+"-")
+			name := strings.TrimPrefix(key, families()[index]+"-")
 			n.fail(key, "there is no secret %q: add %sagent-inject-secret-%s", name, Prefix, name)
 		}
 	}

@@ -1,4 +1,4 @@
-package gateway
+package apiproxy
 
 import (
 	"context"
@@ -34,7 +34,7 @@ func listen(l config.Listener) (listener net.Listener, err error) {
 }
 
 func tlsConfig(l config.Listener) (*tls.Config, error) {
-	pair := &certificate{cert: l.CertFile, key: l.KeyFile}
+	pair := &certReloader{cert: l.CertFile, key: l.KeyFile}
 	if _, err := pair.get(nil); err != nil {
 		return nil, err
 	}
@@ -54,13 +54,13 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 	return c, nil
 }
 
-// certificate reads its files for each connection, so that renewed ones count at once. While they are bad, the last good pair serves on.
-type certificate struct {
+// certReloader reads its files for each connection, so that renewed ones count at once. While they are bad, the last good pair serves on.
+type certReloader struct {
 	cert, key string
 	last      atomic.Pointer[tls.Certificate]
 }
 
-func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (c *certReloader) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	pair, err := usertext.KeyPair(c.cert, c.key)
 	if err == nil {
 		c.last.Store(&pair)

@@ -1,0 +1,289 @@
+// Package gateway owns the listeners of an agent or proxy: they pass requests on to the server, lend them the agent's token, and remember what was
+// lent by a lease.
+package apiproxy
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
+	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/observe/httplog"
+	"github.com/strongroom/strongroom/internal/observe/metrics"
+)
+
+const (
+	readHeaderTimeout = 10 * time.Second
+	firstLoginTimeout = 10 * time.Second // for the agent's first login
+	shutdownTimeout   = 5 * time.Second  // for requests under way at the end
+)
+
+// TokenSource is where the token comes from that is lent; nil: there is none.
+type TokenSource interface {
+	Token() (token string, next <-chan struct{})
+	RecheckToken() // the token may have been revoked
+}
+
+// Host is the program that has the listeners.
+type Host struct {
+	Name      string      // agent or proxy: its own API is below /NAME/v1/
+	Login     TokenSource // nil: none
+	Quit      func()      // ends the program
+	Metrics   *metrics.Registry
+	DiskCache *diskcache.File // nil: what was lent is forgotten at the end
+}
+
+// Server serves the listeners of one configuration.
+type Server struct {
+	Host
+	config       *config.Config
+	logger       hclog.Logger
+	cache        *cache // nil: none
+	reverseProxy *httputil.ReverseProxy
+	listeners    []net.Listener
+}
+
+// New binds every listener.
+func New(c *config.Config, host Host, logger hclog.Logger) (*Server, error) {
+	s := &Server{Host: host, config: c, logger: logger}
+	client, err := remote.New(c.Server, "proxying")
+	if err != nil {
+		return nil, err
+	}
+	transport := client.CloneConfig().HttpClient.Transport
+	server, err := url.Parse(client.Address())
+	if err != nil {
+		return nil, err
+	}
+	s.reverseProxy = &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(server)
+			r.SetXForwarded()
+			maps.Copy(r.Out.Header, c.Server.Headers)
+		},
+		Transport:    &retryTransport{transport, c.Server.Retries},
+		ErrorHandler: s.handleProxyError,
+		ModifyResponse: func(r *http.Response) error {
+			metric := ".proxy.success"
+			if r.StatusCode >= 400 {
+				metric = ".proxy.client_error"
+			}
+			s.Metrics.Counter(s.Name + metric).Add(1)
+			s.checkToken(r)
+			return nil
+		},
+		ErrorLog: logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+	}
+	if c.Cache {
+		s.cache = newCache(s.reverseProxy, client, s.Metrics.Counter(s.Name+".cache.hit"), s.Metrics.Counter(s.Name+".cache.miss"), logger)
+		s.cache.attachDiskCache(s.DiskCache)
+		if s.Login != nil {
+			s.cache.agentToken = func() string { token, _ := s.Login.Token(); return token }
+		}
+	}
+	for _, l := range c.Listeners {
+		listener, err := listen(l)
+		if err != nil {
+			s.close()
+			return nil, err
+		}
+		s.listeners = append(s.listeners, listener)
+	}
+	return s, nil
+}
+
+func (s *Server) close() {
+	for _, l := range s.listeners {
+		_ = l.Close()
+	}
+}
+
+// Run serves until ctx ends.
+func (s *Server) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	for i, l := range s.listeners {
+		server := &http.Server{
+			Handler: httplog.Recovering(s.logger, s.handler(s.config.Listeners[i])), ReadHeaderTimeout: readHeaderTimeout,
+			ErrorLog: s.logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		}
+		running.Go(func() {
+			if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+				s.logger.Error("a listener has ended", "address", l.Addr(), "error", err)
+			}
+		})
+		running.Go(func() {
+			<-ctx.Done()
+			shutdownCtx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+			defer cancel()
+			if server.Shutdown(shutdownCtx) != nil {
+				_ = server.Close()
+			}
+		})
+		s.logger.Info("listening", "address", l.Addr())
+	}
+	if s.cache != nil {
+		running.Go(func() { s.cache.run(ctx) })
+	}
+	running.Wait()
+}
+
+func (s *Server) handler(l config.Listener) http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /"+s.Name+"/v1/metrics", s.handleMetrics)
+	if l.OnlyMetrics {
+		return mux
+	}
+	if l.EnableQuit {
+		mux.HandleFunc("POST /"+s.Name+"/v1/quit", func(http.ResponseWriter, *http.Request) {
+			s.logger.Info("asked to quit")
+			s.Quit()
+		})
+	}
+	mux.HandleFunc("POST /"+s.Name+"/v1/cache-clear", s.handleCacheClear)
+	mux.HandleFunc("PUT /"+s.Name+"/v1/cache-clear", s.handleCacheClear)
+	mux.HandleFunc("/"+s.Name+"/", func(w http.ResponseWriter, r *http.Request) {
+		writeError(w, http.StatusNotFound, "there is nothing at "+r.URL.Path)
+	})
+	mux.HandleFunc("/", s.forward)
+	if !l.RequireHeader {
+		return mux
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Vault-Request") != "true" {
+			writeError(w, http.StatusPreconditionFailed, "missing \"X-Vault-Request: true\" header")
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// forward passes a request on, with the token that the configuration says.
+func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
+	hasToken := r.Header.Get("X-Vault-Token") != "" || strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if s.Login != nil && (s.config.UseAutoAuthToken == config.ForcedToken || s.config.UseAutoAuthToken == config.FallbackToken && !hasToken) {
+		token := s.awaitToken(r.Context())
+		if token == "" {
+			writeError(w, http.StatusServiceUnavailable, "the "+s.Name+" has not logged in yet: its log says why")
+			return
+		}
+		r.Header.Del("Authorization")
+		r.Header.Set("X-Vault-Token", token)
+	}
+	if namespace := s.namespace(r.Header.Get("X-Vault-Namespace")); namespace != "" {
+		r.Header.Set("X-Vault-Namespace", namespace)
+	}
+	if s.cache != nil {
+		s.cache.ServeHTTP(w, r)
+		return
+	}
+	s.reverseProxy.ServeHTTP(w, r)
+}
+
+// namespace returns the namespace for a request that names requested, which may be empty.
+func (s *Server) namespace(requested string) string {
+	configured := strings.Trim(s.config.Server.Namespace, "/")
+	if s.config.PrependNamespace && configured != "" && strings.Trim(requested, "/") != configured {
+		return strings.TrimSuffix(configured+"/"+strings.Trim(requested, "/"), "/")
+	}
+	return cmp.Or(requested, configured)
+}
+
+// checkToken has the login check its token if the server has called it invalid. A denial by policy is no reason: the check
+// would cost a request, and one use of the token.
+func (s *Server) checkToken(r *http.Response) {
+	if r.StatusCode != http.StatusForbidden || s.Login == nil {
+		return
+	}
+	if token, _ := s.Login.Token(); subtle.ConstantTimeCompare([]byte(token), []byte(requestToken(r.Request))) == 0 {
+		return
+	}
+	body := bufio.NewReader(r.Body)
+	if start, _ := body.Peek(body.Size()); bytes.Contains(start, []byte("invalid token")) {
+		s.Login.RecheckToken()
+	}
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{body, r.Body}
+}
+
+// awaitToken waits a while for the first login.
+func (s *Server) awaitToken(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, firstLoginTimeout)
+	defer cancel()
+	for {
+		token, next := s.Login.Token()
+		if token != "" {
+			return token
+		}
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return ""
+		}
+	}
+}
+
+func (s *Server) handleProxyError(w http.ResponseWriter, r *http.Request, err error) {
+	if r.Context().Err() != nil {
+		return // the client has gone
+	}
+	s.Metrics.Counter(s.Name + ".proxy.error").Add(1)
+	s.logger.Warn("a request could not be passed on", "path", r.URL.Path, "error", err)
+	writeError(w, http.StatusBadGateway, "the server cannot be reached: "+err.Error())
+}
+
+// handleMetrics answers as sys/handleMetrics of the server does.
+func (s *Server) handleMetrics(w http.ResponseWriter, r *http.Request) {
+	contentType, write := "application/json", s.Metrics.JSON
+	if r.FormValue("format") == "prometheus" {
+		contentType, write = "text/plain; version=0.0.4; charset=utf-8", s.Metrics.Prometheus
+	}
+	body, err := write()
+	if err != nil {
+		writeError(w, http.StatusInternalServerError, err.Error())
+		return
+	}
+	w.Header().Set("Content-Type", contentType)
+	_, _ = w.Write(body)
+}
+
+func (s *Server) handleCacheClear(w http.ResponseWriter, r *http.Request) {
+	var request clearRequest
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&request); err != nil {
+		writeError(w, http.StatusBadRequest, "the body must be JSON, such as {\"type\": \"all\"}")
+		return
+	}
+	if err := request.check(); err != nil {
+		writeError(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	if s.cache != nil {
+		request.Namespace = s.namespace(request.Namespace)
+		s.cache.clear(request)
+	}
+}
+
+// writeError answers as the server does.
+func writeError(w http.ResponseWriter, status int, message string) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(map[string][]string{"errors": {message}})
+}

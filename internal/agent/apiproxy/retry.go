@@ -1,0 +1,63 @@
+package apiproxy
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/remote"
+)
+
+// maxRetryBodySize is the largest body that is kept to be sent again.
+const maxRetryBodySize = 1 << 20
+
+// retryTransport sends a request again that surely had no effect: nobody took it, or a node answered that it does not serve.
+type retryTransport struct {
+	next    http.RoundTripper
+	retries int
+}
+
+// RoundTrip implements http.RoundTripper.
+func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	retryable := p.retries > 0 && r.Header.Get("Upgrade") == "" && r.URL.Path != "/v1/sys/health"
+	var body []byte
+	if retryable && r.Body != nil && r.Body != http.NoBody {
+		if retryable = r.ContentLength >= 0 && r.ContentLength <= maxRetryBodySize; retryable {
+			var err error
+			if body, err = io.ReadAll(r.Body); err != nil {
+				return nil, err
+			}
+			_ = r.Body.Close()
+		}
+	}
+	backoff := remote.Backoff{Min: 250 * time.Millisecond, Max: time.Second}
+	for attempt := 0; ; attempt++ {
+		if body != nil {
+			r = r.Clone(r.Context())
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			// With GetBody, net/http moves a request that it could not send from a closing connection to a new one.
+			r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+		}
+		response, err := p.next.RoundTrip(r)
+		if !retryable || attempt >= p.retries || !wasNotServed(response, err) {
+			return response, err
+		}
+		if response != nil {
+			_ = response.Body.Close()
+		}
+		if !remote.Sleep(r.Context(), backoff.Next()) {
+			return nil, r.Context().Err()
+		}
+	}
+}
+
+func wasNotServed(response *http.Response, err error) bool {
+	var opErr *net.OpError
+	if err != nil {
+		return errors.As(err, &opErr) && opErr.Op == "dial"
+	}
+	return response.StatusCode == http.StatusServiceUnavailable || response.StatusCode == http.StatusPreconditionFailed
+}

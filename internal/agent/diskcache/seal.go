@@ -1,0 +1,69 @@
+package diskcache
+
+import (
+	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hkdf"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+)
+
+const (
+	header          = "strongroom agent cache 1\n"
+	saltSize        = 32
+	keySize         = 32
+	fingerprintSize = 16 // of the key's fingerprint
+	preambleSize    = len(header) + saltSize + fingerprintSize
+)
+
+var (
+	errWrongKey = errors.New("it was encrypted with another service account token")
+	errDamaged  = errors.New("it is damaged, or no cache of an agent")
+)
+
+// deriveKey makes the key of one file, and a fingerprint by which a reader knows that it has the right one.
+func deriveKey(secret, salt []byte) (aead cipher.AEAD, fingerprint []byte, err error) {
+	key, err := hkdf.Key(sha256.New, secret, salt, "strongroom agent cache", keySize+fingerprintSize)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer clear(key[:keySize])
+	block, err := aes.NewCipher(key[:keySize])
+	if err != nil {
+		return nil, nil, err
+	}
+	aead, err = cipher.NewGCM(block)
+	return aead, key[keySize:], err
+}
+
+func seal(plaintext, secret []byte) ([]byte, error) {
+	salt := make([]byte, saltSize)
+	_, _ = rand.Read(salt) // never fails
+	aead, fingerprint, err := deriveKey(secret, salt)
+	if err != nil {
+		return nil, err
+	}
+	sealed := append(append([]byte(header), salt...), fingerprint...)
+	return aead.Seal(sealed, make([]byte, aead.NonceSize()), plaintext, sealed), nil // the key is for this file alone, and so needs no nonce
+}
+
+func open(sealed, secret []byte) ([]byte, error) {
+	if len(sealed) < preambleSize || !bytes.HasPrefix(sealed, []byte(header)) {
+		return nil, errDamaged
+	}
+	aead, fingerprint, err := deriveKey(secret, sealed[len(header):len(header)+saltSize])
+	if err != nil {
+		return nil, err
+	}
+	if subtle.ConstantTimeCompare(fingerprint, sealed[preambleSize-fingerprintSize:preambleSize]) != 1 {
+		return nil, errWrongKey
+	}
+	plaintext, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed[preambleSize:], sealed[:preambleSize])
+	if err != nil {
+		return nil, errDamaged
+	}
+	return plaintext, nil
+}

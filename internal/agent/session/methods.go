@@ -1,0 +1,341 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/usertext"
+)
+
+// authMethod is how a method logs in. It remembers what it has read, so that files may go.
+type authMethod interface {
+	login(ctx context.Context, client *api.Client) (*api.Secret, error)
+	changed() bool               // there are other credentials than those of the last login
+	pollInterval() time.Duration // between two looks whether they have; 0: never
+}
+
+func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
+	m := &c.Auth.Method
+	switch cfg := m.Way.(type) {
+	case *config.JWT:
+		return &fileLogin{method: m, file: credential{CredentialFile: cfg.File, logger: logger}, body: func(jwt string) (string, map[string]any) {
+			return "login", map[string]any{"role": cfg.Role, "jwt": jwt}
+		}}
+	case *config.SuppliedJWT:
+		return &suppliedJWT{m, cfg}
+	case *config.Password:
+		return &fileLogin{method: m, file: credential{CredentialFile: cfg.File, logger: logger}, body: func(password string) (string, map[string]any) {
+			return "login/" + cfg.Username, map[string]any{"password": password}
+		}}
+	case *config.AppRole:
+		return &appRole{
+			method: m, wrappingPath: cfg.Wrapped,
+			role:   credential{CredentialFile: config.CredentialFile{Path: cfg.RoleID}, logger: logger},
+			secret: credential{CredentialFile: cfg.SecretID, logger: logger},
+		}
+	case *config.Cert:
+		return &cert{method: m, Cert: *cfg, server: c.Server}
+	case *config.TokenFile:
+		return &tokenFile{m, credential{CredentialFile: config.CredentialFile{Path: cfg.Path}, logger: logger}}
+	}
+	panic("config let a method through that has no way to log in")
+}
+
+// markCredentialsSeen has w take the credentials that are there for those of the last login, which an agent before this one has sent.
+func markCredentialsSeen(m authMethod) {
+	switch m := m.(type) {
+	case *fileLogin:
+		_, _ = m.file.read() // none is right too
+	case *appRole:
+		_, _ = m.role.read()
+	case *cert:
+		m.seen = m.readCertificate()
+	}
+}
+
+// inheritCredentials copies what before has read to w. Both have the same configuration.
+func inheritCredentials(m, previous authMethod) {
+	switch m := m.(type) {
+	case *fileLogin:
+		m.file = previous.(*fileLogin).file
+	case *tokenFile:
+		m.file = previous.(*tokenFile).file
+	case *appRole:
+		*m = *previous.(*appRole)
+	case *cert:
+		m.seen = previous.(*cert).seen // not its client: the server or the files may have changed
+	}
+}
+
+// credential is the text of a file, remembered when the file goes.
+type credential struct {
+	config.CredentialFile
+	logger hclog.Logger
+	value  string
+}
+
+// read gives what the file has now, or had.
+func (c *credential) read() (string, error) {
+	content, err := os.ReadFile(c.Path)
+	if errors.Is(err, fs.ErrNotExist) && c.value != "" {
+		return c.value, nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("the login's file cannot be read: %w", err)
+	}
+	text, err := usertext.Decode(content)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", c.Path, err)
+	}
+	if text = strings.TrimSpace(text); text == "" {
+		if c.value != "" {
+			return c.value, nil // something is writing it
+		}
+		return "", fmt.Errorf("%s is empty", c.Path)
+	}
+	c.value = text
+	return text, nil
+}
+
+// removeAfterLogin removes the file, if it is to go. That comes after the login: an agent that ended before would have lost it.
+func (c *credential) removeAfterLogin() {
+	if !c.Remove {
+		return
+	}
+	path := c.Path
+	if c.FollowLinks {
+		if target, err := filepath.EvalSymlinks(path); err == nil {
+			path = target
+		}
+	}
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.logger.Warn("the login's file cannot be removed", "error", err)
+	}
+}
+
+func (c *credential) changed() bool {
+	before := c.value
+	now, err := c.read()
+	c.value = before
+	return err == nil && now != before
+}
+
+// requireToken checks that an answer holds a token, or a wrapped one.
+func requireToken(secret *api.Secret, err error) (*api.Secret, error) {
+	if err != nil {
+		return nil, err
+	}
+	if secret == nil || secret.WrapInfo == nil && (secret.Auth == nil || secret.Auth.ClientToken == "") {
+		return nil, errors.New("the server answered without a token")
+	}
+	return secret, nil
+}
+
+// sendLogin writes the body of a login to a path below the method's mount.
+func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path string, body map[string]any) (*api.Secret, error) {
+	client, err := remote.CloneWith(client, m.Namespace, "")
+	if err != nil {
+		return nil, err
+	}
+	if m.WrapTTL > 0 {
+		client.SetWrappingLookupFunc(func(string, string) string { return m.WrapTTL.String() })
+	}
+	return requireToken(client.Logical().WriteWithContext(ctx, m.Mount+"/"+path, body))
+}
+
+// fileLogin sends what one file holds.
+type fileLogin struct {
+	method *config.Method
+	file   credential
+	body   func(content string) (path string, body map[string]any)
+}
+
+func (m *fileLogin) login(ctx context.Context, client *api.Client) (*api.Secret, error) {
+	content, err := m.file.read()
+	if err != nil {
+		return nil, err
+	}
+	path, body := m.body(content)
+	secret, err := sendLogin(ctx, client, m.method, path, body)
+	if err == nil {
+		m.file.removeAfterLogin()
+	}
+	return secret, err
+}
+
+func (m *fileLogin) changed() bool               { return m.file.changed() }
+func (m *fileLogin) pollInterval() time.Duration { return m.file.Period() }
+
+// suppliedJWT sends a token that this process has.
+type suppliedJWT struct {
+	method *config.Method
+	*config.SuppliedJWT
+}
+
+func (m *suppliedJWT) login(ctx context.Context, client *api.Client) (*api.Secret, error) {
+	jwt, err := m.Token(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return sendLogin(ctx, client, m.method, "login", map[string]any{"role": m.Role, "jwt": jwt})
+}
+
+func (m *suppliedJWT) changed() bool               { return false }
+func (m *suppliedJWT) pollInterval() time.Duration { return 0 }
+
+// appRole sends a role id and a secret id, which may come wrapped.
+type appRole struct {
+	method                  *config.Method
+	role, secret            credential
+	wrappingPath            string
+	wrappingToken, secretID string // the wrapping token, and what was in it
+}
+
+func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, error) {
+	role, err := m.role.read()
+	if err != nil {
+		return nil, err
+	}
+	body := map[string]any{"role_id": role}
+	if m.secret.Path != "" {
+		id, err := m.secret.read()
+		if err == nil && m.wrappingPath != "" {
+			id, err = m.unwrap(ctx, client, id)
+		}
+		if err != nil {
+			return nil, err
+		}
+		body["secret_id"] = id
+	}
+	secret, err := sendLogin(ctx, client, m.method, "login", body)
+	if err == nil && m.secret.Path != "" {
+		m.secret.removeAfterLogin()
+	}
+	return secret, err
+}
+
+// unwrap opens a wrapping token once, and remembers what was in it. A token that was made elsewhere was opened by somebody else and wrapped again.
+func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) (string, error) {
+	if token == m.wrappingToken {
+		return m.secretID, nil
+	}
+	client, err := remote.CloneWith(client, m.method.Namespace, token)
+	if err != nil {
+		return "", err
+	}
+	info, err := client.Logical().WriteWithContext(ctx, "sys/wrapping/lookup", map[string]any{"token": token})
+	if err != nil {
+		return "", fmt.Errorf("the wrapped secret id cannot be opened: %w", err)
+	}
+	if info == nil || info.Data["creation_path"] != m.wrappingPath {
+		return "", fmt.Errorf("the wrapped secret id was not made by %s: somebody may have read it; make a new one", m.wrappingPath)
+	}
+	secret, err := client.Logical().UnwrapWithContext(ctx, token)
+	if err != nil {
+		return "", fmt.Errorf("the wrapped secret id cannot be opened: %w", err)
+	}
+	id := ""
+	if secret != nil {
+		id, _ = secret.Data["secret_id"].(string)
+	}
+	if id == "" {
+		return "", errors.New("the wrapped answer holds no secret_id")
+	}
+	m.wrappingToken, m.secretID = token, id
+	return id, nil
+}
+
+// changed looks at the role ID only. A new secret ID is for the next login, and may be valid only once.
+func (m *appRole) changed() bool               { return m.role.changed() }
+func (m *appRole) pollInterval() time.Duration { return 0 }
+
+// cert shows a TLS certificate.
+type cert struct {
+	method *config.Method
+	config.Cert
+	server config.Server
+	client *api.Client
+	seen   string
+}
+
+func (m *cert) login(ctx context.Context, _ *api.Client) (*api.Secret, error) {
+	if m.client == nil || m.Reload {
+		server := m.server
+		if m.ClientCert != "" {
+			server.ClientCert, server.ClientKey = m.ClientCert, m.ClientKey
+		}
+		if m.CACert != "" {
+			server.CACert, server.CAPath = m.CACert, ""
+		}
+		if server.ClientCert == "" {
+			return nil, errors.New("there is no certificate to log in with: set client_cert and client_key in the method's config block")
+		}
+		client, err := remote.New(server, "auto-auth")
+		if err != nil {
+			return nil, err
+		}
+		m.client, m.seen = client, m.readCertificate()
+	}
+	body := map[string]any{}
+	if m.Role != "" {
+		body["name"] = m.Role
+	}
+	return sendLogin(ctx, m.client, m.method, "login", body)
+}
+
+// readCertificate is the text of the certificate, which is no secret.
+func (m *cert) readCertificate() string {
+	path := m.ClientCert
+	if path == "" {
+		path = m.server.ClientCert
+	}
+	text, _ := os.ReadFile(path)
+	return string(text)
+}
+
+func (m *cert) changed() bool {
+	now := m.readCertificate()
+	return m.Reload && now != "" && now != m.seen
+}
+
+func (m *cert) pollInterval() time.Duration { return m.Every }
+
+// tokenFile uses a token that somebody else has made.
+type tokenFile struct {
+	method *config.Method
+	file   credential
+}
+
+func (m *tokenFile) login(ctx context.Context, client *api.Client) (*api.Secret, error) {
+	token, err := m.file.read()
+	if err != nil {
+		return nil, err
+	}
+	if client, err = remote.CloneWith(client, m.method.Namespace, token); err != nil {
+		return nil, err
+	}
+	secret, err := client.Auth().Token().LookupSelfWithContext(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("the token in %s is not valid: %w", m.file.Path, err)
+	}
+	ttl, err := secret.TokenTTL()
+	if err != nil {
+		return nil, err
+	}
+	renewable, err := secret.TokenIsRenewable()
+	return &api.Secret{Auth: &api.SecretAuth{ClientToken: token, LeaseDuration: int(ttl.Seconds()), Renewable: renewable}}, err
+}
+
+func (m *tokenFile) changed() bool               { return m.file.changed() }
+func (m *tokenFile) pollInterval() time.Duration { return time.Second }
