@@ -1,5 +1,5 @@
-// Package agent owns the programs `vault agent` and `vault proxy`: it reads the configuration, and runs the login, the templates, the process and the
-// listeners that this asks for.
+// Package agent implements `vault agent` and `vault proxy`. It reads the configuration and runs the configured auto-auth,
+// templates, child process and listeners.
 package agent
 
 import (
@@ -22,31 +22,32 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
-// revokeTimeout bounds what the agent asks of the server when it ends.
+// revokeTimeout limits how long the agent spends revoking its token and leases at exit.
 const revokeTimeout = 5 * time.Second
 
-// Agent is one configuration at work.
+// Agent runs one configuration. A reload creates a new Agent.
 type Agent struct {
 	config    *config.Config
 	logger    hclog.Logger
-	session   *session.Session // nil: no login
-	store     *render.Store    // nil: no templates
-	renderer  *render.Renderer // nil: no templates
-	process   *supervisor      // nil: none
-	proxy     *apiproxy.Server // nil: no listeners
-	diskCache *diskcache.File  // tokens and leases for the next configuration, and maybe the next process
+	session   *session.Session // nil without auto_auth
+	store     *render.Store    // nil without templates
+	renderer  *render.Renderer // nil without templates
+	process   *supervisor      // nil without an exec block
+	proxy     *apiproxy.Server // nil without listeners
+	diskCache *diskcache.File  // carries tokens and leases across a reload and, if persistent, a restart
 
 	metrics *metrics.Registry
-	failed  chan error // what ends the agent
+	failed  chan error // receives the error that stops the agent
 	running sync.WaitGroup
 }
 
-// exitError is the end of the agent with the exitError code of its process.
+// exitError stops the agent with the exit code of its child process.
 type exitError int
 
 func (e exitError) Error() string { return fmt.Sprintf("the process ended with code %d", int(e)) }
 
-// newAgent prepares what c asks for, in place of before, which has ended or is empty. Its sources live as long as ctx. name is that of the program.
+// newAgent creates the agent for c. It replaces previous, which has stopped or is the zero Agent. Secrets are refreshed until ctx
+// is done. name is "agent" or "proxy".
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
@@ -78,7 +79,7 @@ func newAgent(ctx context.Context, name string, c *config.Config, previous *Agen
 	return a, nil
 }
 
-// prepareTemplates makes the templates, and the process that some are for.
+// prepareTemplates creates the store, the renderer and, if there is an exec block, the supervisor.
 func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hclog.Logger) (err error) {
 	c := a.config
 	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {
@@ -99,7 +100,7 @@ func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hc
 	return err
 }
 
-// fail ends the agent; the first reason counts, and nil is one that is no fault.
+// fail stops the agent. Only the first error is kept, and nil means a clean exit.
 func (a *Agent) fail(err error) {
 	select {
 	case a.failed <- err:
@@ -107,7 +108,8 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// run works until ctx ends, something fails that ends the agent, its process ends, or, with exit_after_auth, all is done.
+// run runs the agent until ctx is done, a fatal error occurs or the child process exits. With exit_after_auth, it returns once
+// every file is written.
 func (a *Agent) run(ctx context.Context) error {
 	// The renderer stops first. Its last commands may be slow, and the token and the listeners are needed until then.
 	renderCtx, stopRendering := context.WithCancel(ctx)
@@ -126,7 +128,7 @@ func (a *Agent) run(ctx context.Context) error {
 	})
 	if a.config.Persist != nil {
 		a.running.Go(func() { a.diskCache.Run(workCtx) })
-		defer a.diskCache.Save() // when nothing changes any more
+		defer a.diskCache.Save() // runs after everything that changes the cache has stopped
 	}
 	if a.proxy != nil {
 		a.running.Go(func() { a.proxy.Run(workCtx) })
@@ -145,7 +147,7 @@ func (a *Agent) run(ctx context.Context) error {
 	var complete chan struct{}
 	if a.config.ExitAfterAuth && a.session != nil {
 		complete = make(chan struct{})
-		go func() { // ends with the work, or with the process
+		go func() { // exits once the files are written, or with the process
 			<-a.session.SinksWritten()
 			rendered.Wait()
 			close(complete)
@@ -165,7 +167,8 @@ func (a *Agent) run(ctx context.Context) error {
 	return err
 }
 
-// revokeLeases ends what was leased, when nobody needs it any more: not after exit_after_auth, whose files are used from then on, and not if the next agent goes on.
+// revokeLeases revokes the agent's token or leases, unless they are still needed. They are needed after exit_after_auth, because
+// the files stay in use, and if the next agent will resume them.
 func (a *Agent) revokeLeases() {
 	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return
@@ -181,7 +184,7 @@ func (a *Agent) revokeLeases() {
 	}
 }
 
-// writePID puts this process's number into a file; remove takes it away again.
+// writePID writes the process ID to a file. remove deletes the file.
 func writePID(path string) (remove func(), err error) {
 	if path == "" {
 		return func() {}, nil
@@ -192,7 +195,7 @@ func writePID(path string) (remove func(), err error) {
 	return func() { _ = os.Remove(path) }, nil
 }
 
-// exitCode is the exit exitCode that an end earns.
+// exitCode returns the exit code for the error that stopped the agent.
 func exitCode(err error) int {
 	var exitErr exitError
 	switch {

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// waitTimeout is how long what happens at once may take on a busy machine.
+// waitTimeout is how long an immediate effect may take on a busy machine.
 const waitTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// testEnv is a real server with secrets and a role that may read them.
+// testEnv is a real server with secrets and a role that can read them.
 type testEnv struct {
 	*cluster.Cluster
 	root *api.Client
@@ -72,7 +72,7 @@ func (w *testEnv) put(t *testing.T, password string) {
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"user": "ada", "password": password}})
 }
 
-// configure writes a configuration with a login by AppRole, and fresh files for that.
+// configure writes a configuration with an AppRole login, and new credential files for it.
 func (w *testEnv) configure(t *testing.T, rest string) (path string) {
 	t.Helper()
 	w.dir = t.TempDir()
@@ -105,9 +105,9 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-// runningAgent is an agent under way.
+// runningAgent is an agent that a test has started.
 type runningAgent struct {
-	stop func() int // ends it, if it has not ended, and gives its exit code
+	stop func() int // stops the agent if it is still running, and returns its exit code
 	done chan struct{}
 	log  *safeBuffer
 }
@@ -148,7 +148,7 @@ func start(t *testing.T, args ...string) *runningAgent {
 	return r
 }
 
-// awaitLog waits until the agent's log has a text.
+// awaitLog waits until the agent's log contains want.
 func (r *runningAgent) awaitLog(t *testing.T, want string) {
 	t.Helper()
 	for deadline := time.Now().Add(waitTimeout); !strings.Contains(r.log.String(), want); time.Sleep(10 * time.Millisecond) {
@@ -158,7 +158,7 @@ func (r *runningAgent) awaitLog(t *testing.T, want string) {
 	}
 }
 
-// awaitFile waits until a file has a text.
+// awaitFile waits until a file has the content want.
 func awaitFile(t *testing.T, path, want string) {
 	t.Helper()
 	deadline := time.Now().Add(waitTimeout)
@@ -256,7 +256,7 @@ template {
 	}
 }
 
-// While the server is down and sealed, the file keeps its last content, at every moment; then it follows again.
+// While the server is down or sealed, the file always keeps its last content. Afterwards it is updated again.
 func testOutage(t *testing.T, w *testEnv) {
 	w.put(t, "before")
 	a := start(t, "-config="+w.configure(t, "}"+appTemplate))
@@ -275,7 +275,7 @@ func testOutage(t *testing.T, w *testEnv) {
 	if err := w.root.Sys().SealWithContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(300 * time.Millisecond) // some tries fail
+	time.Sleep(300 * time.Millisecond) // let some attempts fail
 	if err := w.Nodes[0].Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -389,7 +389,7 @@ func testRefused(t *testing.T, w *testEnv) {
 	}
 }
 
-// awaitContent waits until a file has something, and gives it.
+// awaitContent waits until a file is not empty, and returns its content.
 func awaitContent(t *testing.T, path string) string {
 	t.Helper()
 	deadline := time.Now().Add(waitTimeout)

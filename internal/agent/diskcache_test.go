@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// The next agent goes on with the token and the leases of the last one, though its credentials are gone, and Kubernetes has replaced the service account's token.
+// A restarted agent keeps its token and leases, even though its credentials were deleted and the service account token was
+// rotated.
 func testDiskCache(t *testing.T, w *testEnv) {
 	path := w.configure(t, `}
 cache {
@@ -51,7 +52,7 @@ template {
 			t.Fatal(err)
 		}
 		a = start(t, "-config="+path)
-		if now := issue(); now != leaseID { // asked for at once, while the agent still asks the server about it
+		if now := issue(); now != leaseID { // requested while the agent is still validating the cached lease
 			t.Errorf("after a restart the lease %s was replaced by %s", leaseID, now)
 		}
 		awaitFile(t, w.path("lease"), rendered)

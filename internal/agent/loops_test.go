@@ -19,7 +19,8 @@ import (
 )
 
 // runAgainst runs an agent with one template for agenttest.Duration, optionally under a flood of events for the template's
-// secret. It returns the directory with the file "out", and the file "ran" with the content that each run of the template's command saw.
+// secret. It returns a directory with two files: "out" is the destination, and "ran" has the content that each run of the command
+// saw.
 func runAgainst(t *testing.T, server *agenttest.Server, template string, flood bool) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -57,7 +58,7 @@ template {
 		t.Error(err)
 	}
 	a.store.Close()
-	time.Sleep(time.Second) // for the flood to end
+	time.Sleep(time.Second) // let the flood stop
 	return dir
 }
 
@@ -105,7 +106,7 @@ func TestAgentUnderAFloodOfChanges(t *testing.T) {
 	})
 }
 
-// A postponed command runs in the end, although nothing changes any more.
+// A postponed command eventually runs, even if nothing else changes.
 func TestPostponedCommandRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/settings/logs"
 )
 
-// program is what differs between the agent and the proxy.
+// program holds what differs between the agent and the proxy.
 type program struct{ name, description string }
 
 var help = `Usage: vault %s -config=PATH [options]
@@ -31,7 +31,7 @@ Options:
 
 `
 
-// Main runs the agent until ctx ends, and returns the exit code.
+// Main runs the agent until ctx is done, and returns the exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return run(ctx, program{"agent", `  Logs in, keeps the token alive, and writes secrets into files, or into the environment of a process.
 
@@ -39,7 +39,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 `}, args, stdout, stderr)
 }
 
-// Proxy runs the proxy until ctx ends, and returns the exit code.
+// Proxy runs the proxy until ctx is done, and returns the exit code.
 func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return run(ctx, program{"proxy", `  Forwards requests to the server, adds its own token to them, and caches tokens and leased secrets.
 
@@ -47,18 +47,18 @@ func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 `}, args, stdout, stderr)
 }
 
-// options are the command line.
+// options holds the parsed command line.
 type options struct {
 	program
 	paths []string
 	flags map[string]string
 	log   logs.Options
 
-	headers  http.Header // for every request to the server
+	headers  http.Header // sent with every request to the server
 	warnings []string
 }
 
-// parse reads the arguments. The flags about the server are those of all commands.
+// parse parses the arguments. The connection flags are the same as for all other commands.
 func parse(p program, args []string, out io.Writer) (*options, error) {
 	o := &options{program: p, flags: map[string]string{}, headers: http.Header{}}
 	flags := flag.NewFlagSet(p.name, flag.ContinueOnError)
@@ -100,7 +100,7 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	return o, err
 }
 
-// load reads the configuration that the command line names.
+// load reads the configuration files given on the command line.
 func (o *options) load() (*config.Config, []string, error) {
 	c, warnings, err := config.Load(o.paths, o.flags)
 	if err == nil && o.name == "proxy" {
@@ -120,7 +120,7 @@ func (o *options) load() (*config.Config, []string, error) {
 
 func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer) int {
 	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP) // first of all: until then SIGHUP ends the process
+	signal.Notify(hangup, syscall.SIGHUP) // do this first: until now, SIGHUP kills the process
 	defer signal.Stop(hangup)
 	// A closed log pipe must not kill the agent. Unlike signal.Ignore, Notify is not inherited by commands.
 	brokenPipe := make(chan os.Signal, 1)
@@ -141,7 +141,7 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	}
 	logger, closeLog, err := logs.New(c.Log, p.name+".log", bestEffort{stderr})
 	if err == nil {
-		defer closeLog() //nolint:errcheck // there is no log to say it in
+		defer closeLog() //nolint:errcheck // there is no log left to report the error to
 		for _, warning := range warnings {
 			logger.Warn(warning)
 		}
@@ -165,7 +165,8 @@ func (w bestEffort) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// runWithReload runs one configuration after the other: SIGHUP brings the next. Where a process gets secrets, that signal is for the process.
+// runWithReload runs the agent, and replaces it with a newly configured one on each SIGHUP. If the agent supervises a process,
+// SIGHUP is forwarded to that process instead.
 func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-chan os.Signal, logger hclog.Logger) error {
 	a := &Agent{}
 	for {
@@ -177,7 +178,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 				a.revokeLeases()
 				return err
 			}
-			// Some faults show only now, such as a port that is in use.
+			// Some errors only appear at this point, such as a port that is in use.
 			c = a.config
 			logger.SetLevel(hclog.LevelFromString(c.Log.Level))
 			logger.Error("the new configuration cannot be applied; the old one stays", "error", err)
@@ -208,7 +209,8 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 	}
 }
 
-// awaitReload waits for SIGHUP and reads the configuration again. What cannot be used changes nothing. It returns nil when ctx ends.
+// awaitReload waits for SIGHUP and returns the reloaded configuration. It logs and ignores an invalid one. It returns nil when
+// ctx is done.
 func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logger hclog.Logger) *config.Config {
 	for {
 		select {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The sink, the template and the socket get the same mode from each way of writing it.
+// Every notation of a mode has the same effect on a sink, a template and a socket.
 func testModes(t *testing.T, w *testEnv) {
 	for _, test := range []struct {
 		language, value string

@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// notify tells systemd of the state of this process, where its unit has Type=notify.
+// notify reports the state of this process to systemd, if its unit has Type=notify.
 func notify(state string) error {
 	path := os.Getenv("NOTIFY_SOCKET")
 	if path == "" {

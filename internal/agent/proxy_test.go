@@ -20,7 +20,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// proxyClient is a client that speaks to the agent's socket, without a token.
+// proxyClient returns a client without a token that connects to the agent's socket.
 func (w *testEnv) proxyClient(t *testing.T) *api.Client {
 	t.Helper()
 	c := api.DefaultConfig()
@@ -63,7 +63,7 @@ func callAgentAPI(t *testing.T, client *api.Client, method, path, body string) s
 	return string(text)
 }
 
-// Clients without a token get what the agent's role may read; what is lent is lent once, until it is revoked.
+// Clients without a token use the agent's role. A leased secret is served from the cache until it is evicted.
 func testProxy(t *testing.T, w *testEnv) {
 	w.put(t, "through")
 	a := start(t, "-config="+w.configure(t, `}
@@ -121,7 +121,7 @@ listener "unix" {
 	}
 }
 
-// SIGHUP brings the new configuration, though the secret id is gone from the disk; one that is wrong changes nothing.
+// SIGHUP applies a new configuration, even though the secret ID file was deleted. An invalid configuration is ignored.
 func testReload(t *testing.T, w *testEnv) {
 	w.put(t, "kept")
 	path := w.configure(t, "}"+appTemplate)
@@ -139,12 +139,12 @@ func testReload(t *testing.T, w *testEnv) {
 		}
 	}
 	hangup(string(text) + "\ntemplate {}")
-	a.awaitLog(t, "the old one stays") // a wrong configuration
+	a.awaitLog(t, "the old one stays") // the configuration is invalid
 	hangup(string(text) + "\ntemplate {\n contents = \"{{ with secret \\\"secret/app\\\" }}{{ .Data.data.user }}{{ end }}\"\n destination = \"" + w.path("second") + "\"\n}")
 	awaitFile(t, w.path("second"), "ada")
 }
 
-// Logins by password and by a token that is there, and a sink that only its reader can read.
+// The agent logs in with a password or an existing token, and encrypts a sink for its reader.
 func testLogins(t *testing.T, w *testEnv) {
 	w.write(t, "sys/auth/userpass", map[string]any{"type": "userpass"})
 	w.write(t, "auth/userpass/users/ada", map[string]any{"password": "correct horse", "token_policies": "app"})
@@ -210,7 +210,7 @@ config = { path = "`+w.path("sealed")+`" }`))
 	awaitFile(t, w.path("copy"), string(token))
 }
 
-// systemd hears that the agent runs.
+// The agent notifies systemd when it is ready.
 func testNotify(t *testing.T, w *testEnv) {
 	path := w.configure(t, "}"+appTemplate)
 	systemd, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path("notify"), Net: "unixgram"})

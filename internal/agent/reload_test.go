@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// launch runs an agent in the current directory, in place of before. method and rest continue its method block. stop ends
-// it as a reload does.
+// launch runs an agent in the current directory, replacing before. method is added to its method block, and rest follows that
+// block. stop stops the agent as a reload does.
 func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
 	t.Helper()
 	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest

@@ -21,7 +21,7 @@ import (
 
 // scriptedServer serves db/NAME from a function, and counts the reads of each name.
 type scriptedServer struct {
-	data func(name string, elapsed time.Duration) string // JSON; empty: there is no such secret
+	data func(name string, elapsed time.Duration) string // returns JSON, or "" if the secret does not exist
 
 	began time.Time
 	mu    sync.Mutex
@@ -41,7 +41,7 @@ func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}}}).RoundTrip(r)
 }
 
-// run runs an agent with more configuration for ten minutes, calls during beside it, and returns the file DIR/ran.
+// run runs an agent with extra configuration for ten minutes, and calls during concurrently. It returns the content of DIR/ran.
 func (s *scriptedServer) run(t *testing.T, more string, during func(*Agent)) string {
 	t.Helper()
 	s.began, s.reads = time.Now(), map[string]int{}

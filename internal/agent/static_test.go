@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// The file has the new password after a manual rotation, also if the agent had no subscription at that moment.
+// The file has the new password after a manual rotation, even if the agent was not subscribed to events at that moment.
 func testStaticRole(t *testing.T, w *testEnv) {
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})

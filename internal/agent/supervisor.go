@@ -16,10 +16,10 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// debounceDelay is how long changes of several variables are gathered: one secret often fills more than one.
+// debounceDelay is how long to collect changes before a restart. One secret often sets several variables.
 const debounceDelay = 100 * time.Millisecond
 
-// supervisor runs the process that gets secrets as environment variables.
+// supervisor runs the process that receives secrets as environment variables.
 type supervisor struct {
 	config.Exec
 	restartSignal syscall.Signal
@@ -28,7 +28,7 @@ type supervisor struct {
 
 	mu      sync.Mutex
 	values  map[string]string
-	version int // of the values
+	version int // incremented when a value changes
 	changed chan struct{}
 }
 
@@ -57,7 +57,7 @@ func (s *supervisor) set(name, value string) {
 	}
 }
 
-// snapshot gives the variables once all are there, with their version; 0 is not yet.
+// snapshot returns a copy of the variables and their version. The version is 0 until every variable has a value.
 func (s *supervisor) snapshot() (map[string]string, int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,16 +67,17 @@ func (s *supervisor) snapshot() (map[string]string, int) {
 	return maps.Clone(s.values), s.version
 }
 
-// run starts the process when all its variables are there, and again when one changes. It returns when the process has ended by itself, or ctx has.
+// run starts the process once all its variables have values, and restarts it when one changes. It returns when the process exits
+// on its own or ctx is done.
 func (s *supervisor) run(ctx context.Context) error {
 	signals, release := child.Signals()
 	defer release()
 	var process *child.Process
 	var done <-chan struct{}
-	var due <-chan time.Time // when to apply changes; nil: there are none
+	var due <-chan time.Time // fires when changes should be applied; nil if none are pending
 	starts := throttle.Limiter{Policy: throttle.Restarts()}
 	var interrupted time.Time // when the process was last told to exit
-	runningVersion := 0       // the version that the process has
+	runningVersion := 0       // the version of the variables that the process was started with
 	for {
 		select {
 		case <-ctx.Done():
@@ -87,7 +88,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-done:
 			s.logger.Info("the process has ended", "code", process.Code())
-			if !interrupted.IsZero() || process.Code() > 128 { // after a signal, what it has started must not outlive it
+			if !interrupted.IsZero() || process.Code() > 128 { // after a signal, its descendants must not outlive it
 				process.Stop(syscall.SIGTERM)
 			}
 			return exitError(process.Code())
@@ -122,7 +123,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			if process != nil {
 				s.logger.Info("a secret has changed: starting the process again")
 				process.Stop(s.restartSignal)
-				values, version = s.snapshot() // stopping takes time
+				values, version = s.snapshot() // the values may have changed while the process was stopping
 			}
 			next, err := s.start(values)
 			if err != nil {

@@ -1,4 +1,4 @@
-// Package csi owns the programs `vault csi-provider` and `vault csi-driver`, which bring secrets into pods as volumes.
+// Package csi implements `vault csi-provider` and `vault csi-driver`, which deliver secrets to pods as volumes.
 package csi
 
 import (
@@ -26,13 +26,13 @@ import (
 	"github.com/strongroom/strongroom/settings/logs"
 )
 
-// Process is what the programs have of their surroundings.
+// Process holds the version and output streams of the running binary.
 type Process struct {
-	Version        string // of this program
+	Version        string // of this binary
 	Stdout, Stderr io.Writer
 }
 
-// options are the flags that both programs have.
+// options holds the flags that both commands share.
 type options struct {
 	spec    volume.Spec
 	log     logs.Options
@@ -67,18 +67,18 @@ func (o *options) flags(f *flag.FlagSet) {
 	o.log.Flags(f)
 }
 
-// program is one of the two.
+// program is the provider or the driver command.
 type program struct {
 	name, help string
 	addFlags   func(f *flag.FlagSet)
 	run        func(ctx context.Context, o *options, version string, logger hclog.Logger) error
 }
 
-// main reads the command line and runs the program until ctx ends. It returns the exit code.
+// main parses the command line and runs the command until ctx is done. It returns the exit code.
 func (p program) main(ctx context.Context, args []string, process Process) int {
 	o := &options{}
 	f := flag.NewFlagSet(p.name, flag.ContinueOnError)
-	f.SetOutput(io.Discard) // the error goes out once
+	f.SetOutput(io.Discard) // the error is printed once, below
 	o.flags(f)
 	p.addFlags(f)
 	err := f.Parse(args)
@@ -111,15 +111,15 @@ func (p program) start(ctx context.Context, o *options, process Process) error {
 	if err != nil {
 		return err
 	}
-	defer closeLog() //nolint:errcheck // there is no log to say it in
+	defer closeLog() //nolint:errcheck // there is no log left to report the error to
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50) // it runs on every node, where memory is dearer than time
+		debug.SetGCPercent(50) // this runs on every node, where memory matters more than CPU time
 	}
 	logger.Info("starting", "program", p.name, "version", process.Version, "server", o.spec.Server.Address)
 	return p.run(ctx, o, process.Version, logger)
 }
 
-// Provider runs the provider for the Secrets Store CSI driver until ctx ends, and returns the exit code.
+// Provider runs the provider for the Secrets Store CSI driver until ctx is done, and returns the exit code.
 func Provider(ctx context.Context, args []string, process Process) int {
 	var endpoint, secret string
 	var cacheSize int
@@ -160,7 +160,7 @@ Options:
 	}.main(ctx, args, process)
 }
 
-// Driver runs Strongroom's own CSI driver until ctx ends, and returns the exit code.
+// Driver runs Strongroom's own CSI driver until ctx is done, and returns the exit code.
 func Driver(ctx context.Context, args []string, process Process) int {
 	o := driver.Options{}
 	return program{
@@ -192,7 +192,7 @@ Options:
 	}.main(ctx, args, process)
 }
 
-// runAll runs parts that end with each other.
+// runAll runs tasks concurrently. If one fails, the others are canceled.
 func runAll(ctx context.Context, tasks ...func(context.Context) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, task := range tasks {

@@ -14,19 +14,20 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Lifetimes of our own certificate. Its authority lives ten times as long.
+// Lifetimes of the generated certificate. Its CA is valid ten times as long.
 const (
 	certificateLifetime = 30 * 24 * time.Hour
 	renewBefore         = 10 * 24 * time.Hour
 )
 
-// certificate is what the webhook shows. The last good one serves on while the next is bad.
+// certificate is the webhook's serving certificate. While a new one is invalid, the last valid one is served.
 type certificate struct {
-	certFile, keyFile string // empty: it is put here
+	certFile, keyFile string // empty if reconcile provides the certificate
 	last              atomic.Pointer[tls.Certificate]
 }
 
-// get reads the files for each connection, so that renewed ones count at once. The API server keeps its connections.
+// get reads the files for each connection, so that a renewed certificate applies immediately. This is cheap, because the API
+// server reuses its connections.
 func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var err error
 	if c.certFile != "" {
@@ -44,8 +45,8 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, err
 }
 
-// reconcile sees to it that the Secret has a good certificate, that the API server trusts it, and that this replica shows it. Every replica does so: the
-// versions of the objects decide who is first, and there is no leader.
+// reconcile ensures that the Secret has a valid certificate, that the API server trusts it, and that this replica serves it.
+// Every replica runs it without leader election. Resource versions resolve conflicts.
 func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlssecret.Request, webhook string) (changed bool, err error) {
 	if _, err := tlssecret.Ensure(ctx, client, r); err != nil {
 		return false, err

@@ -1,4 +1,5 @@
-// Package injector owns the webhook of Kubernetes that gives pods an agent: its command line, its certificate, and its answers.
+// Package injector implements the Kubernetes admission webhook that adds an agent to pods. It covers the command line, the
+// serving certificate and the admission responses.
 package injector
 
 import (
@@ -25,14 +26,14 @@ import (
 )
 
 const (
-	refreshInterval = time.Minute      // at the certificate, and the version of Kubernetes
-	retryInterval   = 2 * time.Second  // after a look that failed
-	shutdownTimeout = 10 * time.Second // for requests under way
-	// Kubelets may be three versions older than the API server, and know init containers that stay since 1.29.
+	refreshInterval = time.Minute      // how often to check the certificate and the Kubernetes version
+	retryInterval   = 2 * time.Second  // after a failed check
+	shutdownTimeout = 10 * time.Second // for requests in flight
+	// Kubelets support native sidecars since 1.29, and may be three minor versions older than the API server.
 	nativeSidecarMinor = 32
 )
 
-// Injector is the webhook at work.
+// Injector is the webhook server.
 type Injector struct {
 	options *options
 	client  *kube.Client
@@ -42,12 +43,12 @@ type Injector struct {
 	logger       hclog.Logger
 	metrics      *metrics
 	certificate  certificate
-	cluster      atomic.Pointer[patch.Cluster] // nil: Kubernetes was not asked yet
-	certRejected chan struct{}                 // the API server does not accept the certificate
+	cluster      atomic.Pointer[patch.Cluster] // nil until the first successful refresh
+	certRejected chan struct{}                 // receives when a client rejects the certificate
 	running      sync.WaitGroup
 }
 
-// Main runs the injector until ctx ends, and returns the exit code. lookup reads the environment, as os.LookupEnv does.
+// Main runs the injector until ctx is done, and returns the exit code. lookup reads the environment, like os.LookupEnv.
 func Main(ctx context.Context, args []string, lookup func(name string) (string, bool), stdout, stderr io.Writer) int {
 	o, err := parse(args, lookup, stdout)
 	if errors.Is(err, flag.ErrHelp) {
@@ -92,7 +93,7 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 	}, nil
 }
 
-// run serves until ctx ends.
+// run serves requests until ctx is done.
 func (i *Injector) run(ctx context.Context) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", i.options.listen)
 	if err != nil {
@@ -100,7 +101,7 @@ func (i *Injector) run(ctx context.Context) error {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /mutate", i.mutate)
-	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // whoever gets here saw the certificate
+	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // a completed TLS handshake shows that the certificate is loaded
 	if i.options.metrics != "" {
 		mux.Handle("GET "+i.options.metrics, i.metrics)
 	}
@@ -117,7 +118,7 @@ func (i *Injector) run(ctx context.Context) error {
 		<-ctx.Done()
 		shutdownCtx, done := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer done()
-		_ = server.Shutdown(shutdownCtx) // what is left is cut off
+		_ = server.Shutdown(shutdownCtx) // remaining requests are cut off
 	})
 	i.logger.Info("listening", "address", listener.Addr())
 	err = server.ServeTLS(listener, "", "")
@@ -129,7 +130,7 @@ func (i *Injector) run(ctx context.Context) error {
 	return err
 }
 
-// whenReady answers nothing before it is known what the cluster can do.
+// whenReady responds with 503 until the cluster's capabilities are known.
 func (i *Injector) whenReady(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if i.cluster.Load() == nil {
@@ -140,7 +141,8 @@ func (i *Injector) whenReady(next http.Handler) http.Handler {
 	})
 }
 
-// Write hears the errors of connections. An API server that refuses the certificate has lost our authority: it gets it again at once.
+// Write receives the HTTP server's error log. If the API server rejects the certificate, it has lost our CA bundle, so Write
+// triggers a refresh that restores it.
 func (i *Injector) Write(line []byte) (int, error) {
 	if i.options.certFile == "" && strings.Contains(string(line), "remote error: tls:") {
 		select {
@@ -151,7 +153,7 @@ func (i *Injector) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// refreshLoop keeps the certificate, and what is known of the cluster, until ctx ends.
+// refreshLoop keeps the certificate and the cluster information up to date until ctx is done.
 func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := refreshInterval
@@ -159,7 +161,7 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 			i.logger.Error("Kubernetes does not let the injector do its work: trying again", "error", err)
 			wait = retryInterval
 		}
-		select { // a stranger who refuses the certificate must not make us ask all the time
+		select { // rate limit: any client can trigger a refresh by rejecting the certificate
 		case <-ctx.Done():
 		case <-time.After(retryInterval):
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// events are those that were recorded.
+// events collects the recorded events.
 type events []string
 
 func (e *events) Warn(_ context.Context, about kube.Object, _, reason, message string) error {
@@ -34,7 +34,7 @@ func TestAnswers(t *testing.T) {
 	for _, test := range []struct {
 		name, namespace, annotations string
 		dry                          bool
-		wantErr, event               string // empty: the pod is taken
+		wantErr, event               string // wantErr is empty if the pod is admitted
 		patched                      bool
 	}{
 		{"an agent", "work", good, false, "", "", true},

@@ -9,7 +9,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// metrics have the documented names (https://developer.hashicorp.com/vault/docs/platform/k8s/injector#injector-telemetry).
+// metrics uses the names that Vault documents
+// (https://developer.hashicorp.com/vault/docs/platform/k8s/injector#injector-telemetry).
 type metrics struct {
 	registry             *prometheus.Registry
 	queue                prometheus.Gauge
@@ -32,7 +33,7 @@ func newMetrics() *metrics {
 	return m
 }
 
-// begin counts a request until done is called.
+// begin counts a request as in flight until done is called.
 func (m *metrics) begin() (done func()) {
 	start := time.Now()
 	m.queue.Inc()
@@ -48,7 +49,7 @@ func (m *metrics) injected(namespace, kind string) {
 
 func (m *metrics) failed(namespace string) { m.failures.WithLabelValues(namespace).Inc() }
 
-// ServeHTTP writes them for Prometheus.
+// ServeHTTP writes the metrics in the Prometheus text format.
 func (m *metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	families, err := m.registry.Gather()
 	if err != nil {
@@ -60,7 +61,7 @@ func (m *metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	encoder := expfmt.NewEncoder(w, format)
 	for _, f := range families {
 		if encoder.Encode(f) != nil {
-			return // nobody listens any more
+			return // the client has disconnected
 		}
 	}
 }

@@ -27,34 +27,34 @@ Options:
 
 `
 
-// options are the command line and the environment.
+// options holds the settings from the command line and the environment.
 type options struct {
 	listen            string
 	kubeconfig        string
 	certFile, keyFile string
-	webhook           string   // MutatingWebhookConfiguration that learns of our own authority
-	secret            string   // where our own certificate is
-	hosts             []string // names that it is for
+	webhook           string   // MutatingWebhookConfiguration that receives the generated CA
+	secret            string   // Secret that stores the generated certificate
+	hosts             []string // DNS names of that certificate
 	minVersion        uint16
 	suites            []uint16
 	native            string // auto, true or false
-	metrics           string // path; empty: none
-	caFile            string // of the servers
-	ca                string // the same, as text
+	metrics           string // URL path; empty disables metrics
+	caFile            string // CA that agents use to verify the server
+	ca                string // that CA as a string
 	skipImageCheck    bool
 	log               logs.Options
-	annotations       map[string]string // see patch.Cluster
+	annotations       map[string]string // default annotations; see patch.Cluster
 }
 
-// option is one of them: a flag, and a variable of the environment.
+// option is a setting that has both a flag and an environment variable.
 type option struct {
 	name, variable, usage string
 	set                   settings.Setter
-	isBool                bool // a flag without a value is true
-	allowEmpty            bool // a variable without a value says something, too
+	isBool                bool // the flag without a value means true
+	allowEmpty            bool // an empty variable is applied, not ignored
 }
 
-// annotationOption is an option that is an annotation for pods that have none.
+// annotationOption returns an option that sets the default value of an annotation.
 func (o *options) annotationOption(name, variable, annotation, usage string) option {
 	return option{name: name, variable: variable, usage: usage, allowEmpty: true, set: func(f settings.Field) error {
 		o.annotations[annotation], _ = f.Value.(string)
@@ -62,7 +62,7 @@ func (o *options) annotationOption(name, variable, annotation, usage string) opt
 	}}
 }
 
-// annotationBoolOption is one that is true or false.
+// annotationBoolOption is like annotationOption, for a boolean annotation.
 func (o *options) annotationBoolOption(name, variable, annotation, usage string) option {
 	opt := o.annotationOption(name, variable, annotation, usage)
 	opt.isBool, opt.allowEmpty = true, false
@@ -121,7 +121,7 @@ func (o *options) injectorOptions() []option {
 	}
 }
 
-// parse reads the environment and the arguments, which win.
+// parse reads the environment and the arguments. Arguments take precedence.
 func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*options, error) {
 	o := &options{
 		listen: ":8080", minVersion: tls.VersionTLS12, native: "auto", secret: "vault-injector-certs",
@@ -178,7 +178,7 @@ func (o *options) check(rest []string) error {
 	return nil
 }
 
-// cluster is what the options say of all pods.
+// cluster returns the settings that apply to all pods.
 func (o *options) cluster() (patch.Cluster, error) {
 	c := patch.Cluster{Defaults: o.annotations, CA: []byte(o.ca), Native: o.native == "true", SkipImageCheck: o.skipImageCheck}
 	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // PEM is never valid base64

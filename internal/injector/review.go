@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-const maxReview = 8 << 20 // bytes: the API server takes no object of half of it
+const maxReview = 8 << 20 // in bytes; the API server's limit for an object is less than half of this
 
 // review is the part of admission.k8s.io/v1 AdmissionReview that is used.
 type review struct {
@@ -43,7 +43,7 @@ type status struct {
 	Message string `json:"message"`
 }
 
-// mutate answers the API server, which asks about every new pod.
+// mutate handles the admission review that the API server sends for every new pod.
 func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 	done := i.metrics.begin()
 	defer done()
@@ -85,7 +85,8 @@ func (i *Injector) admit(ctx context.Context, r *request) *response {
 	return &response{UID: r.UID, Allowed: true, Patch: change.Patch, PatchType: "JSONPatch", Warnings: change.Warnings}
 }
 
-// warn records an event, for those who see no answer of the API server. Its failure must not hold the pod.
+// warn records an event, for users who do not see the API server's response. It runs in the background, so a failure does not
+// delay the pod.
 func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message string) {
 	ctx = context.WithoutCancel(ctx)
 	i.running.Go(func() {
@@ -97,7 +98,7 @@ func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message
 	})
 }
 
-// owner is what made the pod, or the pod itself: it has no UID yet.
+// owner returns the pod's controller. Without one it returns the pod itself, which has no UID yet.
 func owner(r *request) kube.Object {
 	var pod struct {
 		Metadata struct {
@@ -108,7 +109,7 @@ func owner(r *request) kube.Object {
 			}
 		}
 	}
-	_ = json.Unmarshal(r.Object, &pod) // what cannot be read has no owner
+	_ = json.Unmarshal(r.Object, &pod) // a malformed pod has no owner
 	for _, o := range pod.Metadata.OwnerReferences {
 		if o.Controller {
 			o.Namespace = r.Namespace

@@ -1,5 +1,5 @@
-// Package agenttest is a server that responds in ways that could drive a client into a tight loop. It is an
-// http.RoundTripper without a network, so tests can run it for hours of synctest's time.
+// Package agenttest provides a fake server whose responses could drive a client into a tight loop. It is an http.RoundTripper
+// that needs no network, so tests can run it for hours of synctest time.
 package agenttest
 
 import (
@@ -30,9 +30,9 @@ type Fault struct {
 	Name                 string
 	Login, Secret, Renew Response // Renew also serves lookups of the token
 	Write                bool     // the secret is requested with a PUT
-	Certificate          bool     // and is a certificate
+	Certificate          bool     // the secret is a certificate
 
-	MaxLogins, MaxSecrets int // requests; 0 means 1
+	MaxLogins, MaxSecrets int // limits on the number of requests; 0 means 1
 }
 
 type object = map[string]any
@@ -45,14 +45,14 @@ func token(ttl int64, renewable bool) Response {
 	}
 }
 
-// Lease is a response with new credentials and a lease of ttl seconds.
+// Lease returns a response with new credentials and a lease of ttl seconds.
 func Lease(ttl int64, renewable bool) Response {
 	return func() (int, any) {
 		return http.StatusOK, object{"lease_id": rand.Text(), "lease_duration": ttl, "renewable": renewable, "data": object{"password": rand.Text()}}
 	}
 }
 
-// Certificate is a response with a new certificate, whose validity is given relative to now.
+// Certificate returns a response with a new certificate, whose validity is given relative to now.
 func Certificate(notBefore, notAfter time.Duration) Response {
 	return func() (int, any) {
 		public, private, _ := ed25519.GenerateKey(nil) // crypto/rand does not fail
@@ -61,7 +61,7 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 		if err != nil {
 			panic(err)
 		}
-		key, _ := x509.MarshalPKCS8PrivateKey(private) // it knows Ed25519
+		key, _ := x509.MarshalPKCS8PrivateKey(private) // cannot fail for Ed25519
 		return http.StatusOK, object{"data": object{
 			"certificate":   string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 			"private_key":   string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
@@ -75,7 +75,7 @@ func Faults() []Fault {
 	const (
 		throttled = 16 // issuances in Duration
 		logins    = 65 // the operator replaces an expired token every ten seconds
-		retries   = 90 // with a backoff that ends at ten seconds
+		retries   = 90 // with a backoff capped at ten seconds
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
 	empty, malformed := fixed(204, ""), fixed(200, `{"data":`)
@@ -113,7 +113,7 @@ func Faults() []Fault {
 	}
 }
 
-// Server plays a Fault and counts requests.
+// Server simulates a Fault and counts requests.
 type Server struct {
 	Fault
 
@@ -121,7 +121,8 @@ type Server struct {
 	logins, secrets, renewals int
 }
 
-// maxRequests is the number of requests after which the server hangs. A loop without a pause would otherwise stop synctest's clock.
+// maxRequests is the number of requests after which the server hangs. A loop without a pause would otherwise stop synctest's
+// clock.
 const maxRequests = 3000
 
 // RoundTrip implements http.RoundTripper.
@@ -176,8 +177,8 @@ func (s *Server) Counts() (logins, secrets, renewals int) {
 	return s.logins, s.secrets, s.renewals
 }
 
-// Check fails the test if the client exceeded the limits of the Fault. It also fails if the client gave up: a fault that
-// allows repeats needs them.
+// Check fails the test if the client exceeded the limits of the Fault. It also fails if the client gave up: where a Fault allows
+// retries, the client must retry.
 func (s *Server) Check(t testing.TB) {
 	t.Helper()
 	logins, secrets, renewals := s.Counts()

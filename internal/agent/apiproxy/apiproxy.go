@@ -1,5 +1,5 @@
-// Package gateway owns the listeners of an agent or proxy: they pass requests on to the server, lend them the agent's token, and remember what was
-// lent by a lease.
+// Package apiproxy implements the listeners of an agent or proxy. They forward requests to the server, add the auto-auth token,
+// and cache tokens and leased secrets.
 package apiproxy
 
 import (
@@ -31,23 +31,23 @@ import (
 
 const (
 	readHeaderTimeout = 10 * time.Second
-	firstLoginTimeout = 10 * time.Second // for the agent's first login
-	shutdownTimeout   = 5 * time.Second  // for requests under way at the end
+	firstLoginTimeout = 10 * time.Second // how long a request waits for the agent's first login
+	shutdownTimeout   = 5 * time.Second  // for requests in flight at shutdown
 )
 
-// TokenSource is where the token comes from that is lent; nil: there is none.
+// TokenSource provides the auto-auth token.
 type TokenSource interface {
 	Token() (token string, next <-chan struct{})
-	RecheckToken() // the token may have been revoked
+	RecheckToken() // reports that the token may have been revoked
 }
 
-// Host is the program that has the listeners.
+// Host describes the agent or proxy that runs the listeners.
 type Host struct {
-	Name      string      // agent or proxy: its own API is below /NAME/v1/
-	Login     TokenSource // nil: none
-	Quit      func()      // ends the program
+	Name      string      // "agent" or "proxy"; its own API is under /NAME/v1/
+	Login     TokenSource // may be nil
+	Quit      func()      // stops the agent or proxy
 	Metrics   *metrics.Registry
-	DiskCache *diskcache.File // nil: what was lent is forgotten at the end
+	DiskCache *diskcache.File // if nil, cached responses are lost at exit
 }
 
 // Server serves the listeners of one configuration.
@@ -55,12 +55,12 @@ type Server struct {
 	Host
 	config       *config.Config
 	logger       hclog.Logger
-	cache        *cache // nil: none
+	cache        *cache // may be nil
 	reverseProxy *httputil.ReverseProxy
 	listeners    []net.Listener
 }
 
-// New binds every listener.
+// New opens all configured listeners.
 func New(c *config.Config, host Host, logger hclog.Logger) (*Server, error) {
 	s := &Server{Host: host, config: c, logger: logger}
 	client, err := remote.New(c.Server, "proxying")
@@ -115,7 +115,7 @@ func (s *Server) close() {
 	}
 }
 
-// Run serves until ctx ends.
+// Run serves requests until ctx is done.
 func (s *Server) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	for i, l := range s.listeners {
@@ -174,7 +174,7 @@ func (s *Server) handler(l config.Listener) http.Handler {
 	})
 }
 
-// forward passes a request on, with the token that the configuration says.
+// forward sends a request to the server, with the token that use_auto_auth_token selects.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	hasToken := r.Header.Get("X-Vault-Token") != "" || strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if s.Login != nil && (s.config.UseAutoAuthToken == config.ForcedToken || s.config.UseAutoAuthToken == config.FallbackToken && !hasToken) {
@@ -196,7 +196,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	s.reverseProxy.ServeHTTP(w, r)
 }
 
-// namespace returns the namespace for a request that names requested, which may be empty.
+// namespace returns the effective namespace of a request. requested may be empty.
 func (s *Server) namespace(requested string) string {
 	configured := strings.Trim(s.config.Server.Namespace, "/")
 	if s.config.PrependNamespace && configured != "" && strings.Trim(requested, "/") != configured {
@@ -205,8 +205,8 @@ func (s *Server) namespace(requested string) string {
 	return cmp.Or(requested, configured)
 }
 
-// checkToken has the login check its token if the server has called it invalid. A denial by policy is no reason: the check
-// would cost a request, and one use of the token.
+// checkToken triggers a check of the auto-auth token if the server reported it as invalid. A denial by policy does not trigger
+// one, because the check costs a request and one use of the token.
 func (s *Server) checkToken(r *http.Response) {
 	if r.StatusCode != http.StatusForbidden || s.Login == nil {
 		return
@@ -224,7 +224,7 @@ func (s *Server) checkToken(r *http.Response) {
 	}{body, r.Body}
 }
 
-// awaitToken waits a while for the first login.
+// awaitToken returns the auto-auth token, waiting up to firstLoginTimeout for the first login.
 func (s *Server) awaitToken(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, firstLoginTimeout)
 	defer cancel()
@@ -243,14 +243,14 @@ func (s *Server) awaitToken(ctx context.Context) string {
 
 func (s *Server) handleProxyError(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() != nil {
-		return // the client has gone
+		return // the client has disconnected
 	}
 	s.Metrics.Counter(s.Name + ".proxy.error").Add(1)
 	s.logger.Warn("a request could not be passed on", "path", r.URL.Path, "error", err)
 	writeError(w, http.StatusBadGateway, "the server cannot be reached: "+err.Error())
 }
 
-// handleMetrics answers as sys/handleMetrics of the server does.
+// handleMetrics serves metrics in the same formats as the server's sys/metrics.
 func (s *Server) handleMetrics(w http.ResponseWriter, r *http.Request) {
 	contentType, write := "application/json", s.Metrics.JSON
 	if r.FormValue("format") == "prometheus" {
@@ -281,7 +281,7 @@ func (s *Server) handleCacheClear(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// writeError answers as the server does.
+// writeError writes an error response in the server's format.
 func writeError(w http.ResponseWriter, status int, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)

@@ -25,44 +25,46 @@ import (
 )
 
 const (
-	maxBodySize = 1 << 20 // bytes of a request or an answer that is remembered
-	maxEntries  = 10_000  // answers; the oldest goes first
+	maxBodySize = 1 << 20 // in bytes; larger requests and responses are not cached
+	maxEntries  = 10_000  // the oldest entry is evicted first
 )
 
-// cache remembers answers that lend something, a token or a secret with a lease, and keeps that alive. Everything else is passed on.
+// cache caches responses that contain a token or a leased secret, and renews those tokens and leases. It forwards all other
+// requests.
 type cache struct {
 	next       http.Handler
 	client     *api.Client
 	logger     hclog.Logger
-	agentToken func() string   // the agent's own token
-	ctx        context.Context //nolint:containedctx // leases are renewed as long as the gateway runs
+	agentToken func() string   // returns the auto-auth token
+	ctx        context.Context //nolint:containedctx // leases are renewed for as long as the proxy runs
 	started    chan struct{}
 	hit        *metrics.Counter
 	miss       *metrics.Counter
-	diskCache  *diskcache.File // nil: none
-	// restoring has the answers from before a restart, by their keys. A channel closes once the server was asked about its answer.
+	diskCache  *diskcache.File // may be nil
+	// restoring has a channel for each response from before a restart, by cache key. The channel is closed after the first
+	// attempt to validate that response.
 	restoring map[string]chan struct{}
 
 	mu      sync.Mutex
 	entries map[string]*entry
 }
 
-// cachedResponse is what is remembered of one, also on disk.
+// cachedResponse is the part of an entry that is also stored on disk.
 type cachedResponse struct {
 	Path      string      `json:"path"` // of the request
 	Namespace string      `json:"namespace,omitempty"`
-	Token     string      `json:"token,omitempty"` // of the request; "" of a login
+	Token     string      `json:"token,omitempty"` // of the request; empty for a login
 	Status    int         `json:"status"`
 	Header    http.Header `json:"header"`
 	Body      []byte      `json:"body"`
 	At        time.Time   `json:"at"`
 }
 
-// entry is an answer, and what it is found by.
+// entry is a cached response with the values that it can be looked up by.
 type entry struct {
 	cachedResponse
 	key                   string
-	issuedToken, accessor string // the token in the answer
+	issuedToken, accessor string // the token in the response, and its accessor
 	leaseID               string
 	cancel                context.CancelFunc
 }
@@ -71,7 +73,7 @@ func newCache(next http.Handler, client *api.Client, hit, miss *metrics.Counter,
 	return &cache{next: next, client: client, hit: hit, miss: miss, logger: logger, agentToken: func() string { return "" }, started: make(chan struct{}), entries: map[string]*entry{}}
 }
 
-// run lets leases be renewed until ctx ends.
+// run enables lease renewal until ctx is done.
 func (c *cache) run(ctx context.Context) {
 	c.ctx = ctx
 	close(c.started)
@@ -79,7 +81,7 @@ func (c *cache) run(ctx context.Context) {
 	<-ctx.Done()
 }
 
-// ServeHTTP answers from memory, or passes the request on and remembers what is lent.
+// ServeHTTP serves a cached response, or forwards the request and caches the response if it contains a token or lease.
 func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Upgrade") != "" || targetsSnapshot(r) || r.ContentLength < 0 || r.ContentLength > maxBodySize || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
 		c.next.ServeHTTP(w, r)
@@ -111,13 +113,14 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// targetsSnapshot reports whether a header names a loaded snapshot. Such a request must not get the response to one about the live data.
-// A snapshot in the query is part of the fingerprint, and what is read from one has no lease, so it is never cached.
+// targetsSnapshot reports whether a header names a loaded snapshot. Such a request must not get a cached response for the live
+// data. A snapshot ID in the query is part of the cache key. Secrets read from a snapshot have no lease, so they are never
+// cached.
 func targetsSnapshot(r *http.Request) bool {
 	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
 }
 
-// cacheKey tells requests apart that may have different answers.
+// cacheKey returns a key that differs for requests that may get different responses.
 func cacheKey(r *http.Request, body []byte) string {
 	sum := sha256.New()
 	for _, part := range []string{
@@ -139,7 +142,7 @@ func (e *entry) write(w http.ResponseWriter) {
 	_, _ = w.Write(e.Body)
 }
 
-// recorder keeps a copy of an answer that is not too long.
+// recorder keeps a copy of a response of up to maxBodySize bytes.
 type recorder struct {
 	http.ResponseWriter
 	status   int
@@ -162,8 +165,8 @@ func (r *recorder) Write(part []byte) (int, error) {
 // Unwrap lets http.ResponseController flush.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
-// trackLease is the entry for an answer that lends something, or nil. The token of the request must be one that is looked after here, since nobody else
-// would say when it has ended.
+// trackLease returns an entry for a response that contains a token or lease, and starts renewing it. It returns nil for other
+// responses. The request's token must be one that the agent manages, or the cache would not notice when it expires.
 func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
@@ -177,11 +180,12 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 		e.cancel()
 		return nil
 	}
-	go c.renew(ctx, e, secret) // ends with the entry, or with the gateway
+	go c.renew(ctx, e, secret) // exits when the entry is dropped or the proxy stops
 	return e
 }
 
-// newEntry is the entry for an answer that holds secret, without its key. The context lasts as long.
+// newEntry returns an entry, without its key, for a response that contains secret. The context is canceled when the entry is
+// dropped.
 func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &entry{cachedResponse: a, leaseID: secret.LeaseID, cancel: cancel}
@@ -229,7 +233,7 @@ func (c *cache) add(e *entry) {
 	c.drop(oldest)
 }
 
-// drop forgets an answer, and those that were got with the token in it; the mutex is held.
+// drop removes an entry, and all entries that were requested with the token in it. The caller must hold c.mu.
 func (c *cache) drop(e *entry) {
 	e.cancel()
 	delete(c.entries, e.key)
@@ -244,7 +248,7 @@ func (c *cache) drop(e *entry) {
 	}
 }
 
-// renew keeps alive what was lent, and forgets the answer before it ends.
+// renew keeps renewing the entry's token or lease, and drops the entry before it expires.
 func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	select {
 	case <-c.started:
@@ -295,7 +299,7 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	}
 }
 
-// clearRequest is what to forget, as the API for it has it.
+// clearRequest selects the entries to evict. It is the request body of the cache-clear API.
 type clearRequest struct {
 	Type      string `json:"type"`
 	Value     string `json:"value"`
@@ -336,7 +340,7 @@ func (c *cache) clear(request clearRequest) {
 	}
 }
 
-// evictRevoked forgets what a request has revoked.
+// evictRevoked evicts the tokens and leases that a request has revoked.
 func (c *cache) evictRevoked(r *http.Request, body []byte) {
 	path := strings.TrimPrefix(r.URL.Path, "/v1/")
 	if !strings.Contains(path, "revoke") {

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// listen binds an address.
+// listen opens the listener that l configures.
 func listen(l config.Listener) (listener net.Listener, err error) {
 	if l.Network == "unix" {
 		listener, err = socket.Listen(l.Address, l.Socket)
@@ -54,7 +54,8 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 	return c, nil
 }
 
-// certReloader reads its files for each connection, so that renewed ones count at once. While they are bad, the last good pair serves on.
+// certReloader reads its files for each connection, so that a renewed certificate applies immediately. While the files are
+// invalid, it serves the last valid key pair.
 type certReloader struct {
 	cert, key string
 	last      atomic.Pointer[tls.Certificate]

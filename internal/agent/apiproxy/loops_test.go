@@ -35,7 +35,7 @@ func TestCacheNeverLoops(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), agenttest.Duration)
 				defer cancel()
 				c.run(ctx)
-				time.Sleep(time.Second) // for the renewals to end
+				time.Sleep(time.Second) // let the renewals stop
 				server.Check(t)
 			})
 		})

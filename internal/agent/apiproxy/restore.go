@@ -16,14 +16,14 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// recordPrefix is what the names of recordPrefix begin with in the file that outlives the agent.
+// recordPrefix is the prefix of the names of responses in the disk cache.
 const recordPrefix = "answer/"
 
 func (e *entry) recordName() string { return recordName(e.key) }
 
 func recordName(key string) string { return fmt.Sprintf("%s%x", recordPrefix, key) }
 
-// owningToken is the token that an answer is good as long as: the one in it, or that of the request.
+// owningToken returns the token whose lifetime limits the entry: the token in the response, or else the request's token.
 func (e *entry) owningToken() string {
 	if e.issuedToken != "" {
 		return e.issuedToken
@@ -31,7 +31,8 @@ func (e *entry) owningToken() string {
 	return e.Token
 }
 
-// attachDiskCache takes over what the last agent left in a file. It is called before requests come.
+// attachDiskCache sets the disk cache and marks the previous agent's responses as being restored. It must be called before the
+// first request.
 func (c *cache) attachDiskCache(file *diskcache.File) {
 	c.diskCache, c.restoring = file, map[string]chan struct{}{}
 	for _, name := range file.InheritedNames(recordPrefix) {
@@ -41,8 +42,8 @@ func (c *cache) attachDiskCache(file *diskcache.File) {
 	}
 }
 
-// lookup is what is remembered for a key, or nil. It waits while the server is asked about an answer from before a restart:
-// another request would be lent the same thing twice.
+// lookup returns the entry for key, or nil. If the entry is being restored after a restart, lookup waits for the server to
+// validate it. Forwarding the request instead would issue a duplicate token or lease.
 func (c *cache) lookup(ctx context.Context, key string) *entry {
 	if checked := c.restoring[key]; checked != nil {
 		select {
@@ -55,7 +56,7 @@ func (c *cache) lookup(ctx context.Context, key string) *entry {
 	return c.entries[key]
 }
 
-// restore brings back what was remembered before a restart.
+// restore starts restoring the responses that were cached before a restart.
 func (c *cache) restore() {
 	for key, checked := range c.restoring {
 		var a cachedResponse
@@ -63,11 +64,12 @@ func (c *cache) restore() {
 			close(checked)
 			continue
 		}
-		go c.restoreEntry(key, a, sync.OnceFunc(func() { close(checked) })) // ends with the answer, or with the gateway
+		go c.restoreEntry(key, a, sync.OnceFunc(func() { close(checked) })) // exits when the entry is dropped or the proxy stops
 	}
 }
 
-// restoreEntry serves an answer again once the server has confirmed that it is still good. It calls asked after the first try.
+// restoreEntry puts a response back in the cache once the server has confirmed that it is still valid. It calls markChecked after
+// the first attempt.
 func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 	defer markChecked()
 	secret, err := api.ParseSecret(bytes.NewReader(a.Body))
@@ -94,7 +96,7 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 			return
 		}
 	}
-	if !c.has(func(other *entry) bool { return other.key == key }) { // it was not asked for meanwhile
+	if !c.has(func(other *entry) bool { return other.key == key }) { // no request has cached a newer response in the meantime
 		c.add(e)
 		markChecked()
 		c.renew(ctx, e, secret)

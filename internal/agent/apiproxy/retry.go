@@ -11,10 +11,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// maxRetryBodySize is the largest body that is kept to be sent again.
+// maxRetryBodySize is the size of the largest request body that is buffered for retries.
 const maxRetryBodySize = 1 << 20
 
-// retryTransport sends a request again that surely had no effect: nobody took it, or a node answered that it does not serve.
+// retryTransport retries requests that certainly had no effect: the connection failed, or the node responded that it cannot serve
+// them.
 type retryTransport struct {
 	next    http.RoundTripper
 	retries int

@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// A request that a node did not serve is sent again; one whose outcome is unknown is not.
+// A request that a node did not serve is retried. A request whose outcome is unknown is not.
 func TestPatient(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		first  http.HandlerFunc
-		status int // in the end; 0: an error
+		status int // final status; 0 means an error
 		sent   int32
 	}{
 		{"a sealed node", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }, 200, 2},

@@ -1,4 +1,5 @@
-// Package child owns a process that runs on behalf of this one: it gets the signals that this one gets, and its exit code becomes this one's.
+// Package child runs a child process on behalf of this process. Signals are forwarded to the child, and its exit code becomes
+// ours.
 package child
 
 import (
@@ -21,34 +22,34 @@ const GracePeriod = 30 * time.Second
 
 const pollInterval = 20 * time.Millisecond
 
-// Process is a child that runs, or has exited.
+// Process is a running or exited child process.
 type Process struct {
 	cmd     *exec.Cmd
 	grouped bool // it leads a process group
-	shell   bool // it is a shell, which passes no signal on
+	shell   bool // it is a shell, which does not forward signals
 	done    chan struct{}
 	code    int
 
-	signalled     tree // as it was before the last forwarded signal, which may have orphaned its members
+	signalled     tree // the tree before the last forwarded signal, which may have orphaned its members
 	signalledAt   time.Time
 	treeSignalled bool // every process of the tree was told to exit
 }
 
-// Options say how a process is started.
+// Options configures how a process is started.
 type Options struct {
-	Tree           bool     // give it a process group, so that Stop also finds the orphans of what it has started
+	Tree           bool     // create a process group, so that Stop also finds orphaned descendants
 	Shell          bool     // the command is a shell line, so every process of the tree gets the signals
-	Stdout, Stderr *os.File // nil: those of this process
+	Stdout, Stderr *os.File // if nil, the child inherits ours
 }
 
-// Start runs command with variables added to this process's environment, and its standard streams.
+// Start runs command with this process's standard streams and environment, plus variables.
 func Start(command []string, variables map[string]string) (*Process, error) {
 	return StartWith(command, variables, Options{})
 }
 
 // StartWith is Start with options.
 func StartWith(command []string, variables map[string]string, o Options) (*Process, error) {
-	cmd := exec.Command(command[0], command[1:]...) //nolint:gosec // it is what the user asks to run
+	cmd := exec.Command(command[0], command[1:]...) //nolint:gosec // the user chooses the command
 	cmd.Env = Environment(variables)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Stderr, os.Stderr)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: o.Tree && !inForeground() && !stdinIsTerminal()}
@@ -63,7 +64,7 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	return p, nil
 }
 
-// Environment is this process's, with variables in place of those of the same name.
+// Environment returns this process's environment with variables added. They replace existing variables of the same name.
 func Environment(variables map[string]string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
@@ -76,7 +77,7 @@ func Environment(variables map[string]string) []string {
 	return env
 }
 
-// exitCode is what a shell would say of how a process ended: 128 and the number of the signal, where one ended it.
+// exitCode returns the exit code as a shell reports it. For a process killed by a signal, that is 128 plus the signal number.
 func exitCode(err error, state *os.ProcessState) int {
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
@@ -88,13 +89,13 @@ func exitCode(err error, state *os.ProcessState) int {
 	return state.ExitCode()
 }
 
-// Done is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Code is the exit code of a process that has ended.
+// Code returns the exit code. It is valid only after the process has exited.
 func (p *Process) Code() int { return p.code }
 
-// Signal passes a signal on, unless the process has exited.
+// Signal sends a signal to the process, unless it has exited.
 func (p *Process) Signal(s os.Signal) {
 	if number, ok := s.(syscall.Signal); ok && p.isShell() {
 		newTree(p.cmd.Process.Pid, p.grouped).signal(number)
@@ -104,7 +105,7 @@ func (p *Process) Signal(s os.Signal) {
 	_ = p.cmd.Process.Signal(s)
 }
 
-// Forward passes on a signal that this process got, unless the terminal has sent it to the child too.
+// Forward forwards a signal that this process received, unless the terminal has also sent it to the child.
 func (p *Process) Forward(s os.Signal) {
 	if !p.exited() {
 		p.signalled, p.signalledAt = newTree(p.cmd.Process.Pid, p.grouped), time.Now()
@@ -138,8 +139,8 @@ func (p *Process) exited() bool {
 	}
 }
 
-// Stop sends s, and waits until the process and all that it has started have exited. A program gets the signal first, so that
-// it can stop its own workers. Processes that still run after the grace period are killed.
+// Stop sends s and waits until the process and all its descendants have exited. Unless the process is a shell, it gets the signal
+// first, so that it can stop its own workers. Processes that are still running after the grace period are killed.
 func (p *Process) Stop(s syscall.Signal) {
 	all := p.signalled
 	if !p.exited() || p.grouped {
@@ -166,18 +167,18 @@ func (p *Process) Stop(s syscall.Signal) {
 	<-p.done
 }
 
-// Signals are those that this process gets from now on and a child should hear of. release gives them back.
+// Signals starts catching the signals that should be forwarded to a child. release stops catching them.
 func Signals() (signals <-chan os.Signal, release func()) {
 	all := []os.Signal{
 		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT,
 	}
-	signal.Reset(all...) // nobody else ends this process: it ends with its child
+	signal.Reset(all...) // no other handler may stop this process: it exits with its child
 	received := make(chan os.Signal, 16)
 	signal.Notify(received, all...)
 	return received, func() { signal.Stop(received) }
 }
 
-// Heard is whether the terminal has sent a signal to the child as well: it tells all processes in its foreground.
+// Heard reports whether the child has already received s from the terminal, which signals all its foreground processes.
 func Heard(s os.Signal) bool {
 	return (s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGWINCH) && inForeground()
 }
@@ -199,7 +200,7 @@ func stdinIsTerminal() bool {
 	return err == nil
 }
 
-// ParseSignal reads a name such as SIGTERM, TERM or HUP.
+// ParseSignal parses a name such as SIGTERM, TERM or HUP.
 func ParseSignal(name string) (syscall.Signal, error) {
 	upper := strings.ToUpper(name)
 	if !strings.HasPrefix(upper, "SIG") {

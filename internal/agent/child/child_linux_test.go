@@ -60,7 +60,7 @@ func awaitLine(file string) string {
 	return ""
 }
 
-// SIGHUP reaches whoever handles it in a shell line, and kills neither the shell nor a worker.
+// SIGHUP reaches the process that handles it in a shell line, and kills neither the shell nor a worker.
 func TestForwardToAShellLine(t *testing.T) {
 	for line, want := range map[string]string{
 		"sh app; true": "app",

@@ -21,15 +21,15 @@ func Args(command []string) (args []string, shell bool) {
 	return command, false
 }
 
-// Run runs a command with variables added to this process's environment. At the timeout it kills the command and all that
-// it has started. With a timeout of 0 it does not wait for the command.
+// Run runs a command with variables added to this process's environment. After timeout it kills the command and all its
+// descendants. With a timeout of 0 it does not wait for the command.
 func Run(args []string, variables map[string]string, timeout time.Duration) error {
 	ctx, cancel := context.Background(), func() {}
 	if timeout > 0 {
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 	}
 	defer cancel()
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // whoever writes the configuration chooses it
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the command comes from the configuration
 	cmd.Env, cmd.Stdout, cmd.Stderr = Environment(variables), os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: !inForeground()}
 	cmd.Cancel = func() error {

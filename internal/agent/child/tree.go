@@ -10,14 +10,14 @@ import (
 	"syscall"
 )
 
-// tree is a process with all that it has started. Usually that is a process group. In a terminal the
-// process stays in our group, so that it can read from it; its descendants are then taken from /proc.
+// tree is a process and all its descendants. Usually that is a process group. In a terminal, the process stays in our group so
+// that it can read from the terminal. Its descendants are then found in /proc.
 type tree struct {
-	group int   // 0: the process has no group of its own
-	pids  []int // without a group
+	group int   // 0 if the process has no group of its own
+	pids  []int // used if group is 0
 }
 
-// newTree must be called before the process exits: its children then get another parent.
+// newTree must be called before the process exits, because its children are then reparented.
 func newTree(pid int, grouped bool) tree {
 	if grouped {
 		return tree{group: pid}
@@ -34,8 +34,8 @@ func newTree(pid int, grouped bool) tree {
 	return tree{pids: pids}
 }
 
-// recipients returns the processes for which a signal to a shell line is meant: the shell if it has a trap for the signal,
-// and otherwise the programs that it runs.
+// recipients returns the processes that should receive a signal meant for a shell line. That is the shell if it traps the signal,
+// and otherwise its children.
 func recipients(shell int, s syscall.Signal) tree {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", shell))
 	_, mask, _ := strings.Cut(string(status), "\nSigCgt:")
@@ -62,7 +62,8 @@ func (t tree) signal(s syscall.Signal) {
 	}
 }
 
-// running reports whether a process of the tree is left. Zombies don't count: in a container nobody may reap them.
+// running reports whether any process of the tree is still running. It ignores zombies, because a container may have no process
+// that reaps them.
 func (t tree) running() bool {
 	if t.group != 0 && syscall.Kill(-t.group, 0) != nil {
 		return false

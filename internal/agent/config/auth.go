@@ -12,56 +12,58 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// Auth is how the agent logs in, and who gets the token.
+// Auth is the auto_auth block: how the agent logs in, and where it writes the token.
 type Auth struct {
 	Method         Method
 	Sinks          []Sink
 	ReauthOnChange bool // enable_reauth_on_new_credentials
 }
 
-// Method is a login. Its Way is a *JWT, *AppRole, *Cert, *Password or *TokenFile, or a *Given, which no configuration has.
+// Method is the method block of auto_auth. Way holds the settings for its type: a *JWT, *AppRole, *Cert, *Password or *TokenFile.
+// It can also be a *SuppliedJWT, which only code can set. The field names of all these types are part of
+// [Config.LoginFingerprint], so renaming one invalidates disk caches.
 type Method struct {
 	Type, Mount, Namespace string
-	WrapTTL                time.Duration // 0: the token itself
-	MinWait, MaxWait       time.Duration // between tries
+	WrapTTL                time.Duration // 0 disables response wrapping
+	MinWait, MaxWait       time.Duration // backoff between attempts
 	ExitOnErr              bool
 	Way                    any
 }
 
-// CredentialFile is a file that something else fills.
+// CredentialFile is a file with a credential that another process writes.
 type CredentialFile struct {
 	Path        string
-	Remove      bool          // once it is read
-	FollowLinks bool          // remove what a symbolic link points to, too
-	Every       time.Duration // between two looks whether it has changed
+	Remove      bool          // delete the file after a successful login
+	FollowLinks bool          // if the file is a symbolic link, delete its target
+	Every       time.Duration // how often to check for changes
 }
 
-// JWT logs in with a token that another authority signed: of Kubernetes, for one.
+// JWT logs in with a token signed by another issuer, such as Kubernetes.
 type JWT struct {
 	Role string
 	File CredentialFile
 }
 
-// SuppliedJWT logs in like JWT, with a token that this process is given.
+// SuppliedJWT logs in like JWT, but gets the token from a function instead of a file.
 type SuppliedJWT struct {
 	Role  string
 	Token func(ctx context.Context) (string, error)
 }
 
-// AppRole logs in with a role id and a secret id.
+// AppRole logs in with a role ID and a secret ID.
 type AppRole struct {
-	RoleID   string // file
+	RoleID   string // path of the file with the role ID
 	SecretID CredentialFile
-	Wrapped  string // the path whose wrapped answer the secret id file holds; empty: it holds the secret id
+	Wrapped  string // expected creation path of a wrapped secret ID; empty if it is not wrapped
 }
 
-// Password logs in with a name and a password.
+// Password logs in with a username and a password.
 type Password struct {
 	Username string
 	File     CredentialFile
 }
 
-// Cert logs in with a TLS certificate; files that are not named are those of the vault block.
+// Cert logs in with a TLS client certificate. Unset files default to those of the vault block.
 type Cert struct {
 	Role                          string
 	CACert, ClientCert, ClientKey string
@@ -69,20 +71,20 @@ type Cert struct {
 	Every                         time.Duration
 }
 
-// TokenFile uses a token that is there.
+// TokenFile uses an existing token from a file.
 type TokenFile struct{ Path string }
 
-// Sink is a file that gets the token.
+// Sink is a file that the token is written to.
 type Sink struct {
 	Path      string
 	File      files.Options
-	WrapTTL   time.Duration // 0: the token itself
-	KeyFile   string        // with the public key of the reader; empty: not encrypted
-	DeriveKey bool          // from the shared secret, with HKDF
+	WrapTTL   time.Duration // 0 disables response wrapping
+	KeyFile   string        // file with the reader's public key; empty disables encryption
+	DeriveKey bool          // derive the key from the shared secret with HKDF
 	AAD       string
 }
 
-// serviceAccountTokenPath is where Kubernetes puts the token of a pod.
+// serviceAccountTokenPath is where Kubernetes mounts a pod's service account token.
 const serviceAccountTokenPath = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
 func (d *decoder) autoAuth(f settings.Field) error {
@@ -139,7 +141,7 @@ func (d *decoder) method(f settings.Field, m *Method) error {
 	return nil
 }
 
-// methodConfig decodes the config block of m's type. check says what is missing.
+// methodConfig returns the setters for the config block of m's type. check reports missing settings.
 func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func() error) {
 	switch m.Type {
 	case "kubernetes":
@@ -187,14 +189,14 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 	return nil, nil
 }
 
-// credentialFileSetters are the settings of a file, by the names that a method has for them.
+// credentialFileSetters returns the setters for c, under the key names that the auth method uses.
 func credentialFileSetters(c *CredentialFile, path, remove, links, period string) settings.Setters {
 	return settings.Setters{
 		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positiveDuration(&c.Every),
 	}
 }
 
-// Period is how often the file is looked at.
+// Period returns how often to check the file for changes.
 func (c CredentialFile) Period() time.Duration {
 	switch {
 	case c.Every > 0:
@@ -205,7 +207,7 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// requireFields says which of the named texts is empty.
+// requireFields takes pairs of a name and a *string. It returns a function that reports the first empty string.
 func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {

@@ -1,5 +1,5 @@
-// Package config owns the configuration of an agent or a proxy: the documented keys of Vault's
-// (https://developer.hashicorp.com/vault/docs/agent-and-proxy), their defaults, and what is refused.
+// Package config parses and validates the configuration of an agent or proxy, and fills in defaults. It accepts the keys that
+// Vault documents (https://developer.hashicorp.com/vault/docs/agent-and-proxy).
 package config
 
 import (
@@ -19,42 +19,42 @@ import (
 	"github.com/strongroom/strongroom/settings/telemetry"
 )
 
-// Config says what an agent does. After Load every default is filled in.
+// Config is the configuration of an agent or proxy. Load fills in all defaults.
 type Config struct {
 	Server        Server
-	Auth          *Auth // nil: no login
+	Auth          *Auth // nil without auto_auth
 	Render        Render
 	Files         []Template
 	Env           []Template // each becomes an environment variable of Exec
-	Exec          *Exec      // nil: no process
+	Exec          *Exec      // nil without an exec block
 	Log           logs.Options
-	PIDFile       string // empty: none
+	PIDFile       string // empty if not configured
 	ExitAfterAuth bool   // exit_after_auth
 
 	Listeners        []Listener
-	UseAutoAuthToken string   // use_auto_auth_token: OwnToken, LentToken or ForcedToken; empty is the first
+	UseAutoAuthToken string   // ClientToken, FallbackToken or ForcedToken; empty means ClientToken
 	PrependNamespace bool     // the namespace of a request is relative to that of the vault block
 	Cache            bool     // cache responses that have a lease
-	Persist          *Persist // nil: nothing is kept on disk
+	Persist          *Persist // nil if the cache is not stored on disk
 	Telemetry        metrics.Options
 }
 
-// Server is how the server is reached: the vault block.
+// Server is the vault block: how to connect to the server.
 type Server struct {
 	Address, Namespace    string
 	CACert, CAPath        string
 	ClientCert, ClientKey string
 	ServerName            string
 	SkipVerify            bool
-	Retries               int         // of a failing request; below 0: none
+	Retries               int         // retries of a failed request; negative disables them
 	NoRedirects           bool        // -disable-redirects
-	Headers               http.Header // for every request
-	NoKeepAlive           []string    // features whose connections are not used again
+	Headers               http.Header // sent with every request
+	NoKeepAlive           []string    // features that do not reuse connections
 
-	Connections http.RoundTripper `json:"-"` // from remote.Connections, for many clients of one server; nil: each has its own
+	Connections http.RoundTripper `json:"-"` // from remote.NewSharedTransport; if nil, each client has its own transport
 }
 
-// Environment returns the variables that point the command line at this server. The commands of templates get them.
+// Environment returns the variables that point the CLI at this server. They are passed to template commands.
 func (s Server) Environment() map[string]string {
 	env := map[string]string{
 		"VAULT_ADDR": s.Address, "VAULT_CACERT": s.CACert, "VAULT_CAPATH": s.CAPath, "VAULT_CLIENT_CERT": s.ClientCert,
@@ -67,30 +67,30 @@ func (s Server) Environment() map[string]string {
 	return env
 }
 
-// Render says how templates are rendered: template_config.
+// Render is the template_config block.
 type Render struct {
 	ExitOnFailure bool          // exit_on_retry_failure
-	Interval      time.Duration // between two reads of what has no lease
-	Connections   int           // to the server at most
-	Threshold     float64       // of a lease that cannot be renewed: when it is replaced
+	Interval      time.Duration // how often secrets without a lease are reread
+	Connections   int           // maximum number of connections to the server
+	Threshold     float64       // fraction of its TTL after which a non-renewable secret is replaced
 	KeepLeases    bool          // revoke_on_exit = false
 }
 
-// Exec is the process that gets secrets as environment variables.
+// Exec is the exec block: the process that receives secrets as environment variables.
 type Exec struct {
 	Command        []string
-	Shell          bool   // Command runs a line that was configured as one string
-	Stdout, Stderr string // files that get its output; empty: the agent's own streams
+	Shell          bool   // the command was configured as one string, and runs in a shell
+	Stdout, Stderr string // output files; if empty, the agent's own streams are used
 	KeepRunning    bool   // restart_on_secret_changes = "never"
 	RestartSignal  string // such as SIGTERM
 }
 
-// Persist is where the agent keeps tokens and leases for the time after a restart: the persist block of cache.
+// Persist is the persist block of cache: where the agent stores tokens and leases across restarts.
 type Persist struct {
-	Path            string // a folder
+	Path            string // a directory
 	KeepAfterImport bool   // keep_after_import
 	ExitOnErr       bool
-	TokenFile       string // service_account_token_file: what the cache is encrypted with
+	TokenFile       string // service_account_token_file, from which the encryption key is derived
 }
 
 const (
@@ -105,8 +105,9 @@ type decoder struct {
 	config *Config
 }
 
-// Load reads files, and the *.hcl and *.json files of folders in the order of their names. Variables of the environment win over them, and flags
-// over both: flags are settings of the vault block and of the log by their names. The warnings are for whoever wrote the configuration.
+// Load reads the configuration from paths. For a directory, it reads the *.hcl and *.json files in name order. Environment
+// variables override the files, and flags override both. flags is keyed by the names of the vault block's settings and the log
+// settings. Load also returns warnings for the user.
 func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	d := newDecoder()
 	if len(paths) == 0 {
@@ -131,7 +132,8 @@ func newDecoder() *decoder {
 	}}
 }
 
-// Check finds what an agent would refuse of a configuration, or pass over. It looks at nothing but text; name is what errors call it.
+// Check returns an error for anything in a configuration that an agent would reject or ignore. It reads only text. name
+// identifies the configuration in errors.
 func Check(name string, text []byte) error {
 	d := newDecoder()
 	tree, err := settings.Parse(name, text)
@@ -147,7 +149,7 @@ func Check(name string, text []byte) error {
 	return err
 }
 
-// applyEnvironment overrides the files with the documented variables.
+// applyEnvironment overrides the files with the documented environment variables.
 func (d *decoder) applyEnvironment() error {
 	return d.override("environment", os.Getenv, map[string]string{
 		"VAULT_ADDR": "address", "VAULT_CACERT": "ca_cert", "VAULT_CAPATH": "ca_path", "VAULT_CLIENT_CERT": "client_cert",
@@ -166,7 +168,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override sets what value knows by the names on the left to the settings on the right.
+// override looks up each key of names with value, and applies a non-empty result to the setting that the key maps to.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {
@@ -189,7 +191,8 @@ func (d *decoder) override(origin string, value func(string) string, names map[s
 	return errors.Join(errs...)
 }
 
-// resolveNamespaces fills in what is not set: the method's and the server's stand in for each other. The environment and the command line win over both.
+// resolveNamespaces makes the method's namespace and the server's namespace default to each other. The environment and the
+// command line override both.
 func (c *Config) resolveNamespaces(overridden bool) {
 	if c.Auth == nil {
 		return
@@ -202,16 +205,17 @@ func (c *Config) resolveNamespaces(overridden bool) {
 	}
 }
 
-// LoginFingerprint tells logins apart: what one was lent is of no use to another.
+// LoginFingerprint identifies the server and auth method. Tokens and leases cached under one fingerprint must not be used with
+// another.
 func (c *Config) LoginFingerprint() string {
 	if c.Auth == nil {
 		return ""
 	}
-	text, _ := json.Marshal([]any{c.Server.Address, c.Server.Namespace, c.Auth.Method}) // plain values
+	text, _ := json.Marshal([]any{c.Server.Address, c.Server.Namespace, c.Auth.Method}) // cannot fail for plain values
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
-// check finds what contradicts itself, or does nothing.
+// check rejects a configuration that is contradictory or does nothing.
 func (d *decoder) check() error {
 	c := d.config
 	switch {

@@ -30,7 +30,7 @@ func load(t *testing.T, text string, flags map[string]string) (*Config, []string
 	return Load([]string{path}, flags)
 }
 
-// Configurations in all the shapes that Vault's documentation shows.
+// Load accepts every syntax that Vault's documentation shows.
 func TestDocumented(t *testing.T) {
 	approle := &AppRole{RoleID: "/etc/role", SecretID: CredentialFile{Path: "/etc/secret", Remove: true}}
 	sink := func(path string) Sink {
@@ -105,7 +105,7 @@ auto_auth {
 	}
 }
 
-// What `agent generate-config` writes, and the settings of templates.
+// Load accepts the output of `agent generate-config`, and all template settings.
 func TestTemplates(t *testing.T) {
 	const login = `auto_auth {
   method {
@@ -172,7 +172,7 @@ template {
 	}
 }
 
-// A namespace in the method alone counts for templates too; one on the command line for all.
+// A namespace that is set only in the method also applies to templates. One on the command line overrides all others.
 func TestNamespaces(t *testing.T) {
 	for _, test := range []struct{ vault, method, flag, login, rest string }{
 		{"", "m", "", "m", "m"}, {"v", "", "", "v", "v"}, {"v", "m", "", "m", "v"}, {"v", "m", "f", "f", "f"},
@@ -189,7 +189,7 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// A cache on disk is for one login.
+// Different logins have different fingerprints, so they do not share a disk cache.
 func TestLogin(t *testing.T) {
 	seen := map[string]string{}
 	for _, text := range []string{"role = \"a\"", "role = \"b\"", "role = \"a\"\ntoken_path = \"p\""} {

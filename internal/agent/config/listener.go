@@ -13,23 +13,23 @@ import (
 	"github.com/strongroom/strongroom/settings/socket"
 )
 
-// Listener is an address at which the agent passes requests on to the server.
+// Listener is an address on which the agent accepts requests to forward to the server.
 type Listener struct {
 	Network, Address       string // tcp with host:port, or unix with a path
-	CertFile, KeyFile      string // both empty: no TLS
+	CertFile, KeyFile      string // both are empty if TLS is disabled
 	MinVersion, MaxVersion uint16
 	CipherSuites           []uint16
-	ClientCAFile           string // empty: the CAs of the system
+	ClientCAFile           string // if empty, the system's CAs are used
 	RequireClientCert      bool
 	Socket                 socket.Access // of a unix listener
 	RequireHeader          bool          // require_request_header
-	EnableQuit             bool          // whoever reaches it may end the agent
+	EnableQuit             bool          // any client of the listener can stop the agent
 	OnlyMetrics            bool          // role = "metrics_only"
 }
 
-// Whose token a request has that is passed on.
+// Values of use_auto_auth_token, which selects the token for a forwarded request.
 const (
-	ClientToken   = "false" // that of the client
+	ClientToken   = "false" // always the client's
 	FallbackToken = "true"  // the agent's, if the client has none
 	ForcedToken   = "force" // always the agent's
 )
@@ -82,7 +82,7 @@ func (d *decoder) listener(f settings.Field) error {
 	return nil
 }
 
-// proxy are the settings of api_proxy, which stood in cache before.
+// proxy returns the setters of the api_proxy block. The cache block accepts them too, for older configurations.
 func (d *decoder) proxy() settings.Setters {
 	consistent := d.Ignored("reads are always current")
 	return settings.Setters{
@@ -135,7 +135,7 @@ func (d *decoder) persist(f settings.Field) error {
 	return nil
 }
 
-// checkListeners finds what would pass requests to itself, or has no token to lend.
+// checkListeners rejects a listener that would forward requests to itself, and use_auto_auth_token without auto_auth.
 func (c *Config) checkListeners() error {
 	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
 		return errors.New("use_auto_auth_token needs an auto_auth block: there is no token to lend")

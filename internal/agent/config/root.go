@@ -62,7 +62,7 @@ func parseAddress(address string) (string, error) {
 	return settings.ParseBaseURL(address)
 }
 
-// retries are documented so: nought is the default, and less is none.
+// retries parses num_retries as documented: 0 selects the default, and -1 disables retries.
 func retries(to *int) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Count(to, -1, math.MaxInt32)(f)
@@ -75,7 +75,8 @@ func retries(to *int) settings.Setter {
 
 func (d *decoder) log() settings.Setters { return d.config.Log.Settings() }
 
-// addConnectionSetters are the settings by which features open a new connection for each request. The two differ in which side closes it, and come to the same.
+// addConnectionSetters adds the two settings that make a feature open a new connection for each request. They differ only in
+// which side closes the connection, so they are treated alike.
 func (d *decoder) addConnectionSetters(setters settings.Setters) {
 	set := func(f settings.Field) error {
 		var names []string
@@ -132,7 +133,7 @@ func (d *decoder) exec(f settings.Field) error {
 	return err
 }
 
-// command is a list of the program and its arguments, or a string for the shell. child.Args interprets a list of one string.
+// command parses a list of a binary and its arguments, or a string for the shell. child.Args interprets a list of one string.
 func command(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		switch value := f.Value.(type) {
@@ -153,7 +154,7 @@ func command(to *[]string) settings.Setter {
 	}
 }
 
-// rejectDuplicate is a block that stands there once, such as method.
+// rejectDuplicate returns an error if a block that may appear only once, such as method, is already set.
 func rejectDuplicate(f settings.Field, set bool) error {
 	if set {
 		return f.Errorf("a second %s block: keep one", f.Name)
@@ -161,7 +162,8 @@ func rejectDuplicate(f settings.Field, set bool) error {
 	return nil
 }
 
-// typedBlock is a block with its type: as its label, method "approle" { … }, or as a key, method { type = "approle" }.
+// typedBlock returns the type and body of a block. The type is either a label, method "approle" { … }, or a key, method { type =
+// "approle" }.
 func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)
 	if !ok {

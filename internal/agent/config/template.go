@@ -9,22 +9,22 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// Template is what is rendered into a file, or into an environment variable.
+// Template is a template that is rendered to a file or an environment variable.
 type Template struct {
 	At settings.Position
 
-	Variable          string // of env_template
-	Source            string // file; empty: Contents
+	Variable          string // set for an env_template
+	Source            string // template file; if empty, Contents is used
 	Contents          string
-	Left, Right       string // delimiters; empty: {{ and }}
+	Left, Right       string // delimiters; {{ and }} by default
 	ErrorOnMissingKey bool   // error_on_missing_key
 	DeniedFunctions   []string
-	Sandbox           string // folder that the function file may read; empty: any
+	Sandbox           string // directory that the file function may read; empty allows any
 	Destination       string
 	File              files.Options
-	Command           []string // after a change; nil: none
+	Command           []string // runs after the file changes; may be nil
 	CommandTimeout    time.Duration
-	MinWait, MaxWait  time.Duration // wait: how long nothing must change before it is written, and how long that may take
+	MinWait, MaxWait  time.Duration // wait: the quiet period before rendering, and the longest total delay
 }
 
 func (d *decoder) template(f settings.Field) error {
@@ -67,7 +67,7 @@ func (d *decoder) envTemplate(f settings.Field) error {
 	return settings.Labelled("NAME", decode)(f)
 }
 
-// source are the settings of templates for files and variables alike.
+// source returns the setters that template and env_template share.
 func (d *decoder) source(t *Template) settings.Setters {
 	return settings.Setters{
 		"source":               settings.Text(&t.Source),
@@ -88,7 +88,7 @@ func (t *Template) check(f settings.Field) error {
 	return nil
 }
 
-// wait is "MIN", "MIN:MAX" or { min = …, max = … }.
+// wait parses "MIN", "MIN:MAX" or { min = …, max = … }.
 func (d *decoder) wait(t *Template) settings.Setter {
 	return func(f settings.Field) error {
 		if _, ok := f.Value.(*settings.Block); ok {
@@ -116,7 +116,7 @@ func (d *decoder) wait(t *Template) settings.Setter {
 	}
 }
 
-// positiveDuration is a duration that is not nought.
+// positiveDuration parses a duration that must be greater than zero.
 func positiveDuration(to *time.Duration) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Duration(to)(f)

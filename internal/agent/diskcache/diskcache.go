@@ -1,4 +1,5 @@
-// Package kept owns the file in which an agent keeps its tokens and leases for the time after a restart. docs/format/agent-cache.md specifies it.
+// Package diskcache implements the encrypted file in which an agent stores its tokens and leases across restarts.
+// docs/format/agent-cache.md specifies the format.
 package diskcache
 
 import (
@@ -24,35 +25,36 @@ import (
 )
 
 const (
-	fileName          = "agent-cache" // of the file, in its folder
+	fileName          = "agent-cache" // within the configured directory
 	minSaveDelay      = 200 * time.Millisecond
-	tokenPollInterval = 5 * time.Second // between two looks whether Kubernetes has replaced the token
-	claimWindow       = time.Minute     // within which an agent asks again for what it needs of the last one's records
+	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the token
+	claimWindow       = time.Minute     // how long unclaimed records of the previous agent are kept
 )
 
-// File keeps records by their names. A nil File keeps nothing.
+// File stores records by name. A nil File stores nothing.
 type File struct {
 	config.Persist
-	login   string // of the configuration
+	login   string // the configuration's login fingerprint
 	logger  hclog.Logger
 	changed chan struct{}
 
 	mu         sync.Mutex
-	inherited  map[string]json.RawMessage // what the last agent left, as long as nobody has taken it
+	inherited  map[string]json.RawMessage // records of the previous agent that have not been replaced or deleted
 	current    map[string]json.RawMessage
-	secret     []byte // that the file is encrypted with
-	memoryOnly bool   // nothing is written: there is no path, or another cache took over the content
+	secret     []byte // the encryption key is derived from this
+	memoryOnly bool   // no path is configured, or the file was deleted after import
 	opened     time.Time
 }
 
-// content is the file when it is decrypted.
+// content is the decrypted content of the file.
 type content struct {
 	Login   string                     `json:"login"`
 	Records map[string]json.RawMessage `json:"records"`
 }
 
-// Open reads what the last agent has left. login tells logins apart: another one may use nothing of it. former is the File
-// before a reload, or nil. Without o, the File stays in memory, and only carries records over a reload.
+// Open reads the records of the previous agent. login is the login fingerprint; records stored under a different one are ignored.
+// previous is the File from before a reload, or nil. If o is nil, the File stays in memory and only carries records across a
+// reload.
 func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
 		o = &config.Persist{}
@@ -90,7 +92,7 @@ func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) 
 
 func (f *File) path() string { return filepath.Join(f.Path, fileName) }
 
-// readSecret is what the file is encrypted with.
+// readSecret reads the secret from which the encryption key is derived.
 func (f *File) readSecret() ([]byte, error) {
 	secret, err := os.ReadFile(f.TokenFile)
 	if err == nil && len(bytes.TrimSpace(secret)) == 0 {
@@ -103,7 +105,7 @@ func (f *File) readSecret() ([]byte, error) {
 	return bytes.TrimSpace(secret), nil
 }
 
-// restore reads the file. One of another token or login is as good as none.
+// restore reads the file. It ignores a file that was written with a different token or login.
 func (f *File) restore() error {
 	sealed, err := os.ReadFile(f.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -136,10 +138,10 @@ func (f *File) restore() error {
 	return os.Remove(f.path())
 }
 
-// Persistent is whether there will be a file when the agent has ended.
+// Persistent reports whether the records are written to disk, and so outlive the agent.
 func (f *File) Persistent() bool { return f != nil && !f.memoryOnly }
 
-// Put keeps a record in place of what the last agent left under that name.
+// Put stores a record. It replaces any inherited record of the same name.
 func (f *File) Put(name string, record any) {
 	if f == nil {
 		return
@@ -152,7 +154,7 @@ func (f *File) Put(name string, record any) {
 	f.update(func() { f.current[name] = text; delete(f.inherited, name) })
 }
 
-// Delete forgets a record.
+// Delete removes a record.
 func (f *File) Delete(name string) {
 	if f != nil {
 		f.update(func() { delete(f.current, name); delete(f.inherited, name) })
@@ -165,11 +167,11 @@ func (f *File) update(apply func()) {
 	apply()
 	select {
 	case f.changed <- struct{}{}:
-	default: // it will be written in any case
+	default: // a save is already pending
 	}
 }
 
-// GetInherited reads a record of the last agent, and says whether there was one.
+// GetInherited decodes a record of the previous agent, and reports whether it exists.
 func (f *File) GetInherited(name string, into any) bool {
 	if f == nil {
 		return false
@@ -181,11 +183,11 @@ func (f *File) GetInherited(name string, into any) bool {
 		return false
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber() // as the server's answers are read
+	decoder.UseNumber() // as the client library does for responses
 	return decoder.Decode(into) == nil
 }
 
-// InheritedNames are those of the records that the last agent left and that begin with prefix.
+// InheritedNames returns the names of the previous agent's records that start with prefix.
 func (f *File) InheritedNames(prefix string) (names []string) {
 	if f == nil {
 		return nil
@@ -200,7 +202,8 @@ func (f *File) InheritedNames(prefix string) (names []string) {
 	return names
 }
 
-// Run writes the file soon after each change until ctx ends. When Kubernetes replaces the token, the next agent has the new one only.
+// Run saves the file shortly after each change, until ctx is done. It also saves when Kubernetes rotates the token, because the
+// next agent will have only the new one.
 func (f *File) Run(ctx context.Context) {
 	ticker := time.NewTicker(tokenPollInterval)
 	defer ticker.Stop()
@@ -233,7 +236,7 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records, and inherited ones that may still be claimed. The mutex is held.
+// records returns the current records, and inherited ones that may still be claimed. The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
 	if time.Since(f.opened) < claimWindow {

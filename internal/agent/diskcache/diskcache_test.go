@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// newPersistConfig is a fresh folder with a service account's token.
+// newPersistConfig returns a configuration for a new directory with a service account token.
 func newPersistConfig(t *testing.T) *config.Persist {
 	t.Helper()
 	dir := t.TempDir()
@@ -28,7 +28,7 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// reopen is what the reopen agent finds under the name "a".
+// reopen opens the cache as the next agent would, and returns its record "a".
 func reopen(t *testing.T, p *config.Persist, login string) (*File, string) {
 	t.Helper()
 	f, err := Open(p, login, nil, hclog.NewNullLogger())
@@ -68,13 +68,13 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// A record that was read stays for the next agent until another takes its place: this one may end in between.
+// A record that was read stays in the file until it is replaced, because the agent may exit before then.
 func TestEndsAtOnce(t *testing.T) {
 	p := newPersistConfig(t)
 	f, _ := reopen(t, p, "x")
 	f.Put("a", "first")
 	f.Save()
-	f, _ = reopen(t, p, "x") // which reads it
+	f, _ = reopen(t, p, "x") // this agent reads the record
 	f.Save()
 	f, got := reopen(t, p, "x")
 	if got != "first" {

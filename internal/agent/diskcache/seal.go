@@ -15,7 +15,7 @@ const (
 	header          = "strongroom agent cache 1\n"
 	saltSize        = 32
 	keySize         = 32
-	fingerprintSize = 16 // of the key's fingerprint
+	fingerprintSize = 16 // size of the key's fingerprint
 	preambleSize    = len(header) + saltSize + fingerprintSize
 )
 
@@ -24,7 +24,7 @@ var (
 	errDamaged  = errors.New("it is damaged, or no cache of an agent")
 )
 
-// deriveKey makes the key of one file, and a fingerprint by which a reader knows that it has the right one.
+// deriveKey derives the key for one file, and a fingerprint that lets a reader check that it has the right key.
 func deriveKey(secret, salt []byte) (aead cipher.AEAD, fingerprint []byte, err error) {
 	key, err := hkdf.Key(sha256.New, secret, salt, "strongroom agent cache", keySize+fingerprintSize)
 	if err != nil {
@@ -47,7 +47,7 @@ func seal(plaintext, secret []byte) ([]byte, error) {
 		return nil, err
 	}
 	sealed := append(append([]byte(header), salt...), fingerprint...)
-	return aead.Seal(sealed, make([]byte, aead.NonceSize()), plaintext, sealed), nil // the key is for this file alone, and so needs no nonce
+	return aead.Seal(sealed, make([]byte, aead.NonceSize()), plaintext, sealed), nil // the key is used only once, so a zero nonce is safe
 }
 
 func open(sealed, secret []byte) ([]byte, error) {

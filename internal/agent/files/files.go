@@ -1,4 +1,5 @@
-// Package files writes the files that an agent hands to others: each is replaced in one step, so that whoever reads it sees the old or the new one whole.
+// Package files writes the agent's output files. Each file is replaced atomically, so a reader sees either the old or the new
+// content in full.
 package files
 
 import (
@@ -13,16 +14,16 @@ import (
 	"syscall"
 )
 
-// Options say how a file is written.
+// Options configures how a file is written.
 type Options struct {
-	Mode         os.FileMode // 0: that of the file that is there, or 0644
+	Mode         os.FileMode // 0 keeps the existing file's mode, or uses 0644
 	NoAccess     bool        // Mode 0 means no permissions, not the default
-	Owner, Group int         // -1: those of the file that is there, or of this process
-	CreateDirs   bool        // make the folders that are missing
-	Backup       bool        // keep the former file as PATH.bak
+	Owner, Group int         // -1 keeps the existing file's ID, or uses this process's
+	CreateDirs   bool        // create missing directories
+	Backup       bool        // keep the previous file as PATH.bak
 }
 
-// User is the id of a user, by name or number. An empty name is -1.
+// User returns the ID of a user given by name or number. It returns -1 for an empty name.
 func User(name string) (int, error) {
 	return lookupID(name, func() (string, error) {
 		u, err := user.Lookup(name)
@@ -33,7 +34,7 @@ func User(name string) (int, error) {
 	})
 }
 
-// Group is the id of a group, by name or number. An empty name is -1.
+// Group returns the ID of a group given by name or number. It returns -1 for an empty name.
 func Group(name string) (int, error) {
 	return lookupID(name, func() (string, error) {
 		g, err := user.LookupGroup(name)
@@ -58,7 +59,8 @@ func lookupID(name string, lookup func() (string, error)) (int, error) {
 	return strconv.Atoi(text)
 }
 
-// Replace puts content at path, unless that has it already, and says whether it did. A file that is there keeps its mode and owner where o names none.
+// Replace writes content to path, unless the file is already up to date, and reports whether it wrote. An existing file keeps its
+// mode and owner unless o sets them.
 func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	mode, owner, group := o.Mode, o.Owner, o.Group
 	keepMode := mode == 0 && !o.NoAccess
@@ -125,7 +127,7 @@ func Writable(path string) error {
 	return os.Remove(temp)
 }
 
-// writeTemp makes the new file beside path. Nobody else may read it before it has its owner and mode.
+// writeTemp creates a temporary file in the directory of path. Other users cannot read it until its owner and mode are set.
 func writeTemp(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // CreateTemp's mode is 0600
 	if err != nil {
@@ -150,7 +152,7 @@ func writeTemp(path string, content []byte, mode os.FileMode, owner, group int) 
 	return f.Name(), f.Sync()
 }
 
-// backup gives the file at path a second name, in place of the former backup.
+// backup hard-links path to PATH.bak, replacing the previous backup.
 func backup(path string) error {
 	temp := path + ".bak.new"
 	_ = os.Remove(temp)
@@ -160,7 +162,7 @@ func backup(path string) error {
 	return os.Rename(temp, path+".bak")
 }
 
-// owners are the ids of a file's user and group.
+// owners returns the user and group IDs of a file.
 func owners(info fs.FileInfo) (uid, gid int) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return int(stat.Uid), int(stat.Gid)

@@ -30,7 +30,7 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	put("two", defaults, true)
-	mode(0o600) // that of the file that was there
+	mode(0o600) // the existing file's mode is kept
 	strict := defaults
 	strict.Mode = 0o440
 	put("two", strict, true)

@@ -1,4 +1,4 @@
-// Package lease knows when a token, or a secret that is lent, is to be renewed or replaced.
+// Package lease decides when to renew or replace a token or a leased secret.
 package lease
 
 import (
@@ -8,26 +8,28 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// MaxRetryDelay lies between two looks whether a server is back.
+// MaxRetryDelay is the longest delay between retries while the server is unreachable.
 const MaxRetryDelay = 10 * time.Second
 
-// Schedule is the time that a server grants, and goes on granting.
+// Schedule tracks the TTL that the server grants, across renewals.
 type Schedule struct {
-	expiresAt time.Time // zero: never
+	expiresAt time.Time // zero if it never expires
 	due       time.Time
 	granted   time.Duration
-	threshold float64 // of what cannot be renewed
+	threshold float64 // fraction of the TTL after which a non-renewable secret is replaced
 	renewable bool
 }
 
-// New is the life of what was granted for some seconds; 0 is for ever. What cannot be renewed is due for a replacement at a share of its time, threshold.
+// New returns the schedule for a TTL in seconds. A TTL of 0 never expires. A non-renewable token or secret is due for replacement
+// after the fraction threshold of its TTL.
 func New(seconds int, renewable bool, threshold float64) *Schedule {
 	l := &Schedule{threshold: threshold}
 	l.Update(seconds, renewable)
 	return l
 }
 
-// Update notes what was granted. Less than before means that the end is near which no renewal moves: a replacement comes next.
+// Update records a newly granted TTL. A shorter TTL than before means that the max TTL is near, so the next step is a replacement
+// instead of a renewal.
 func (l *Schedule) Update(seconds int, renewable bool) {
 	granted := throttle.Seconds(seconds)
 	if granted == 0 && l.granted > 0 { // from a renewal, 0 means that no time is left
@@ -47,15 +49,16 @@ func (l *Schedule) Update(seconds int, renewable bool) {
 	}
 }
 
-// ScheduleRetry is after a renewal that got no answer.
+// ScheduleRetry schedules another attempt after a renewal that got no usable response.
 func (l *Schedule) ScheduleRetry() {
 	l.due = time.Now().Add(remote.Jitter(min(l.granted/20+time.Second, MaxRetryDelay)))
 }
 
-// Expired is whether the end has come.
+// Expired reports whether the TTL has run out.
 func (l *Schedule) Expired() bool { return !l.expiresAt.IsZero() && time.Now().After(l.expiresAt) }
 
-// Next is when to renew, or to replace what cannot be renewed. What never ends is never due.
+// Next returns a channel that fires when it is time to renew or, if renewable is false, to replace. Without a TTL, the channel
+// never fires.
 func (l *Schedule) Next() (due <-chan time.Time, renewable bool) {
 	if l.due.IsZero() {
 		return make(chan time.Time), false

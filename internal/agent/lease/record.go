@@ -11,20 +11,21 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// ErrExpired says that what was lent has ended.
+// ErrExpired means that a token or lease has expired or was revoked.
 var ErrExpired = errors.New("it has ended")
 
 // ErrEmpty is the error for a successful response that lacks what was requested.
 var ErrEmpty = errors.New("the server's response is empty")
 
-// Record is a token or a secret with a lease, as the server gave it, for the time after a restart.
+// Record is a token or leased secret as the server returned it, saved for use after a restart.
 type Record struct {
 	Secret *api.Secret `json:"secret"`
-	Token  string      `json:"token,omitempty"` // that a secret was read with
+	Token  string      `json:"token,omitempty"` // the token that read the secret
 	At     time.Time   `json:"at"`
 }
 
-// Resume asks the server whether it is still lent, and notes for how long. client has the token that it hangs on, or that it is.
+// Resume checks with the server that the token or lease is still valid, and updates its remaining TTL. client must use the
+// recorded token, or the token that owns the recorded lease.
 func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	s := l.Secret
 	if s.Auth == nil && s.Renewable {

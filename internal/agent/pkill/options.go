@@ -26,8 +26,8 @@ const usage = `Usage: pkill [-SIGNAL] [-efnovx] [-P PARENT] [-u USER] [PATTERN]
 type options struct {
 	signal       syscall.Signal
 	switches     string         // the letters of options without a value
-	parent, user int            // -1: any
-	pattern      *regexp.Regexp // nil: any
+	parent, user int            // -1 matches any
+	pattern      *regexp.Regexp // nil matches any
 }
 
 func (o *options) has(letter rune) bool { return strings.ContainsRune(o.switches, letter) }

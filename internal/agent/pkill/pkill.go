@@ -1,5 +1,5 @@
-// Package pkill owns the commands pkill and pgrep of the container image. Templates use them to signal an application,
-// and Debian's busybox has neither. They match as Alpine's do, which Vault's image has.
+// Package pkill implements the container image's pkill and pgrep commands. Templates use them to signal an application, and
+// Debian's busybox has neither. They match processes like Alpine's versions, which are in Vault's image.
 package pkill
 
 import (
@@ -14,7 +14,7 @@ import (
 	"syscall"
 )
 
-// Exit codes, as those of procps.
+// The exit codes are those of procps.
 const (
 	exitMatched = iota
 	exitNoMatch

@@ -11,9 +11,9 @@ import (
 
 type process struct {
 	pid, parent int
-	user        int      // effective
+	user        int      // effective user ID
 	started     uint64   // clock ticks after boot
-	name        string   // the kernel's, at most 15 bytes
+	name        string   // the kernel's name for the process, at most 15 bytes
 	args        []string // at least one
 }
 

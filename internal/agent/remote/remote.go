@@ -1,4 +1,4 @@
-// Package remote owns how an agent speaks to the server: its client, what an error means, and how long to wait before another try.
+// Package remote creates the agent's API clients, classifies their errors, and computes retry delays.
 package remote
 
 import (
@@ -18,13 +18,14 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/trust"
 )
 
-// requestTimeout bounds one request, so that a server that hangs is asked again.
+// requestTimeout limits one request, so that a request to a hanging server is retried.
 const requestTimeout = 30 * time.Second
 
-// sharedConnections are enough for clients that ask seldom, but all at once when a secret changes.
+// sharedConnections is the connection limit of a shared transport. Its clients are mostly idle, but all send requests when a
+// secret changes.
 const sharedConnections = 32
 
-// New makes a client without a token for a feature: auto-auth, templating, proxying or caching.
+// New returns a client without a token for a feature: auto-auth, templating, proxying or caching.
 func New(s config.Server, feature string) (*api.Client, error) {
 	c := trust.DefaultConfig()
 	if c.Error != nil {
@@ -43,7 +44,7 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	} else if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
 		transport.DisableKeepAlives = slices.Contains(s.NoKeepAlive, feature)
 		if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
-			// Not left to the client library: it would modify the shared transport in every Clone.
+			// The client library must not handle the socket itself: it would modify the shared transport in every Clone.
 			c.Address, transport.Proxy = "http://localhost", nil
 			transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, "unix", socket)
@@ -63,14 +64,14 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	return CloneWith(client, s.Namespace, "")
 }
 
-// configureTLS has the client show and accept the configureTLS of s.
+// configureTLS applies the CA and client certificate settings of s to c.
 func configureTLS(c *api.Config, s config.Server) error {
 	return trust.ConfigureTLS(c, api.TLSConfig{
 		CACert: s.CACert, CAPath: s.CAPath, ClientCert: s.ClientCert, ClientKey: s.ClientKey, TLSServerName: s.ServerName, Insecure: s.SkipVerify,
 	})
 }
 
-// NewSharedTransport are what many clients of one server may share.
+// NewSharedTransport returns a transport that many clients of one server can share.
 func NewSharedTransport(s config.Server) (http.RoundTripper, error) {
 	c := trust.DefaultConfig()
 	if c.Error != nil {
@@ -87,13 +88,13 @@ func NewSharedTransport(s config.Server) (http.RoundTripper, error) {
 	return c.HttpClient.Transport, nil
 }
 
-// CloneWith is client with another token and namespace; both may be empty.
+// CloneWith returns a copy of client with the given namespace and token. Either may be empty.
 func CloneWith(client *api.Client, namespace, token string) (*api.Client, error) {
 	client, err := client.Clone()
 	if err != nil {
 		return nil, err
 	}
-	client.ClearToken() // a new client has what the environment says
+	client.ClearToken() // a new client takes its token from the environment
 	client.ClearNamespace()
 	if token != "" {
 		client.SetToken(token)
@@ -104,42 +105,42 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	return client, nil
 }
 
-// IsRejected is whether the server said no: another try without a change would hear the same. Anything else is a server that is away, sealed, busy or
-// between two leaders.
+// IsRejected reports whether the server rejected the request, so that an unchanged retry would fail too. Other errors mean that
+// the server is unreachable, sealed, busy or electing a leader.
 func IsRejected(err error) bool {
 	var respErr *api.ResponseError
 	return errors.As(err, &respErr) && respErr.StatusCode >= 400 && respErr.StatusCode < 500 &&
 		respErr.StatusCode != http.StatusTooManyRequests && respErr.StatusCode != http.StatusPreconditionFailed && respErr.StatusCode != http.StatusRequestTimeout
 }
 
-// IsForbidden is whether the server refused the token.
+// IsForbidden reports whether the server responded with 403 Forbidden.
 func IsForbidden(err error) bool {
 	var respErr *api.ResponseError
 	return errors.As(err, &respErr) && respErr.StatusCode == http.StatusForbidden
 }
 
-// Backoff is the wait before another try: it doubles from Least to Most.
+// Backoff computes the delay before a retry. The delay doubles from Min up to Max.
 type Backoff struct {
 	Min, Max time.Duration
 	next     time.Duration
 }
 
-// Next is how long to wait now, with some randomness, so that many agents do not come at once.
+// Next returns the next delay, with jitter so that many agents do not retry at the same time.
 func (p *Backoff) Next() time.Duration {
 	wait := min(max(p.next, p.Min), p.Max)
 	p.next = 2 * wait
 	return Jitter(wait)
 }
 
-// Reset begins at Least again.
+// Reset restarts the delay at Min.
 func (p *Backoff) Reset() { p.next = 0 }
 
-// Jitter is d, or up to a fifth less.
+// Jitter returns d, reduced by a random amount of up to 20%.
 func Jitter(d time.Duration) time.Duration {
 	return d - time.Duration(rand.Float64()*0.2*float64(d)) //nolint:gosec // no secret depends on it
 }
 
-// Sleep waits, and is false when ctx ended before that.
+// Sleep waits for d. It returns false if ctx is done first.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
 )
 
-// Agents, also injected ones, have connections of their own. The volumes of a node share theirs.
+// Each agent, injected or not, has its own connections. The volumes of a node share theirs.
 func TestClientsLeaveASealedPod(t *testing.T) {
 	for _, shared := range []bool{false, true} {
 		reconnecttest.Run(t, 2, reconnecttest.Respond(`{"data":{}}`), func(t *testing.T, service *reconnecttest.Service) {

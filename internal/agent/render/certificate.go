@@ -20,11 +20,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// errUnusable counts as a refusal: each retry may issue another certificate, so retries get the long backoff.
+// errUnusable is treated as permanent. Each retry may issue another certificate, so retries use the long backoff.
 var errUnusable = errors.New("the response is not a usable certificate")
 
-// refreshCertificate publishes a certificate, and returns when that is due for replacement. The first call reuses the certificate at the
-// destination if it is still good. A new login does not replace a certificate.
+// refreshCertificate publishes a certificate, and blocks until it is due for replacement. The first call reuses the certificate
+// at the destination if it is still valid. A new login does not replace a certificate.
 func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	pems, due := s.existingCertificate(src)
 	reused := time.Until(due) > 0
@@ -50,7 +50,7 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
 	s.publishIssued(src, issued{value: pems, due: due})
-	// The server revokes the leases of the last agent's token in the background, so one check is not enough.
+	// The server revokes the leases of the previous agent's token in the background, so one check is not enough.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
 		if !remote.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
 			return nil
@@ -60,13 +60,13 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	return nil
 }
 
-// replaceAfter is the part of a lifetime after which a secret that cannot be renewed is replaced.
+// replaceAfter returns the part of lifetime after which a non-renewable secret is replaced.
 func (s *Store) replaceAfter(lifetime time.Duration) time.Duration {
 	return remote.Jitter(time.Duration(s.config.Threshold * float64(max(lifetime, 0))))
 }
 
-// existingCertificate returns the certificate that an earlier agent left at the destination, and when it is due. The time is zero if there
-// is none, or if it lacks its key or has another common name.
+// existingCertificate returns the certificate that a previous agent wrote to the destination, and when it is due for replacement.
+// The time is zero if the certificate is missing, lacks its key or has a different common name.
 func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, due time.Time) {
 	s.mu.Lock()
 	published := src.value != nil
@@ -86,8 +86,8 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 	return pems, leaf.NotBefore.Add(s.replaceAfter(leaf.NotAfter.Sub(leaf.NotBefore)))
 }
 
-// isRevoked reports whether the engine that issues at path has isRevoked a certificate. With generate_lease, the exit of the
-// last agent did that. If the server does not say, the certificate is taken to be valid.
+// isRevoked reports whether the engine that issues at path has revoked a certificate. With generate_lease, that happens when the
+// previous agent exits. If the status cannot be read, the certificate is assumed to be valid.
 func isRevoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
 	if err != nil {
@@ -108,7 +108,7 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 // issuePath matches what follows the mount in the path that issues a certificate.
 var issuePath = regexp.MustCompile(`(/issuer/[^/]+)?/issue/[^/]+$`)
 
-// pemBundle is everything PEM in an answer.
+// pemBundle concatenates all PEM fields of a response.
 func pemBundle(secret *api.Secret) []byte {
 	var text []byte
 	add := func(value any) {

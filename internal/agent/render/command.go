@@ -21,7 +21,7 @@ type command struct {
 	templates []*templateState
 	limiter   throttle.Limiter
 	due       bool
-	postponed bool // and that was logged
+	postponed bool // the postponement was logged
 	inherited bool // it was due before a reload, and is due again once one of its templates is rendered
 }
 
@@ -40,7 +40,8 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
 }
 
-// Inherit takes over the commands that the renderer before a reload could not run. Their files will not change again.
+// Inherit takes over the commands that the previous renderer could not run before a reload. Their files will not change again, so
+// nothing else would trigger them.
 func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
 		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
@@ -76,8 +77,8 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	}
 }
 
-// awaitedBy returns a template that must be written before c may run, or nil. That is one which has the same command or
-// reads the same secret, and which is delayed by its wait setting or by a failed write.
+// awaitedBy returns a template that must be written before c may run, or nil. Such a template has the same command or reads the
+// same secret, and is delayed by its wait setting or a failed write.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
 		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
@@ -109,7 +110,7 @@ func (r *Renderer) flushCommands() {
 	}
 }
 
-// run waits for the command. A reload or an exit does not interrupt it: nothing would run it again.
+// run runs the command and waits for it. A reload or an exit does not interrupt it, because nothing would run it again.
 func (r *Renderer) run(c *command) {
 	c.due, c.postponed = false, false
 	defer c.limiter.Record()

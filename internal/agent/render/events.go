@@ -13,11 +13,11 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventsRetryInterval lies between two tries to follow a server that has no events, or none for this login.
+// eventsRetryInterval is the delay before subscribing again if the server does not support events, or denies them to this token.
 const eventsRetryInterval = 10 * time.Minute
 
-// WatchEvents has secrets read again the moment they change, where the server tells. Secrets without a lease are also read at their interval, so that
-// nothing depends on it.
+// WatchEvents rereads secrets as soon as the server reports a change. Secrets without a lease are also reread at their interval,
+// so correctness does not depend on events.
 func (s *Store) WatchEvents(ctx context.Context) {
 	backoff := remote.Backoff{Min: 200 * time.Millisecond, Max: maxRetryDelay}
 	loggedUnsupported, unreachable := false, false
@@ -65,7 +65,7 @@ func (s *Store) WatchEvents(ctx context.Context) {
 	}
 }
 
-// stream follows events with one token until that is replaced, or the stream ends. It calls begun once they flow.
+// stream receives events until the token is replaced or the stream closes. It calls onConnect once it has subscribed.
 func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan struct{}, onConnect func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -91,7 +91,7 @@ func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan st
 	}()
 	onConnect()
 	s.logger.Debug("following changes")
-	s.Wake("") // something may have changed before
+	s.Wake("") // secrets may have changed before the subscription
 	tokenExpired, err := stream.Run(ctx, func(event eventstream.Event) { s.Wake(event.Path) })
 	if tokenExpired {
 		s.login.RecheckToken()
@@ -99,7 +99,7 @@ func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan st
 	return err
 }
 
-// webSocketClient is an HTTP client like that of the API, for WebSockets: one that lasts.
+// webSocketClient returns an HTTP client for WebSockets. It has the API client's transport settings, but no timeout.
 func webSocketClient(client *api.Client) (*http.Client, error) {
 	transport, ok := reconnect.Base(client.CloneConfig().HttpClient.Transport)
 	if !ok {

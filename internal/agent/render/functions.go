@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// errAbort makes the library stop; the page's fault says why.
+// errAbort makes the template library stop. The real error is in the execution's err field.
 var errAbort = errors.New("see the cause")
 
 func (p *templateState) fail(err error) error {
@@ -22,7 +22,8 @@ func (p *templateState) fail(err error) error {
 	return errAbort
 }
 
-// functions replace those of the library that read something: ours read it from the store. All others are the library's.
+// functions returns replacements for the template library's functions that read data. Ours read from the store. All other
+// functions come from the library.
 func (p *templateState) functions() template.FuncMap {
 	secret := func(args []string, adjust func(*query)) (any, error) {
 		if len(args) == 0 {
@@ -66,7 +67,7 @@ func (p *templateState) get(q query) any {
 	return templateValue(value)
 }
 
-// file is the content of a file of this machine, which is followed.
+// file returns the content of a local file, which is then watched for changes.
 func (p *templateState) file(path string) (string, error) {
 	if p.Sandbox != "" {
 		if err := checkSandbox(p.Sandbox, path); err != nil {
@@ -77,7 +78,7 @@ func (p *templateState) file(path string) (string, error) {
 	return content, nil
 }
 
-// checkSandbox refuses a path that leads out of a folder, by symbolic links too.
+// checkSandbox returns an error if path is outside dir, after resolving symbolic links.
 func checkSandbox(dir, path string) error {
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -93,8 +94,8 @@ func checkSandbox(dir, path string) error {
 	return nil
 }
 
-// writeToFile notes what is to be written: that happens when the template has all that it reads, so that no file is ever written with half of it.
-// Its arguments are the path, user, group, mode, maybe "append,newline", and the content.
+// writeToFile records a file to write. The file is written only once the template has all its values, so it never has partial
+// content. The arguments are the path, user, group, mode, an optional "append,newline", and the content.
 func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
 		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, maybe \"append\" or \"newline\", and the content"))

@@ -8,11 +8,12 @@ import (
 // issued is a value without a lease that a write has created, such as a certificate or a secret ID. A reload keeps it.
 type issued struct {
 	value any
-	token string // that created it; empty if the value does not depend on the login
+	token string // the token that created it; empty if the value does not depend on the login
 	due   time.Time
 }
 
-// Inherit takes over what the store before a reload has issued. It must be called before the first template is parsed.
+// Inherit takes over the values that the previous store issued before a reload. It must be called before the first template is
+// parsed.
 func (s *Store) Inherit(previous *Store) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
@@ -26,7 +27,8 @@ func (s *Store) Inherit(previous *Store) {
 	}
 }
 
-// takeInherited returns the value from before a reload, once, if it is not due yet.
+// takeInherited removes and returns the value from before a reload. It reports false if the value is due or belongs to a
+// different token.
 func (s *sourceSet) takeInherited(src *source, token string) (issued, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,32 +17,32 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// kind is how something is read.
+// kind is the type of a query. Its values are part of record names in the disk cache.
 type kind int
 
 const (
 	read        kind = iota // a secret
-	write                   // what the server answers to a write
-	list                    // the names in a folder
-	certificate             // a certificate that is made, unless the destination holds one
-	file                    // of this machine
+	write                   // the response to a write
+	list                    // the keys in a folder
+	certificate             // a new certificate, unless the destination has a valid one
+	file                    // a local file
 )
 
-// query is something that templates read. Equal queries are read once.
+// query is something that templates read. Equal queries share one read.
 type query struct {
 	kind        kind
-	path        string         // with the query of a URL, maybe
-	body        map[string]any // of a write
-	destination string         // the destination, for certificates
+	path        string         // may include a URL query string
+	body        map[string]any // the parameters of a write
+	destination string         // set for certificates
 }
 
-// key tells queries apart without showing what they send.
+// key identifies a query without revealing its body.
 func (q query) key() string {
-	body, _ := json.Marshal(q.body) // it came from text
+	body, _ := json.Marshal(q.body) // cannot fail: the body was parsed from text
 	return fmt.Sprintf("%d %s %x %s", q.kind, q.path, sha256.Sum256(body), q.destination)
 }
 
-// parseQuery reads the arguments of a template function: a path, and key=value for what is sent.
+// parseQuery parses the arguments of a template function: a path, followed by key=value parameters for a write.
 func parseQuery(args []string) (query, error) {
 	q := query{path: strings.Trim(strings.TrimSpace(args[0]), "/")}
 	if q.path == "" {
@@ -55,7 +55,7 @@ func parseQuery(args []string) (query, error) {
 		}
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return q, fmt.Errorf("what follows the path %s must be key=value", q.path) // not shown: it may be a secret
+			return q, fmt.Errorf("what follows the path %s must be key=value", q.path) // omit the argument: it may be a secret
 		}
 		if q.body == nil {
 			q.body = map[string]any{}
@@ -65,12 +65,12 @@ func parseQuery(args []string) (query, error) {
 	return q, nil
 }
 
-// notFoundError is the answer to a read of what is not there.
+// notFoundError means that there is no secret at path.
 type notFoundError struct{ path string }
 
 func (a notFoundError) Error() string { return "there is no secret at " + a.path }
 
-// mountCache remembers where the server has KV engines of version 2: their secrets lie below data/.
+// mountCache caches which mounts are KV version 2 engines, whose secrets are under data/.
 type mountCache struct {
 	mu     sync.Mutex
 	byPath map[string]mountPoint
@@ -81,7 +81,7 @@ type mountPoint struct {
 	versioned bool
 }
 
-// lookup is the mount that path lies in. A server that does not tell has none lookup version 2.
+// lookup returns the mount that contains path. If the server does not return one, the mount is assumed not to be KV version 2.
 func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string) (mountPoint, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -95,14 +95,14 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 		return mountPoint{}, err
 	}
 	if err != nil || secret == nil {
-		return mountPoint{}, nil // asked again the next time: a right or a mount may come
+		return mountPoint{}, nil // not cached: the permission or the mount may be added later
 	}
 	mount := mountPoint{}
 	mount.path, _ = secret.Data["path"].(string)
 	options, _ := secret.Data["options"].(map[string]any)
 	mount.versioned = options["version"] == "2" && secret.Data["type"] == "kv"
 	if i := strings.Index("/"+path+"/", "/"+mount.path); i > 0 {
-		mount.path = path[:i] + mount.path // the path begins with a namespace, which the answer leaves out
+		mount.path = path[:i] + mount.path // the path starts with a namespace, which the response omits
 	}
 	if mount.path != "" {
 		m.byPath[mount.path] = mount
@@ -110,14 +110,14 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 	return mount, nil
 }
 
-// reset is for when something may have been mounted elsewhere.
+// reset empties the cache.
 func (m *mountCache) reset() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.byPath = map[string]mountPoint{}
 }
 
-// apiPath is path as the API has it, where section is data or metadata.
+// apiPath returns the API path for path. In a KV version 2 mount it inserts section, which is "data" or "metadata".
 func (m mountPoint) apiPath(path, section string) string {
 	if !m.versioned {
 		return path
@@ -131,7 +131,7 @@ func (m mountPoint) apiPath(path, section string) string {
 	return strings.Trim(m.path+section+"/"+key, "/")
 }
 
-// fetch carries q out. place is the path that events name.
+// fetch executes q. eventPath is the path that events use for the secret.
 func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value any, eventPath string, err error) {
 	if q.kind == file {
 		content, err := os.ReadFile(q.path)
@@ -179,7 +179,7 @@ func (q query) requestBody(versioned bool) map[string]any {
 	return body
 }
 
-// isDeleted reports whether a response is that of KV version 2 for a isDeleted version: its metadata, and null for its content.
+// isDeleted reports whether secret is a deleted KV version 2 secret, which has metadata but null content.
 func isDeleted(secret *api.Secret) bool {
 	metadata, _ := secret.Data["metadata"].(map[string]any)
 	if _, versioned := metadata["deletion_time"]; !versioned {

@@ -15,11 +15,11 @@ import (
 const (
 	maxRetryDelay           = lease.MaxRetryDelay
 	never                   = 100 * 365 * 24 * time.Hour
-	overdueRotationInterval = 5 * time.Second // between reads of a static role whose rotation is late
-	fileInterval            = 2 * time.Second // between two looks at a file of this machine
+	overdueRotationInterval = 5 * time.Second // how often to reread a static role whose rotation is late
+	fileInterval            = 2 * time.Second // how often to reread a local file
 )
 
-// refresh reads a source once, and returns when it is to be read again. An error says that it could not be read.
+// refresh reads a source once, and blocks until it should be read again. It returns an error if the read failed.
 func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan struct{}) error {
 	if src.kind == certificate {
 		return s.refreshCertificate(client, src)
@@ -44,7 +44,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	if leased || src.kind == write || secret != nil && secret.Auth != nil {
 		src.issues.Record()
 	}
-	if leased { // before anybody sees it: the agent may end at once, and the next one must find what this one has written
+	if leased { // save it before publishing: if the agent exits right away, the next one must find the lease
 		s.diskCache.Put(recordName(src), lease.Record{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
 	if src.kind == write && !leased {
@@ -65,10 +65,11 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	return nil
 }
 
-// recordName is the name of a leased secret in the file that outlives the agent.
+// recordName returns the name of a leased secret in the disk cache.
 func recordName(src *source) string { return "secret/" + src.key() }
 
-// resume is the secret that was leased for a source before a restart, if it still is; nil: it is not, or there was none.
+// resume returns the secret that was leased for a source before a restart. It returns nil if there is none or its lease has
+// expired.
 func (s *Store) resume(client *api.Client, src *source) (*api.Secret, error) {
 	var record lease.Record
 	name := recordName(src)
@@ -83,13 +84,13 @@ func (s *Store) resume(client *api.Client, src *source) (*api.Secret, error) {
 	case err == nil:
 		return record.Secret, nil
 	case errors.Is(err, lease.ErrExpired):
-		s.diskCache.Delete(name) // it is read anew
+		s.diskCache.Delete(name) // the caller reads a new secret
 		return nil, nil
 	}
 	return nil, err
 }
 
-// refreshDelay returns how long a value without a lease is used before it is read refreshDelay.
+// refreshDelay returns how long a value without a lease is used before it is read again.
 func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 	interval := remote.Jitter(s.config.Interval)
 	if secret == nil {
@@ -135,12 +136,12 @@ func orNever(lifetime time.Duration) time.Duration {
 	return lifetime
 }
 
-// renew keeps a lease alive until another secret is needed: the lease cannot go on, or the token that it hangs on is replaced.
+// renew renews a lease until a new secret is needed: the lease cannot be extended, or the token that owns it is replaced.
 func (s *Store) renew(client *api.Client, src *source, secret *api.Secret, tokenChanged <-chan struct{}) {
 	schedule := lease.New(secret.LeaseDuration, secret.Renewable, s.config.Threshold)
 	for src.ctx.Err() == nil {
 		due, renewable := schedule.Next()
-		select { // not from.wake: an event from before the lease existed must not replace it
+		select { // ignore src.wake: an event from before the lease existed must not replace it
 		case <-due:
 		case <-tokenChanged:
 			return

@@ -25,8 +25,8 @@ type Renderer struct {
 	setEnv    func(name, value string)
 
 	restoreAt time.Time // when to check that the destinations still have their content
-	heldSince time.Time // since when commands have waited for reads in flight; zero: they don't
-	wakeAt    time.Time // of the next round, unless a secret changes earlier
+	heldSince time.Time // when commands started waiting for reads in flight; zero if they are not waiting
+	wakeAt    time.Time // time of the next round, unless a secret changes earlier
 }
 
 // NewRenderer parses the templates of c. setEnv receives the value of each env_template.
@@ -86,7 +86,7 @@ func (r *Renderer) round(ctx context.Context) {
 	r.runCommands(ctx)
 }
 
-// dueOrSchedule reports whether a time has come. If not, it schedules a round for it.
+// dueOrSchedule reports whether the time at has been reached. If not, it schedules a round for that time.
 func (r *Renderer) dueOrSchedule(at time.Time) bool {
 	if !time.Now().Before(at) {
 		return true
@@ -114,7 +114,7 @@ func (r *Renderer) render(p *templateState) {
 	}
 }
 
-// write puts p.pending in place, or schedules another attempt.
+// write writes p.pending, or schedules another attempt.
 func (r *Renderer) write(p *templateState) {
 	changed, err := p.pending.write(&p.Template)
 	if c := p.command; c != nil && (changed || c.inherited) {

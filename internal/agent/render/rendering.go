@@ -39,7 +39,8 @@ func (r *rendering) write(t *config.Template) (changed bool, err error) {
 	return changed, nil
 }
 
-// repairFor returns what restores a destination that was deleted or edited, or nil if it is intact or unreadable.
+// repairFor returns a rendering that restores a deleted or edited destination. It returns nil if the file is intact or
+// unreadable.
 func (r *rendering) repairFor(destination string) *rendering {
 	found, err := os.ReadFile(destination)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && subtle.ConstantTimeCompare(found, r.content) == 0 {

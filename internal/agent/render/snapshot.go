@@ -2,7 +2,7 @@ package render
 
 import "maps"
 
-// snapshot fixes the values that templates see until the next call, and returns the readers of those that have changed.
+// snapshot freezes the values that templates see until the next call. It returns the readers of the values that have changed.
 func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -16,7 +16,7 @@ func (s *sourceSet) snapshot() map[*reader]bool {
 	return changed
 }
 
-// unsettled reports whether a read is in flight, or has brought a value that is newer than the snapshot.
+// unsettled reports whether a read is in flight, or has returned a value that is newer than the snapshot.
 func (s *sourceSet) unsettled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -28,8 +28,8 @@ func (s *sourceSet) unsettled() bool {
 	return false
 }
 
-// release unsubscribes r from the sources that it has not used. After an incomplete execution it only leaves those that
-// fail: the template may still need the others, and giving one up would issue its secret again.
+// release unsubscribes r from the sources that it has not used. After an incomplete execution, it unsubscribes only from failing
+// sources. The template may still need the others, and dropping one would issue its secret again.
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,7 +40,8 @@ func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	}
 }
 
-// stopUnused stops reading and renewing what no template uses. A lease is left to expire: a process may still be using it.
+// stopUnused stops reading and renewing sources that no template uses. Their leases are left to expire, because a process may
+// still be using them.
 func (s *Store) stopUnused() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

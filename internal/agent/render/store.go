@@ -1,5 +1,5 @@
-// Package render owns templates: what they read from the server, when that is read again, and the files and variables that come out.
-// What was rendered stays as it is until something newer is there whole.
+// Package render reads the secrets that templates use, keeps them up to date, and renders the templates to files and environment
+// variables. Existing output is kept until a complete newer rendering is available.
 package render
 
 import (
@@ -26,30 +26,30 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// TokenSource is where the token comes from.
+// TokenSource provides the auto-auth token.
 type TokenSource interface {
 	Token() (token string, next <-chan struct{})
 	RecheckToken()
 }
 
-// Store holds what templates read, and keeps it current.
+// Store holds the values that templates read, and keeps them up to date.
 type Store struct {
 	login        TokenSource
 	client       *api.Client
 	config       config.Render
 	retries      int
-	backoffRange [2]time.Duration // between tries
+	backoffRange [2]time.Duration // minimum and maximum delay between attempts
 	logger       hclog.Logger
 	mounts       mountCache
 	ctx          context.Context //nolint:containedctx // sources live as long as the store
 	fatal        func(error)
-	diskCache    *diskcache.File // nil: none
+	diskCache    *diskcache.File // may be nil
 	running      sync.WaitGroup
 
 	sourceSet
 }
 
-// sourceSet holds the current value of every query, and who reads it.
+// sourceSet holds the current value and the readers of every query.
 type sourceSet struct {
 	updated chan struct{} // receives after each attempt to read a source
 
@@ -58,21 +58,21 @@ type sourceSet struct {
 	issued  map[string]issued // inherited from the store before a reload
 }
 
-// source is one query with its latest answer. The store's mutex guards all below wake.
+// source is one query with its latest response. The store's mutex guards all fields after wake.
 type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
-	reads  throttle.Limiter // every attempt; only follow's goroutine uses the limiters
+	reads  throttle.Limiter // every attempt; only poll's goroutine uses the limiters
 	issues throttle.Limiter // attempts that created something on the server
-	wake   chan struct{}    // look again now
+	wake   chan struct{}    // triggers an immediate read
 
-	value       any  // nil: none yet
+	value       any  // nil until the first successful read
 	visible     any  // the value in the current snapshot
-	changed     bool // since that snapshot
+	changed     bool // value has changed since that snapshot
 	fetching    bool
-	issued      issued // if value was created by a write and has no lease
-	lastErr     error  // why the last try brought none; nil: it did
+	issued      issued // set if value was created by a write and has no lease
+	lastErr     error  // error of the last attempt, or nil
 	attempts    int
 	fingerprint [sha256.Size]byte
 	eventPath   string
@@ -80,19 +80,19 @@ type source struct {
 	readers     map[*reader]bool
 }
 
-// reader is a template, or a Reading.
+// reader is a template or a Subscription.
 type reader struct {
-	wake chan struct{} // of a Reading: receives after each attempt
+	wake chan struct{} // set for a Subscription; receives after each attempt
 }
 
 func notify(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
-	default: // it has not taken the last one yet, and will see this too
+	default: // a notification is already pending
 	}
 }
 
-// NewStore makes a store that lives as long as ctx. fatal is called when something fails that the configuration says ends the agent.
+// NewStore returns a store that runs until ctx is done. fatal is called for errors that are configured to stop the agent.
 func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger hclog.Logger, fatal func(error)) (*Store, error) {
 	client, err := remote.New(c.Server, "templating")
 	if err != nil {
@@ -110,7 +110,8 @@ func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger h
 	return s, nil
 }
 
-// SetDiskCache has what is leased outlive the agent in a file. It must come before the first template.
+// SetDiskCache makes the store save its leases in f, so that they outlive the agent. It must be called before the first template
+// is parsed.
 func (s *Store) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
 // get subscribes r to q, and returns its value in the current snapshot, or nil.
@@ -130,7 +131,8 @@ func (s *Store) get(q query, r *reader) any {
 	return src.visible
 }
 
-// publish keeps an answer. Templates hear of it only if it is another one: they may hold a time, and run a command at each change.
+// publish stores a response. Templates are rendered again only if it has changed, because they may contain a timestamp and run a
+// command on every change.
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,7 +147,7 @@ func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.recordAttempt(src, nil)
 }
 
-// recordAttempt records the outcome of an attempt, and wakes the readers. The mutex is held.
+// recordAttempt records the outcome of an attempt and wakes the readers. The caller must hold s.mu.
 func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 	src.lastErr, src.fetching = lastErr, false
 	src.attempts++
@@ -155,8 +157,8 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 	notify(s.updated)
 }
 
-// recordFailure records a failed attempt. It reports whether a secret has just disappeared that a list may have led to. The lists
-// are then read again, so that a template which ranges over them stops asking for it.
+// recordFailure records a failed attempt. If a secret has just been deleted, it rereads all lists, so that a template that ranges
+// over one stops requesting the secret. It reports whether it did so.
 func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -172,7 +174,7 @@ func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	return relisting
 }
 
-// fingerprint is equal for responses with the same content. The countdown of a static role is not content.
+// fingerprint returns a hash that is equal for responses with the same content. It ignores the TTL countdown of a static role.
 func fingerprint(value any) [sha256.Size]byte {
 	if secret, ok := value.(*api.Secret); ok {
 		data := secret.Data
@@ -184,13 +186,13 @@ func fingerprint(value any) [sha256.Size]byte {
 	}
 	text, err := json.Marshal(value)
 	if err != nil {
-		text = []byte(rand.Text()) // unlike any other
+		text = []byte(rand.Text()) // treat the value as changed
 	}
 	defer clear(text)
 	return sha256.Sum256(text)
 }
 
-// poll reads a source, again and again, until it is stopped.
+// poll reads a source repeatedly until the source is stopped.
 func (s *Store) poll(src *source) {
 	backoff := remote.Backoff{Min: s.backoffRange[0], Max: s.backoffRange[1]}
 	failures := 0
@@ -232,8 +234,8 @@ func (s *Store) poll(src *source) {
 	}
 }
 
-// waitForLimiters waits until a source may be fetched, and returns false when the store is closed. Every fetch passes here, whatever
-// schedule, event or new token asked for it.
+// waitForLimiters waits until a source may be fetched. It returns false if the source is stopped. Every fetch goes through here,
+// whether a schedule, an event or a new token triggered it.
 func (s *Store) waitForLimiters(src *source) bool {
 	if delay := src.issues.Delay(); delay > 0 {
 		s.logger.Warn("a secret is issued too often: check its TTL, and the clocks of this machine and the server",
@@ -249,13 +251,14 @@ func (s *Store) waitForLimiters(src *source) bool {
 	return true
 }
 
-// IsPermanent is whether trying again would hear the same, until something changes.
+// IsPermanent reports whether a retry would fail with the same error until something changes.
 func IsPermanent(err error) bool {
 	return remote.IsRejected(err) || errors.As(err, new(notFoundError)) || errors.Is(err, errUnusable) ||
 		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
 }
 
-// waitForRefresh waits for the timer, a change, another token, or the end of the store, and says whether the token is another one.
+// waitForRefresh waits for the timer, a change event or a new token, or until the source is stopped. It reports whether the token
+// changed.
 func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer <-chan time.Time) (newToken bool) {
 	select {
 	case <-timer:
@@ -267,8 +270,8 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 	return false
 }
 
-// Wake rereads secrets without a lease: all of them, or those at place and the lists above it. A secret that is missing or
-// denied is reread too, because its place may not be known yet.
+// Wake rereads the secrets without a lease at eventPath, and the lists above it. An empty eventPath rereads all of them. Missing
+// and denied secrets are always reread, because their event path may not be known yet.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -281,12 +284,12 @@ func (s *Store) Wake(eventPath string) {
 	}
 }
 
-// metadataPath is where the name of a secret at place is listed.
+// metadataPath converts a KV version 2 data path to the metadata path under which it is listed.
 func metadataPath(eventPath string) string {
 	return strings.Replace(eventPath, "/data/", "/metadata/", 1)
 }
 
-// Revoke ends what the templates have leased.
+// Revoke revokes the leases of all templates.
 func (s *Store) Revoke(ctx context.Context) error {
 	s.mu.Lock()
 	var leases []string
@@ -309,5 +312,5 @@ func (s *Store) Revoke(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Close waits until nothing reads any more; the store's context must have ended.
+// Close waits for all reads to stop. The store's context must already be done.
 func (s *Store) Close() { s.running.Wait() }

@@ -6,14 +6,14 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// Request is a secret that is read as it is, without a template.
+// Request describes a secret to read directly, without a template.
 type Request struct {
-	Path  string // of the API, with the query of a URL, maybe
-	Write bool   // it is the answer to a write
+	Path  string // API path, which may include a URL query string
+	Write bool   // the secret is the response to a write
 	Body  map[string]any
 }
 
-// ReadError is the error of a secret that could not be read.
+// ReadError is the error for a secret that could not be read.
 type ReadError struct {
 	Path string
 	Err  error
@@ -22,14 +22,14 @@ type ReadError struct {
 func (u *ReadError) Error() string { return u.Path + ": " + u.Err.Error() }
 func (u *ReadError) Unwrap() error { return u.Err }
 
-// Subscription is some secrets that the store keeps current for one reader.
+// Subscription is a set of secrets that the store keeps up to date for one reader.
 type Subscription struct {
 	store   *Store
 	reader  *reader
 	queries []query
 }
 
-// Subscribe begins to read secrets.
+// Subscribe starts reading the requested secrets.
 func (s *Store) Subscribe(requests []Request) *Subscription {
 	r := &Subscription{store: s, reader: &reader{wake: make(chan struct{}, 1)}}
 	for _, request := range requests {
@@ -43,10 +43,11 @@ func (s *Store) Subscribe(requests []Request) *Subscription {
 	return r
 }
 
-// Attempted receives after each try to read one of the secrets.
+// Attempted returns a channel that receives after each attempt to read one of the secrets.
 func (r *Subscription) Attempted() <-chan struct{} { return r.reader.wake }
 
-// Secrets are the latest answers, in the order of the requests. whole is false while one has never been there. The error is that of a last try.
+// Secrets returns the latest responses, in the order of the requests. complete is false until every secret has been read once.
+// err is set if the latest attempt for any secret failed.
 func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err error) {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
@@ -63,7 +64,7 @@ func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err erro
 	return secrets, complete, err
 }
 
-// Refresh reads everything once more that has no lease, and returns when that is done, whatever came of it.
+// Refresh rereads all secrets without a lease. It returns once each has been attempted, successfully or not.
 func (r *Subscription) Refresh(ctx context.Context) error {
 	before := r.attemptCounts()
 	r.store.Wake("")
@@ -83,7 +84,7 @@ func (r *Subscription) Refresh(ctx context.Context) error {
 	}
 }
 
-// attemptCounts counts the attemptCounts to read what has no lease.
+// attemptCounts returns the number of read attempts for each secret without a lease.
 func (r *Subscription) attemptCounts() map[string]int {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()

@@ -25,14 +25,14 @@ type templateState struct {
 	store   *Store
 	parsed  *consul.Template
 	reader  *reader
-	command *command // nil: none
+	command *command // may be nil
 	last    execution
 
 	stale            bool      // it must be executed again
-	renderAt, latest time.Time // when, according to its wait setting, and how late that may become
+	renderAt, latest time.Time // scheduled and latest time of the next execution, from the wait setting
 	logged           string    // the last error of an execution
 
-	pending, written *rendering // nil: none
+	pending, written *rendering // may be nil
 	failedWrites     int
 	retryAt          time.Time
 	backoff          remote.Backoff
@@ -58,13 +58,13 @@ func newTemplateState(t config.Template, store *Store) (*templateState, error) {
 		return nil, fmt.Errorf("%s: %w", t.At, err)
 	}
 	if _, err := p.execute(); errors.As(err, new(syntaxError)) {
-		return nil, err // no secret will mend it
+		return nil, err // a syntax error does not depend on any secret
 	}
 	return p, nil
 }
 
-// readSource reads a template file. Its bytes are kept, whatever their encoding, because they become the destination's.
-// UTF-16 is the exception: the parser would find no action in it. A variable gets no byte-order mark.
+// readSource reads a template file. It keeps the bytes in any encoding, because they are copied to the destination. Only UTF-16
+// is converted, because the parser would find no actions in it. For an env_template, a byte-order mark is removed.
 func (p *templateState) readSource(path string) ([]byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -83,8 +83,8 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 
 func (p *templateState) name() string { return cmp.Or(p.Variable, p.Destination) }
 
-// markStale schedules an execution: at once, or when nothing has changed for as long as the wait setting says.
-// The first rendering does not wait.
+// markStale schedules an execution, either immediately or after the quiet period of the wait setting. The first rendering does
+// not wait.
 func (p *templateState) markStale(now time.Time) {
 	if p.written == nil {
 		p.stale = true
@@ -98,7 +98,7 @@ func (p *templateState) markStale(now time.Time) {
 	}
 }
 
-// sharesSecret reports whether both templates read one value.
+// sharesSecret reports whether the two templates read a common value.
 func (p *templateState) sharesSecret(other *templateState) bool {
 	for key := range p.last.used {
 		if other.last.used[key] {
@@ -108,7 +108,7 @@ func (p *templateState) sharesSecret(other *templateState) bool {
 	return false
 }
 
-// Check finds the templates of c that no secret could ever fill.
+// Check returns an error if a template of c cannot be read or parsed.
 func Check(c *config.Config) error {
 	if len(c.Files)+len(c.Env) == 0 {
 		return nil
@@ -123,13 +123,13 @@ func Check(c *config.Config) error {
 	return err
 }
 
-// noLogin is a login that never comes.
+// noLogin is a TokenSource that never has a token.
 type noLogin struct{}
 
 func (noLogin) Token() (string, <-chan struct{}) { return "", nil }
 func (noLogin) RecheckToken()                    {}
 
-// syntaxError is a fault of a template's own text.
+// syntaxError is an error in the text of a template.
 type syntaxError struct{ error }
 
 // execute renders the template. It returns neither a result nor an error while a value has not arrived.
@@ -141,17 +141,18 @@ func (p *templateState) execute() (*rendering, error) {
 	case p.last.err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, p.last.err)
 	case p.last.missing:
-		return nil, nil // an error may come from what is missing
+		return nil, nil // any error may be caused by the missing value
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, redactError(err))
 	}
 	return &rendering{result.Output, p.last.extra}, nil
 }
 
-// safeCauses are the ends of errors that name no value.
+// safeCauses matches the parts of template errors that cannot contain a value.
 var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
 
-// redactError is an error of a template without what it may have read: a function that cannot use a secret says so by showing it.
+// redactError removes values from a template error. A function that cannot handle its argument may quote it, and the argument may
+// be a secret.
 func redactError(err error) error {
 	text := err.Error()
 	if strings.HasPrefix(text, "parse: ") {

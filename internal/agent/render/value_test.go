@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// Earlier releases gave templates these fields, which Consul Template's type lacks.
+// Existing templates may use these fields, which Consul Template's type lacks.
 func TestTemplatesSeeEveryFieldOfAResponse(t *testing.T) {
 	secret := &api.Secret{
 		MountType: "kv", Auth: &api.SecretAuth{TokenPolicies: []string{"app"}}, WrapInfo: &api.SecretWrapInfo{CreationPath: "secret/a"},

@@ -18,11 +18,11 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// authMethod is how a method logs in. It remembers what it has read, so that files may go.
+// authMethod logs in with one type of credentials. It caches the credentials that it reads, so their files can be deleted.
 type authMethod interface {
 	login(ctx context.Context, client *api.Client) (*api.Secret, error)
-	changed() bool               // there are other credentials than those of the last login
-	pollInterval() time.Duration // between two looks whether they have; 0: never
+	changed() bool               // reports whether the credentials differ from those of the last login
+	pollInterval() time.Duration // how often to call changed; 0 means never
 }
 
 func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
@@ -52,11 +52,11 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	panic("config let a method through that has no way to log in")
 }
 
-// markCredentialsSeen has w take the credentials that are there for those of the last login, which an agent before this one has sent.
+// markCredentialsSeen records the current credentials as those of the last login, which a previous agent performed.
 func markCredentialsSeen(m authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
-		_, _ = m.file.read() // none is right too
+		_, _ = m.file.read() // the file may have been deleted
 	case *appRole:
 		_, _ = m.role.read()
 	case *cert:
@@ -64,7 +64,7 @@ func markCredentialsSeen(m authMethod) {
 	}
 }
 
-// inheritCredentials copies what before has read to w. Both have the same configuration.
+// inheritCredentials copies the cached credentials of previous to m. Both must have the same configuration.
 func inheritCredentials(m, previous authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
@@ -74,18 +74,18 @@ func inheritCredentials(m, previous authMethod) {
 	case *appRole:
 		*m = *previous.(*appRole)
 	case *cert:
-		m.seen = previous.(*cert).seen // not its client: the server or the files may have changed
+		m.seen = previous.(*cert).seen // do not copy the client: the server or the files may have changed
 	}
 }
 
-// credential is the text of a file, remembered when the file goes.
+// credential is the content of a file, cached so that it survives the file's deletion.
 type credential struct {
 	config.CredentialFile
 	logger hclog.Logger
 	value  string
 }
 
-// read gives what the file has now, or had.
+// read returns the content of the file, or the cached content if the file is missing or empty.
 func (c *credential) read() (string, error) {
 	content, err := os.ReadFile(c.Path)
 	if errors.Is(err, fs.ErrNotExist) && c.value != "" {
@@ -100,7 +100,7 @@ func (c *credential) read() (string, error) {
 	}
 	if text = strings.TrimSpace(text); text == "" {
 		if c.value != "" {
-			return c.value, nil // something is writing it
+			return c.value, nil // another process is writing the file
 		}
 		return "", fmt.Errorf("%s is empty", c.Path)
 	}
@@ -108,7 +108,8 @@ func (c *credential) read() (string, error) {
 	return text, nil
 }
 
-// removeAfterLogin removes the file, if it is to go. That comes after the login: an agent that ended before would have lost it.
+// removeAfterLogin deletes the file, if configured. It is called only after the login, so that an agent that exits earlier does
+// not lose the credential.
 func (c *credential) removeAfterLogin() {
 	if !c.Remove {
 		return
@@ -131,7 +132,7 @@ func (c *credential) changed() bool {
 	return err == nil && now != before
 }
 
-// requireToken checks that an answer holds a token, or a wrapped one.
+// requireToken checks that a response contains a token, which may be wrapped.
 func requireToken(secret *api.Secret, err error) (*api.Secret, error) {
 	if err != nil {
 		return nil, err
@@ -142,7 +143,7 @@ func requireToken(secret *api.Secret, err error) (*api.Secret, error) {
 	return secret, nil
 }
 
-// sendLogin writes the body of a login to a path below the method's mount.
+// sendLogin sends a login request to a path under the method's mount.
 func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path string, body map[string]any) (*api.Secret, error) {
 	client, err := remote.CloneWith(client, m.Namespace, "")
 	if err != nil {
@@ -154,7 +155,7 @@ func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path s
 	return requireToken(client.Logical().WriteWithContext(ctx, m.Mount+"/"+path, body))
 }
 
-// fileLogin sends what one file holds.
+// fileLogin logs in with the content of one file.
 type fileLogin struct {
 	method *config.Method
 	file   credential
@@ -177,7 +178,7 @@ func (m *fileLogin) login(ctx context.Context, client *api.Client) (*api.Secret,
 func (m *fileLogin) changed() bool               { return m.file.changed() }
 func (m *fileLogin) pollInterval() time.Duration { return m.file.Period() }
 
-// suppliedJWT sends a token that this process has.
+// suppliedJWT logs in with a JWT that it gets from a function.
 type suppliedJWT struct {
 	method *config.Method
 	*config.SuppliedJWT
@@ -194,12 +195,12 @@ func (m *suppliedJWT) login(ctx context.Context, client *api.Client) (*api.Secre
 func (m *suppliedJWT) changed() bool               { return false }
 func (m *suppliedJWT) pollInterval() time.Duration { return 0 }
 
-// appRole sends a role id and a secret id, which may come wrapped.
+// appRole logs in with a role ID and a secret ID, which may be wrapped.
 type appRole struct {
 	method                  *config.Method
 	role, secret            credential
 	wrappingPath            string
-	wrappingToken, secretID string // the wrapping token, and what was in it
+	wrappingToken, secretID string // the last unwrapped token, and the secret ID it contained
 }
 
 func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, error) {
@@ -225,7 +226,8 @@ func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, e
 	return secret, err
 }
 
-// unwrap opens a wrapping token once, and remembers what was in it. A token that was made elsewhere was opened by somebody else and wrapped again.
+// unwrap unwraps a token once and caches the secret ID. A wrong creation path means that someone may have unwrapped the secret ID
+// and wrapped it again.
 func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) (string, error) {
 	if token == m.wrappingToken {
 		return m.secretID, nil
@@ -256,11 +258,11 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 	return id, nil
 }
 
-// changed looks at the role ID only. A new secret ID is for the next login, and may be valid only once.
+// changed checks only the role ID. A new secret ID is meant for the next login, and may be single-use.
 func (m *appRole) changed() bool               { return m.role.changed() }
 func (m *appRole) pollInterval() time.Duration { return 0 }
 
-// cert shows a TLS certificate.
+// cert logs in with a TLS client certificate.
 type cert struct {
 	method *config.Method
 	config.Cert
@@ -294,7 +296,7 @@ func (m *cert) login(ctx context.Context, _ *api.Client) (*api.Secret, error) {
 	return sendLogin(ctx, m.client, m.method, "login", body)
 }
 
-// readCertificate is the text of the certificate, which is no secret.
+// readCertificate returns the content of the certificate file, which is not secret.
 func (m *cert) readCertificate() string {
 	path := m.ClientCert
 	if path == "" {
@@ -311,7 +313,7 @@ func (m *cert) changed() bool {
 
 func (m *cert) pollInterval() time.Duration { return m.Every }
 
-// tokenFile uses a token that somebody else has made.
+// tokenFile uses an existing token from a file.
 type tokenFile struct {
 	method *config.Method
 	file   credential

@@ -1,5 +1,5 @@
-// Package session owns the login of an agent: it logs in, keeps the token alive, gives it to the sinks, and logs in again before or after it ends.
-// While the server is away, the token that there is stays.
+// Package session implements auto-auth. It logs in, renews the token, writes it to the sinks, and logs in again when the token is
+// about to expire or is revoked. While the server is unreachable, it keeps the current token.
 package session
 
 import (
@@ -21,36 +21,37 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// Session is a login that lasts as long as Run.
+// Session keeps the agent logged in while Run is running.
 type Session struct {
 	auth         config.Auth
 	address      string // of the server
 	method       authMethod
-	client       *api.Client // of logins, without a token
+	client       *api.Client // used for logins; has no token
 	logger       hclog.Logger
 	recheck      chan struct{}
 	success      *metrics.Counter
 	failure      *metrics.Counter
-	onLoginError func(error)     // nil: nobody else wants to know
-	diskCache    *diskcache.File // nil: none
+	onLoginError func(error)     // may be nil
+	diskCache    *diskcache.File // may be nil
 	logins       throttle.Limiter
 
-	// Only Run uses these, and New once Run has returned.
-	current  *api.Secret     // the last login; nil: none, or its token must be replaced
-	schedule *lease.Schedule // of its token
-	reloaded bool            // the session before a reload has decided whether its token is kept
+	// Only Run uses these fields. After Run has returned, New reads them for the next session.
+	current  *api.Secret     // the last login; nil if there is none or its token must be replaced
+	schedule *lease.Schedule // renewal schedule of its token
+	reloaded bool            // a reload has already decided whether to keep the token, so skip the disk cache
 	inSinks  bool            // every sink has the current login
 	shared   bool            // a sink of this or an earlier configuration has the token
 
 	mu      sync.Mutex
 	token   string
-	changed chan struct{} // closed with the next token
+	changed chan struct{} // closed when the token is replaced
 
 	sinksWritten chan struct{} // closed when every sink has the first token
 }
 
-// New prepares the login that c names. before is the session before a reload, or nil. If it has the same credentials, its
-// token and what it remembers are kept: a secret ID may be valid only once, and its file is gone. Metrics go to r, below name.
+// New returns a session for the auth method of c. previous is the session from before a reload, or nil. If it has the same
+// configuration, its token and credentials are kept: a secret ID may be single-use, and its file was deleted. Metrics are
+// registered in r with the prefix name.
 func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {
@@ -81,7 +82,7 @@ func (s *Session) inherit(previous *Session) {
 	}
 	inheritCredentials(s.method, previous.method)
 	s.reloaded = previous.reloaded || previous.schedule != nil
-	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // Kubernetes replaces its token all the time
+	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // Kubernetes rotates its token regularly
 		return
 	}
 	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
@@ -90,35 +91,36 @@ func (s *Session) inherit(previous *Session) {
 	s.current, s.schedule, s.shared = previous.current, previous.schedule, s.shared || previous.shared
 	s.inSinks = s.current.Auth == nil && previous.inSinks // a wrapped token may have been used, so it is not written again
 	if previous.address != s.address {
-		s.RecheckToken() // it may be another cluster
+		s.RecheckToken() // the new address may be a different cluster
 	}
 }
 
-// Token is the present one, "" before the first login and for a token that is wrapped for the sinks. next is closed when there is another.
+// Token returns the current token. It is empty before the first login, and if the token is wrapped for the sinks. next is closed
+// when the token is replaced.
 func (s *Session) Token() (token string, next <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.token, s.changed
 }
 
-// SinksWritten is closed when every sink has had a token.
+// SinksWritten returns a channel that is closed once every sink has received a token.
 func (s *Session) SinksWritten() <-chan struct{} { return s.sinksWritten }
 
-// OnLoginError has failed called with the error of each login that fails. It must come before Run.
+// OnLoginError sets a function to call with the error of each failed login. It must be called before Run.
 func (s *Session) OnLoginError(failed func(error)) { s.onLoginError = failed }
 
-// SetDiskCache has the token outlive the agent in a file. It must come before Run.
+// SetDiskCache makes the session save its token in f, so that it outlives the agent. It must be called before Run.
 func (s *Session) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
-// RecheckToken says that the server refused something: the token may have ended.
+// RecheckToken makes the session check whether its token is still valid. Call it when the server has rejected a request.
 func (s *Session) RecheckToken() {
 	select {
 	case s.recheck <- struct{}{}:
-	default: // somebody else did
+	default: // a check is already pending
 	}
 }
 
-// Run logs in, again and again, until ctx ends. It returns an error only if the configuration says that one ends the agent.
+// Run keeps the agent logged in until ctx is done. It returns an error only if a login fails and exit_on_err is set.
 func (s *Session) Run(ctx context.Context) error {
 	markSinksWritten := sync.OnceFunc(func() { close(s.sinksWritten) })
 	if s.current == nil && !s.reloaded {
@@ -133,7 +135,7 @@ func (s *Session) Run(ctx context.Context) error {
 			s.setLogin(secret)
 		}
 		secret := s.current
-		if secret.Auth != nil { // before anybody sees the token, as the agent may exit at once
+		if secret.Auth != nil { // save the token before publishing it, because the agent may exit right away
 			s.diskCache.Put(tokenRecord, lease.Record{Secret: secret, At: time.Now()})
 		}
 		sinkCtx, cancel := context.WithCancel(ctx)
@@ -174,10 +176,10 @@ func (s *Session) publish(token string) {
 	s.changed = make(chan struct{})
 }
 
-// tokenRecord is the name of the login in the file.
+// tokenRecord is the name of the login in the disk cache.
 const tokenRecord = "token"
 
-// resume is the login from before a restart, if its token is still good; nil: it is not, or there is none.
+// resume returns the login from before a restart. It returns nil if there is none or its token has expired.
 func (s *Session) resume(ctx context.Context) *api.Secret {
 	var record lease.Record
 	if _, external := s.method.(*tokenFile); external || !s.diskCache.GetInherited(tokenRecord, &record) || record.Secret == nil || record.Secret.Auth == nil {
@@ -208,7 +210,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 	}
 }
 
-// login tries until there is a token, or one that is wrapped. It returns nil when ctx ends.
+// login retries until it gets a token, which may be wrapped. It returns nil when ctx is done.
 func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	if delay := s.logins.Delay(); delay > 0 {
 		s.logger.Warn("logging in too often: check the role's token TTL, and that the token may renew and look up itself", "next login in", delay.Round(time.Millisecond))
@@ -238,7 +240,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 		}
 		wait := backoff.Next()
 		if !remote.IsRejected(err) {
-			wait = min(wait, remote.Jitter(lease.MaxRetryDelay)) // it is not the login that is wrong
+			wait = min(wait, remote.Jitter(lease.MaxRetryDelay)) // the credentials were not rejected, so retry soon
 		}
 		s.logger.Error("login failed", "method", m.Type, "error", err, "next try in", wait.Round(time.Millisecond))
 		if !remote.Sleep(ctx, wait) {
@@ -247,10 +249,11 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	}
 }
 
-// loginGrace is how long a login in flight may go on after a reload or an exit was requested.
+// loginGrace is how long a login in flight may continue after a reload or an exit was requested.
 const loginGrace = 2 * time.Second
 
-// attemptLogin logs in once. It is not cancelled at once with ctx: the server may already have used up the secret ID.
+// attemptLogin logs in once. Canceling ctx takes effect only after loginGrace, because the server may already have consumed the
+// secret ID.
 func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -261,7 +264,7 @@ func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	return s.method.login(request, s.client)
 }
 
-// keepRenewed renews the token until another is needed.
+// keepRenewed renews the token until a new one is needed.
 func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
 	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, auth.ClientToken)
 	if err != nil {
@@ -280,7 +283,7 @@ func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
 			if next, err = client.Auth().Token().RenewSelfWithContext(ctx, 0); err == nil && (next == nil || next.Auth == nil) {
 				err = lease.ErrEmpty
 			}
-		default: // doubted
+		default: // wakeRecheck
 			_, err = client.Auth().Token().LookupSelfWithContext(ctx)
 		}
 		switch {
@@ -302,17 +305,18 @@ func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
 	}
 }
 
-// wakeReason is why a wait ended.
+// wakeReason is the reason why awaitCredentials returned.
 type wakeReason int
 
 const (
-	wakeCanceled       wakeReason = iota // the agent
-	wakeDue                              // of the timer
-	wakeNewCredentials                   // credentials are there
-	wakeRecheck                          // the server refused something
+	wakeCanceled       wakeReason = iota // the context is done
+	wakeDue                              // the timer fired
+	wakeNewCredentials                   // the credentials have changed
+	wakeRecheck                          // the server rejected a request
 )
 
-// awaitCredentials waits until due, until the token is in doubt, or until there are other credentials, if those are followed.
+// awaitCredentials waits until due fires or the token must be rechecked. With enable_reauth_on_new_credentials, it also returns
+// when the credentials change.
 func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wakeReason {
 	var poll <-chan time.Time
 	if period := s.method.pollInterval(); s.auth.ReauthOnChange && period > 0 {
@@ -328,7 +332,7 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wa
 			return wakeDue
 		case <-s.recheck:
 			if due == nil {
-				continue // a wrapped token is not ours
+				continue // the agent cannot check a wrapped token
 			}
 			return wakeRecheck
 		case <-poll:
@@ -340,7 +344,8 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wa
 	}
 }
 
-// Revoke ends the token, and with it everything that was leased with it, unless others have it. It says whether it did.
+// Revoke revokes the token and its leases, unless the token came from a file or was written to a sink. It reports whether it sent
+// the request.
 func (s *Session) Revoke(ctx context.Context) (bool, error) {
 	token, _ := s.Token()
 	if _, external := s.method.(*tokenFile); external || token == "" || s.shared {

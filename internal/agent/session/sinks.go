@@ -25,7 +25,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// writeSinks writes a login to every sink, and retries where it cannot: the key of a reader may come later. It reports whether all have it.
+// writeSinks writes a login to every sink. It retries failed writes, because a reader's public key may appear later. It reports
+// whether all sinks were written.
 func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 	backoff := remote.Backoff{Min: time.Second, Max: lease.MaxRetryDelay}
 	waiting := s.auth.Sinks
@@ -49,8 +50,8 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 	}
 }
 
-// CheckSinks returns an error if a sink cannot be written. An agent that runs once asks before it uses up its secret ID.
-// A missing directory is accepted if one of the templates creates it.
+// CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls it before consuming its secret
+// ID. A missing directory is accepted if one of the templates creates it.
 func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
 		created := slices.ContainsFunc(templates, func(t config.Template) bool {
@@ -64,7 +65,7 @@ func (s *Session) CheckSinks(templates []config.Template) error {
 	return nil
 }
 
-// writeSink puts the token into a file: as it is, wrapped, encrypted, or both, in this order.
+// writeSink writes the token to a sink. If configured, the token is first wrapped and then encrypted.
 func (s *Session) writeSink(ctx context.Context, sink config.Sink, secret *api.Secret) error {
 	var content []byte
 	var err error
@@ -86,7 +87,7 @@ func (s *Session) writeSink(ctx context.Context, sink config.Sink, secret *api.S
 	return err
 }
 
-// wrap puts the token into a cubbyhole that opens once.
+// wrap returns the token in a single-use wrapped response.
 func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]byte, error) {
 	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, token)
 	if err != nil {
@@ -103,7 +104,8 @@ func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]
 	return json.Marshal(secret.WrapInfo)
 }
 
-// publicKey is what the reader of an encrypted sink writes, and envelope what it gets: Vault's documented forms.
+// publicKey is what the reader of an encrypted sink writes, and envelope is what it receives. Both use Vault's documented
+// formats.
 type publicKey struct {
 	Key []byte `json:"curve25519_public_key"`
 }
@@ -114,7 +116,7 @@ type envelope struct {
 	Payload []byte `json:"encrypted_payload"`
 }
 
-// encrypt seals content for the reader whose key is in the sink's file, by AES-256-GCM.
+// encrypt encrypts content with AES-256-GCM for the reader whose public key is in sink.KeyFile.
 func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	text, err := os.ReadFile(sink.KeyFile)
 	if err != nil {

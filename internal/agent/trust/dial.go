@@ -8,11 +8,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// deadPeerTimeout is how long a server may acknowledge nothing before its connection ends, and the request is sent again: longer than another
-// node needs to take over. Without it, a request to a machine that lost its power waits for the client's whole time.
+// deadPeerTimeout is how long a server may go without acknowledging data before the connection is closed and the request retried.
+// It is longer than a failover takes. Without it, a request to a machine that lost power would wait for the full client timeout.
 const deadPeerTimeout = 15 * time.Second
 
-// detectDeadPeers has c give up connections to servers that are gone.
+// detectDeadPeers makes c close connections to servers that have stopped responding.
 func detectDeadPeers(c *api.Config) {
 	if c.HttpClient == nil {
 		return

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limitSilence ends a connection whose data nobody acknowledges. Keep-alives alone look only at connections on which nothing was sent.
+// limitSilence makes the kernel close a connection whose data is not acknowledged. Keep-alives cover only idle connections.
 func limitSilence(_ context.Context, _, _ string, c syscall.RawConn) error {
 	var sockoptErr error
 	err := c.Control(func(fd uintptr) {

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A connection to a machine that lost its power ends before the client's patience does.
+// A connection to a machine that lost power is closed before the client times out.
 func TestSilentConnectionsEnd(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()

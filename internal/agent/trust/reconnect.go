@@ -10,9 +10,9 @@ import (
 	"github.com/strongroom/strongroom/internal/reconnect"
 )
 
-// Reconnect makes the clients of c leave a sealed server. Call it once the address and TLS are set: the client library
-// can only configure a plain http.Transport. It also needs one for a Unix socket, behind which there is only one server,
-// and for printing a curl command.
+// Reconnect makes the clients of c drop their connections to a sealed server. Call it after setting the address and TLS, because
+// the client library can only configure a plain http.Transport. The library also needs a plain transport to print a curl command,
+// and for a Unix socket, which has only one server anyway.
 func Reconnect(c *api.Config) {
 	base, plain := c.HttpClient.Transport.(*http.Transport)
 	if plain && !c.OutputCurlString && !strings.HasPrefix(cmp.Or(c.AgentAddress, c.Address), "unix://") {

@@ -1,5 +1,5 @@
-// Package trust gives the client library what it lacks to rely on a server: its CA from files as people save them, where the library reads
-// plain PEM only, and an end for connections to servers that are gone.
+// Package trust extends the configuration of the client library. It reads certificates and keys in all common file encodings,
+// while the library reads only plain PEM. It also closes connections to servers that have stopped responding.
 package trust
 
 import (
@@ -17,11 +17,12 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// The client library fails on files in its environment that it cannot read. DefaultConfig moves such a key pair to these variables.
+// The client library fails if its environment variables name files that it cannot parse. DefaultConfig moves such a key pair to
+// these variables.
 const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 
-// DefaultConfig is that of the client library, which reads the environment and the files named there. It changes the environment
-// for files that the library cannot read, because NewClient reads it once more.
+// DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the library cannot parse a
+// file, DefaultConfig also changes the environment, because NewClient reads it again.
 func DefaultConfig() *api.Config {
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
 	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
@@ -34,7 +35,7 @@ func DefaultConfig() *api.Config {
 	env := api.TLSConfig{CACert: os.Getenv(api.EnvVaultCACert), CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)), CAPath: os.Getenv(api.EnvVaultCAPath)}
 	switch text := convertedCAs(env); {
 	case text == nil:
-	case c.Error == nil: // keep them out of the environment: with a variable as large as a system's bundle, no child process starts
+	case c.Error == nil: // keep them out of the environment: a variable as large as a system CA bundle makes exec fail
 		c.Error = c.ConfigureTLS(&api.TLSConfig{CACertBytes: text})
 	default:
 		os.Setenv(api.EnvVaultCACertBytes, string(text))
@@ -48,7 +49,7 @@ func DefaultConfig() *api.Config {
 	return c
 }
 
-// ConfigureTLS is that of the client library, for files in every form that people save.
+// ConfigureTLS is like c.ConfigureTLS, but accepts files in all common encodings.
 func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 	if text := convertedCAs(t); text != nil {
 		t.CACert, t.CACertBytes = "", text
@@ -64,7 +65,7 @@ func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 	return c.ConfigureTLS(&t)
 }
 
-// convertedPair returns the key pair in two files, or nil if the client library reads all of it by itself.
+// convertedPair loads the key pair from two files. It returns nil if the client library can read the whole pair itself.
 func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	if certFile == "" || keyFile == "" {
 		return nil, nil
@@ -79,8 +80,8 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library reads all of them by itself, or should
-// report the error. As in the library, the file takes precedence over the bytes, and these over the directory.
+// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all of them itself, or should
+// report the error. As in the library, the file takes precedence over the bytes, and the bytes over the directory.
 func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
 	usable, converted := true, false

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// A server's CA counts in every form in which people save it, whether a flag or the environment names the file.
+// A CA file is accepted in every common encoding, whether a flag or the environment names it.
 func TestCAFiles(t *testing.T) {
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }))
 	defer s.Close()

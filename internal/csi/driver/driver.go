@@ -1,4 +1,5 @@
-// Package driver owns Strongroom's CSI driver: it mounts the inline volumes of pods, and keeps the files in them current. Nothing of them is stored.
+// Package driver implements Strongroom's CSI driver. It mounts pods' inline volumes and keeps their files up to date. It does not
+// store secrets on disk.
 package driver
 
 import (
@@ -15,12 +16,12 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// Options say what a Driver works with.
+// Options configures a Driver.
 type Options struct {
 	Name       string // of the CSIDriver object
 	Node       string
-	KubeletDir string // the kubelet's folder, at the same path as on the node
-	Version    string // of this program
+	KubeletDir string // the kubelet's directory, at the same path as on the node
+	Version    string // of this binary
 	Defaults   volume.Spec
 	Logger     hclog.Logger
 }
@@ -34,16 +35,17 @@ type Driver struct {
 	pool    volume.Pool
 	mu      sync.Mutex
 	volumes map[string]*publishedVolume // by their path on the node
-	busy    map[string]bool             // paths with a request under way
-	running sync.WaitGroup              // what ends volumes
+	busy    map[string]bool             // paths with a request in flight
+	running sync.WaitGroup              // goroutines that close volumes
 }
 
-// New makes a driver.
+// New returns a driver.
 func New(o Options) *Driver {
 	return &Driver{Options: o, volumes: map[string]*publishedVolume{}, busy: map[string]bool{}}
 }
 
-// Run serves the kubelet until ctx ends. The volumes stay, and their files too; the next driver keeps them current.
+// Run serves the kubelet until ctx is done. Volumes and their files stay mounted, and the next driver process keeps them up to
+// date.
 func (d *Driver) Run(ctx context.Context) error {
 	endpoint := filepath.Join(d.KubeletDir, "plugins", d.Name, "csi.sock")
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -62,13 +64,13 @@ func (d *Driver) Run(ctx context.Context) error {
 	<-ctx.Done()
 	serving.Wait()
 	d.stopAll()
-	if cause := context.Cause(ctx); cause != context.Canceled { //nolint:errorlint // the cause itself
+	if cause := context.Cause(ctx); cause != context.Canceled { //nolint:errorlint // a wrapped context.Canceled is a real error
 		return cause
 	}
 	return nil
 }
 
-// stopAll ends the work on all volumes, and lets their pods use what they were lent.
+// stopAll stops updating all volumes. It revokes nothing, so pods can keep using their leases.
 func (d *Driver) stopAll() {
 	d.mu.Lock()
 	for _, v := range d.volumes {
@@ -86,7 +88,7 @@ func (d *Driver) GetPluginInfo(context.Context, *csi.GetPluginInfoRequest) (*csi
 	return &csi.GetPluginInfoResponse{Name: d.Name, VendorVersion: d.Options.Version}, nil
 }
 
-// GetPluginCapabilities implements csi.IdentityServer: there is no controller.
+// GetPluginCapabilities implements csi.IdentityServer. The driver has no controller service.
 func (d *Driver) GetPluginCapabilities(context.Context, *csi.GetPluginCapabilitiesRequest) (*csi.GetPluginCapabilitiesResponse, error) {
 	return &csi.GetPluginCapabilitiesResponse{}, nil
 }
@@ -101,7 +103,7 @@ func (d *Driver) NodeGetInfo(context.Context, *csi.NodeGetInfoRequest) (*csi.Nod
 	return &csi.NodeGetInfoResponse{NodeId: d.Node}, nil
 }
 
-// NodeGetCapabilities implements csi.NodeServer: the driver gives the files to the pod's fsGroup itself.
+// NodeGetCapabilities implements csi.NodeServer. The driver applies the pod's fsGroup to the files itself.
 func (d *Driver) NodeGetCapabilities(context.Context, *csi.NodeGetCapabilitiesRequest) (*csi.NodeGetCapabilitiesResponse, error) {
 	return &csi.NodeGetCapabilitiesResponse{Capabilities: []*csi.NodeServiceCapability{{
 		Type: &csi.NodeServiceCapability_Rpc{Rpc: &csi.NodeServiceCapability_RPC{Type: csi.NodeServiceCapability_RPC_VOLUME_MOUNT_GROUP}},

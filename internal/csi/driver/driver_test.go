@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// listFiles are those in a folder that a program sees, with what they hold.
+// listFiles returns the name, content and mode of each file that an application sees in dir.
 func listFiles(t *testing.T, dir string) (all []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -48,7 +48,7 @@ func listFiles(t *testing.T, dir string) (all []string) {
 	return all
 }
 
-// All files change in one step, through one link, and nothing old stays.
+// All files change atomically through one link, and no old file remains.
 func TestReplace(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string, mode os.FileMode) volume.File {
@@ -74,7 +74,7 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-// topLevelNames are the names at the top of a volume.
+// topLevelNames returns the names in the root of a volume.
 func topLevelNames(files []volume.File) map[string]bool {
 	top := map[string]bool{}
 	for _, f := range files {
@@ -84,7 +84,7 @@ func topLevelNames(files []volume.File) map[string]bool {
 	return top
 }
 
-// A pod that asks for what the driver cannot do learns what to change, and nothing is mounted.
+// An unsupported request gets an error that explains what to change, and nothing is mounted.
 func TestPublishRefuses(t *testing.T) {
 	d := New(Options{Logger: hclog.NewNullLogger()})
 	path := filepath.Join(t.TempDir(), "mount")

@@ -9,10 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mountOptions bounds what a volume may hold.
+// mountOptions limits the size of a volume and sets the mode of its root.
 const mountOptions = "size=16m,mode=0755"
 
-// mount puts a file system in memory at a path, unless there is one. there is whether there was. It is never swapped out, if the kernel is able to.
+// mount mounts a tmpfs at path, unless one is already mounted, and reports whether one was. It disables swapping if the kernel
+// supports that.
 func mount(path string) (isMounted bool, err error) {
 	if isMounted, err = mounted(path); isMounted || err != nil {
 		return isMounted, err
@@ -31,7 +32,7 @@ func mount(path string) (isMounted bool, err error) {
 	return false, nil
 }
 
-// mounted is whether the path is a mount of a file system in memory.
+// mounted reports whether path is a mount point.
 func mounted(path string) (bool, error) {
 	var parent, self unix.Stat_t
 	err := unix.Lstat(path, &self)
@@ -44,7 +45,7 @@ func mounted(path string) (bool, error) {
 	return err == nil && self.Dev != parent.Dev, err
 }
 
-// unmount takes back what mount did.
+// unmount unmounts path and removes the directory.
 func unmount(path string) error {
 	isMounted, err := mounted(path)
 	if isMounted {

@@ -20,29 +20,29 @@ import (
 )
 
 const (
-	// mountTimeout bounds how long a new pod waits for its files. The kubelet asks again.
+	// mountTimeout limits how long a new pod waits for its files. The kubelet then retries.
 	mountTimeout = 20 * time.Second
-	// refreshInterval lies between two reads of what has no lease, where the server tells of no changes.
+	// refreshInterval is how often secrets without a lease are reread, in case the server sends no events.
 	refreshInterval = 5 * time.Minute
-	// groupMode is that of files which belong to the pod's fsGroup.
+	// groupMode is the default mode of files that belong to the pod's fsGroup.
 	groupMode = 0o640
 )
 
-// publishedVolume is a volume of a pod.
+// publishedVolume is a volume that is mounted for a pod.
 type publishedVolume struct {
 	*volume.Volume
 	path      string
-	group     int    // -1: none
-	certStamp string // of the certificates that it was opened with
+	group     int    // the pod's fsGroup, or -1
+	certStamp string // identifies the certificate files that it was opened with
 	tokens    pod.TokenStore
 	logger    hclog.Logger
-	lastSum   [sha256.Size]byte // of the files that are written
+	lastSum   [sha256.Size]byte // hash of the files last written
 
 	stop    chan struct{}
 	running sync.WaitGroup
 }
 
-// NodePublishVolume implements csi.NodeServer. The kubelet repeats the request all the time, with new tokens.
+// NodePublishVolume implements csi.NodeServer. The kubelet repeats the request regularly, with new tokens.
 func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolumeRequest) (*csi.NodePublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" || r.GetVolumeCapability() == nil {
@@ -55,7 +55,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	defer done()
 	tokens := r.GetVolumeContext()[pod.TokensAttribute]
 	if sent := r.GetSecrets()[pod.TokensAttribute]; sent != "" {
-		tokens = sent // where the CSIDriver object has serviceAccountTokenInSecrets
+		tokens = sent // the CSIDriver object sets serviceAccountTokenInSecrets
 	}
 	d.mu.Lock()
 	v := d.volumes[path]
@@ -68,7 +68,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if v != nil && v.certStamp == spec.CertStamp {
-		_ = v.tokens.Put(tokens) // fresh took them
+		_ = v.tokens.Put(tokens) // cannot fail: candidate has parsed the same tokens
 		return &csi.NodePublishVolumeResponse{}, nil
 	}
 	if v != nil {
@@ -83,7 +83,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	return &csi.NodePublishVolumeResponse{}, nil
 }
 
-// lockPath keeps a second request for a path away.
+// lockPath rejects concurrent requests for path until done is called.
 func (d *Driver) lockPath(path string) (done func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -98,7 +98,7 @@ func (d *Driver) lockPath(path string) (done func(), err error) {
 	}, nil
 }
 
-// prepare reads what the pod asks for.
+// prepare parses and validates the request.
 func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, volume.Spec, error) {
 	attributes := r.GetVolumeContext()
 	boundPod, err := pod.FromAttributes(attributes)
@@ -124,7 +124,8 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 	return v, spec, err
 }
 
-// publish mounts a volume and fills it. If it is there, a former driver has filled it: its files stay until there are newer ones.
+// publish mounts a volume and writes its files. If a previous driver process has already mounted it, the existing files stay
+// until newer ones are available.
 func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Spec) (err error) {
 	token := func(context.Context) (string, error) {
 		if token, _ := v.tokens.Get(spec.Audience); token != "" {
@@ -160,7 +161,7 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 	return nil
 }
 
-// writeInitialFiles writes the first files.
+// writeInitialFiles waits for the secrets and writes the files for the first time.
 func (v *publishedVolume) writeInitialFiles(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
@@ -171,7 +172,7 @@ func (v *publishedVolume) writeInitialFiles(ctx context.Context) error {
 	return v.write(files)
 }
 
-// write replaces the files, if they are others.
+// write replaces the files if they have changed.
 func (v *publishedVolume) write(files []volume.File) error {
 	text, err := json.Marshal(files)
 	if err != nil {
@@ -189,7 +190,7 @@ func (v *publishedVolume) write(files []volume.File) error {
 	return nil
 }
 
-// watch keeps the files current. If a secret cannot be read, the files stay as they are.
+// watch keeps the files up to date. If a secret cannot be read, the existing files are kept.
 func (v *publishedVolume) watch() {
 	lastLogged := ""
 	for {
@@ -212,29 +213,29 @@ func (v *publishedVolume) watch() {
 	}
 }
 
-// stopWatching ends the writing of files.
+// stopWatching stops updating the files.
 func (v *publishedVolume) stopWatching() {
 	close(v.stop)
 	v.running.Wait()
 }
 
-// release ends the login.
+// release closes the volume's session, and optionally revokes its token.
 func (v *publishedVolume) release(revoke bool) {
 	if err := v.Close(revoke); err != nil {
 		v.logger.Warn("a login could not be revoked: it ends by itself", "error", err)
 	}
 }
 
-// removeVolume ends the work on a volume.
+// removeVolume stops updating a volume and releases it in the background.
 func (d *Driver) removeVolume(v *publishedVolume, revoke bool) {
 	d.mu.Lock()
 	delete(d.volumes, v.path)
 	d.mu.Unlock()
 	v.stopWatching()
-	d.running.Go(func() { v.release(revoke) }) // the server may be away
+	d.running.Go(func() { v.release(revoke) }) // do not block: the server may be unreachable
 }
 
-// NodeUnpublishVolume implements csi.NodeServer. It revokes what the pod was lent.
+// NodeUnpublishVolume implements csi.NodeServer. It revokes the pod's token and leases.
 func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolumeRequest) (*csi.NodeUnpublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" {

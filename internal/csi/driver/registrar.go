@@ -8,10 +8,10 @@ import (
 	registration "k8s.io/kubelet/pkg/apis/pluginregistration/v1"
 )
 
-// Registrar tells the kubelet of a driver: it looks for sockets in its folder plugins_registry.
+// Registrar registers a driver with the kubelet, which watches its plugins_registry directory for sockets.
 type Registrar struct {
 	registration.UnimplementedRegistrationServer
-	Name, Endpoint string // of the driver; its socket, as the kubelet sees it
+	Name, Endpoint string // the driver's name, and its socket path as the kubelet sees it
 	Logger         hclog.Logger
 	Failed         func(error)
 }

@@ -11,10 +11,12 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// dataLink is the link to the folder with the present files, as in Kubernetes' own volumes of secrets: programs that watch for changes watch this.
+// dataLink is the symbolic link to the directory with the current files, as in Kubernetes Secret volumes. Applications watch it
+// for changes.
 const dataLink = "..data"
 
-// replace makes files the content of a folder in one step: whoever reads sees all the old ones or all the new ones. They belong to group; -1: root's.
+// replace atomically replaces the content of dir with files, so a reader sees either all old or all new files. The files belong
+// to group, or to root's group if it is -1.
 func replace(dir string, files []volume.File, group int) error {
 	newDir, err := os.MkdirTemp(dir, "..")
 	if err != nil {
@@ -59,7 +61,8 @@ func write(to string, f volume.File, group int) error {
 	return os.Chmod(to, f.Mode)
 }
 
-// syncLinks makes the names in dir lead to the present files, and removes all else but the folder with these.
+// syncLinks links each of names in dir to the current file. It removes everything else, except dataLink and the current
+// directory.
 func syncLinks(dir string, names map[string]bool, current string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

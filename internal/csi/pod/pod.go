@@ -1,4 +1,4 @@
-// Package pod owns what Kubernetes tells a CSI driver of the pod that a volume is for.
+// Package pod parses the pod information that Kubernetes passes to a CSI driver with each volume.
 package pod
 
 import (
@@ -9,13 +9,13 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// prefix is that of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
+// prefix starts the names of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
 const prefix = "csi.storage.k8s.io/"
 
-// TokensAttribute is the attribute with the tokens of the pod's service account.
+// TokensAttribute is the attribute that holds the pod's service account tokens.
 const TokensAttribute = prefix + "serviceAccount.tokens"
 
-// FromAttributes is the pod that attributes name.
+// FromAttributes returns the pod that the volume attributes describe.
 func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	p := kube.BoundPod{
 		Namespace: attributes[prefix+"pod.namespace"], Name: attributes[prefix+"pod.name"], UID: attributes[prefix+"pod.uid"],
@@ -27,14 +27,14 @@ func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	return p, nil
 }
 
-// TokenStore holds the tokens of a pod's service account that came with the latest request for its volume.
+// TokenStore holds the service account tokens from the latest request for a pod's volume.
 type TokenStore struct {
 	mu     sync.Mutex
 	tokens map[string]string // by audience
 	used   map[string]bool
 }
 
-// Put takes the attribute Tokens of a request; "" changes nothing.
+// Put stores the tokens from a request's TokensAttribute. It ignores an empty string.
 func (w *TokenStore) Put(text string) error {
 	if text == "" {
 		return nil
@@ -43,7 +43,7 @@ func (w *TokenStore) Put(text string) error {
 		Token string `json:"token"`
 	}
 	if json.Unmarshal([]byte(text), &sent) != nil {
-		return errors.New("the tokens of the service account are not the JSON that Kubernetes sends") // the cause may quote them
+		return errors.New("the tokens of the service account are not the JSON that Kubernetes sends") // omit the cause: it may quote the tokens
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -54,7 +54,7 @@ func (w *TokenStore) Put(text string) error {
 	return nil
 }
 
-// Get is the token for an audience, "" if there is none. fresh is whether nobody has had it before.
+// Get returns the token for an audience, or "" if there is none. fresh reports whether this is the first Get for it since Put.
 func (w *TokenStore) Get(audience string) (token string, fresh bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

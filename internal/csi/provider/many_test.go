@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// BenchmarkVolumes fills the volumes of 500 pods at once, as on a node that starts: when the last is ready, what one needs of memory, and, for volumes that
-// follow changes, when the last has one.
+// BenchmarkVolumes fills the volumes of 500 pods concurrently, as when a node starts. It reports the time until the last is
+// ready, and the memory per volume. For volumes that watch events, it also reports how long a change takes to reach all of them.
 func BenchmarkVolumes(b *testing.B) {
 	w := newTestEnv(b)
 	for name, follow := range map[string]bool{"provider": false, "driver": true} {
@@ -77,7 +77,7 @@ func fillMany(b *testing.B, w *testEnv, follow bool) {
 	all.Wait()
 }
 
-// memoryInUse is what this process has from the system and uses.
+// memoryInUse returns the memory that this process has obtained from the OS and not released.
 func memoryInUse() uint64 {
 	debug.FreeOSMemory()
 	var m runtime.MemStats

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// BenchmarkNode is a node that starts: 500 pods mount a secret at once, through the built provider. It reports when the last pod has it, what the server was
-// asked for each, and the provider's own memory.
+// BenchmarkNode simulates a node start: 500 pods mount a secret concurrently through the provider binary. It reports the time
+// until the last pod has the secret, the server requests per pod, and the provider's memory.
 func BenchmarkNode(b *testing.B) {
 	const pods = 500
 	w := newTestEnv(b)
@@ -52,7 +52,7 @@ func BenchmarkNode(b *testing.B) {
 
 var requests = regexp.MustCompile(`(?m)^vault_core_handle(?:_login)?_request_count (\d+)$`)
 
-// requestCount counts the requests that the server has had.
+// requestCount returns the number of requests that the server has handled.
 func (w *testEnv) requestCount(b *testing.B) (count int) {
 	b.Helper()
 	response, err := w.root.Logical().ReadRawWithDataWithContext(b.Context(), "sys/metrics", map[string][]string{"format": {"prometheus"}})
@@ -65,13 +65,13 @@ func (w *testEnv) requestCount(b *testing.B) (count int) {
 		b.Fatal(err)
 	}
 	for _, m := range requests.FindAllSubmatch(text, -1) {
-		n, _ := strconv.Atoi(string(m[1])) // digits
+		n, _ := strconv.Atoi(string(m[1])) // the pattern matches only digits
 		count += n
 	}
 	return count
 }
 
-// anonymousMemory is the memory in MiB that a process shares with no file.
+// anonymousMemory returns the resident memory of a process that is not backed by a file, in MiB.
 func anonymousMemory(b *testing.B, pid int) float64 {
 	b.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
@@ -82,6 +82,6 @@ func anonymousMemory(b *testing.B, pid int) float64 {
 	if m == nil {
 		b.Fatal("this kernel does not tell the memory of a process")
 	}
-	kib, _ := strconv.Atoi(string(m[1])) // digits
+	kib, _ := strconv.Atoi(string(m[1])) // the pattern matches only digits
 	return float64(kib) / 1024
 }

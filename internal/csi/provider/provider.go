@@ -1,4 +1,4 @@
-// Package provider owns the service that the Secrets Store CSI driver asks for the content of a pod's volume.
+// Package provider implements the service from which the Secrets Store CSI driver gets the content of a pod's volume.
 package provider
 
 import (
@@ -24,27 +24,27 @@ import (
 )
 
 const (
-	// mountTimeout bounds one answer. The driver asks again.
+	// mountTimeout limits one Mount request. The driver then retries.
 	mountTimeout = 20 * time.Second
 	// eventTimeout bounds how long a mount waits for its event.
 	eventTimeout = 5 * time.Second
-	// sweepInterval lies between two looks which pods are gone.
+	// sweepInterval is how often to check for deleted pods.
 	sweepInterval = 30 * time.Second
-	// never is an interval of reads that the driver asks for.
+	// never effectively disables periodic reads. The driver's requests trigger them instead.
 	never = 24 * 365 * time.Hour
 )
 
-// Options say what a Provider works with.
+// Options configures a Provider.
 type Options struct {
 	Defaults   volume.Spec
-	Version    string       // of this program
-	Kube       *kube.Client // makes tokens of service accounts that the driver has not sent; nil: they must come with the request
-	MaxVolumes int          // volumes whose login is kept; of others, leases end by themselves
+	Version    string       // of this binary
+	Kube       *kube.Client // creates service account tokens; if nil, the driver must send them
+	MaxVolumes int          // how many volumes keep their login; the leases of others are left to expire
 	Seal       *Seal
 	Logger     hclog.Logger
 }
 
-// Provider fills volumes. It keeps the login of each pod, and renews what that was lent, until the pod's volume is gone.
+// Provider supplies the files of volumes. It keeps each pod logged in and renews its leases until the volume is deleted.
 type Provider struct {
 	v1alpha1.UnimplementedCSIDriverProviderServer
 	Options
@@ -54,15 +54,15 @@ type Provider struct {
 	volumes map[string]*cachedVolume // by their path on the node
 }
 
-// cachedVolume is a volume that has been filled.
+// cachedVolume is a volume whose login is kept between requests.
 type cachedVolume struct {
 	*volume.Volume
-	sum        [sha256.Size]byte // of what it was asked to hold
+	sum        [sha256.Size]byte // hash of its spec
 	tokenStore *pod.TokenStore
-	mu         sync.Mutex // one request at a time
+	mu         sync.Mutex // serializes requests
 }
 
-// New makes a provider. Run has to run beside it.
+// New returns a provider. The caller must also call Run.
 func New(o Options) *Provider {
 	return &Provider{Options: o, volumes: map[string]*cachedVolume{}}
 }
@@ -72,7 +72,8 @@ func (p *Provider) Version(context.Context, *v1alpha1.VersionRequest) (*v1alpha1
 	return &v1alpha1.VersionResponse{Version: "v1alpha1", RuntimeName: "strongroom", RuntimeVersion: p.Options.Version}, nil
 }
 
-// Mount implements the service: it answers with the whole content of a volume, for a new pod and whenever the driver looks for changes.
+// Mount implements the service. It returns the full content of a volume, both for a new pod and whenever the driver polls for
+// changes.
 func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alpha1.MountResponse, error) {
 	var parameters map[string]string
 	if json.Unmarshal([]byte(r.GetAttributes()), &parameters) != nil {
@@ -100,7 +101,7 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	return p.mountResponse(ctx, files), nil
 }
 
-// warn reports ignored settings in the log and in an event of the pod, where the manifest's author looks.
+// warn reports ignored settings in the log and in a pod event, where the manifest's author will see them.
 func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message string, logger hclog.Logger) {
 	logger.Warn(message)
 	if p.Kube == nil {
@@ -114,15 +115,16 @@ func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message str
 	}
 }
 
-// request is what the driver asks for.
+// request is a parsed mount request.
 type request struct {
 	path   string // of the volume, on the node
 	pod    kube.BoundPod
-	tokens string // of its service account
+	tokens string // the pod's service account tokens
 	spec   volume.Spec
 }
 
-// tokenSource gives a tokenSource of the pod's service account: the one that came with the latest request, or a new one.
+// tokenSource returns a function that gets a service account token for the pod. It uses the token from the latest request, or
+// creates a new one.
 func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.TokenFunc {
 	return func(ctx context.Context) (string, error) {
 		token, fresh := tokenStore.Get(r.spec.Audience)
@@ -136,7 +138,7 @@ func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.Tok
 	}
 }
 
-// loadFiles gives the files of a volume.
+// loadFiles returns the files of a volume.
 func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger) ([]volume.File, error) {
 	if err := p.pool.Join(&r.spec); err != nil {
 		return nil, err
@@ -172,7 +174,7 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 	return files, nil
 }
 
-// refresh gives the files as they are now.
+// refresh rereads the secrets and returns the current files.
 func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.File, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -185,7 +187,7 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 	return v.Files(ctx)
 }
 
-// cacheVolume stores v as the volume at path until path is gone. Leases of the volume that it replaces are not revoked.
+// cacheVolume stores v as the volume at path until path is deleted. Leases of the volume that it replaces are not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)
 	p.mu.Lock()
@@ -208,7 +210,7 @@ func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	}
 }
 
-// Run revokes the leases of pods that are gone, until ctx ends. The leases of all other pods then expire by themselves.
+// Run revokes the leases of deleted pods until ctx is done. The leases of all other pods are then left to expire.
 func (p *Provider) Run(ctx context.Context) {
 	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
@@ -227,7 +229,7 @@ func (p *Provider) Run(ctx context.Context) {
 	}
 }
 
-// sweep ends the volumes whose path is gone.
+// sweep closes the volumes whose path was deleted, and revokes their leases.
 func (p *Provider) sweep() {
 	p.mu.Lock()
 	var gone []*cachedVolume
@@ -243,7 +245,7 @@ func (p *Provider) sweep() {
 	}
 }
 
-// mountResponse has the files, and a version of each that tells nothing of its content.
+// mountResponse returns the files, each with a version that reveals nothing about its content.
 func (p *Provider) mountResponse(ctx context.Context, files []volume.File) *v1alpha1.MountResponse {
 	r := &v1alpha1.MountResponse{}
 	for _, f := range files {

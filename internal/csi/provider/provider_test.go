@@ -30,7 +30,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// testEnv is a real server that believes the test's tokens, and a provider on a socket.
+// testEnv is a real server that trusts the test's tokens, and a provider on a socket.
 type testEnv struct {
 	servers  *cluster.Cluster
 	provider *Provider
@@ -87,7 +87,7 @@ path "pki/issue/web" { capabilities = ["update"] }`})
 	return w
 }
 
-// connect is a client of the provider at a socket, which may come later.
+// connect returns a client for the provider's socket, which need not exist yet.
 func connect(t testing.TB, path string) v1alpha1.CSIDriverProviderClient {
 	t.Helper()
 	conn, err := grpc.NewClient("unix://"+path, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.WaitForReady(true)))
@@ -98,7 +98,7 @@ func connect(t testing.TB, path string) v1alpha1.CSIDriverProviderClient {
 	return v1alpha1.NewCSIDriverProviderClient(conn)
 }
 
-// setUpJWTAuth makes a role for a service account, whose token the test signs itself.
+// setUpJWTAuth creates a role for a service account whose token the test signs itself.
 func (w *testEnv) setUpJWTAuth(t testing.TB) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -125,7 +125,7 @@ func (w *testEnv) setUpJWTAuth(t testing.TB) {
 	w.token = fmt.Sprintf(`{"vault": {"token": %q, "expirationTimestamp": "2100-01-01T00:00:00Z"}}`, token)
 }
 
-// mount asks as the driver does.
+// mount sends a mount request as the driver does.
 func (w *testEnv) mount(t testing.TB, path string, parameters map[string]string) (map[string]string, map[string]string, error) {
 	t.Helper()
 	all := map[string]string{
@@ -153,7 +153,7 @@ const objects = `
 - {objectName: key, secretPath: pki/issue/web, secretKey: private_key, method: PUT, secretArgs: {common_name: app.test}}
 `
 
-// TestProvider asks a provider through its socket, with the driver's own client.
+// TestProvider calls a provider through its socket, with the driver's own client.
 func TestProvider(t *testing.T) {
 	w := newTestEnv(t)
 	t.Run("follows", func(t *testing.T) { testFollows(t, w) })
@@ -162,7 +162,7 @@ func TestProvider(t *testing.T) {
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
 }
 
-// The driver gets what the class names, again what has changed, and what is leased as long as the pod lives.
+// The driver gets the secrets that the class lists, and their changes. Leases are kept until the pod is deleted.
 func testFollows(t *testing.T, w *testEnv) {
 	if v, err := w.driver.Version(t.Context(), &v1alpha1.VersionRequest{Version: "v1alpha1"}); err != nil || v.GetRuntimeVersion() != "1.2.3" {
 		t.Errorf("version: %v, %v", v, err)
@@ -219,7 +219,7 @@ func testVersions(t *testing.T, w *testEnv) {
 	}
 }
 
-// A refusal comes at once and says why.
+// A rejected request fails immediately, with the reason.
 func testRefuses(t *testing.T, w *testEnv) {
 	began := time.Now()
 	for _, test := range []struct {

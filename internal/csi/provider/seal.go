@@ -18,11 +18,12 @@ import (
 
 const keyName = "key"
 
-// Seal makes versions of files. The driver stores them in the cluster, so whoever reads them there must not be able to guess the content: they depend on
-// a key. All providers share it in a Secret, so that a version stays when a provider starts again.
+// Seal computes the versions of files. The driver stores versions in the cluster, so they must not let a reader guess the
+// content. They are therefore HMACs. All providers share the key through a Secret, so that versions do not change when a provider
+// restarts.
 type Seal struct {
-	Kube   *kube.Client // nil: the key lasts as long as the process
-	Secret string       // its name, in the provider's own namespace
+	Kube   *kube.Client // if nil, each process generates its own key
+	Secret string       // name of the Secret, in the provider's own namespace
 	Logger hclog.Logger
 
 	mu  sync.Mutex
@@ -36,7 +37,8 @@ func (s *Seal) version(ctx context.Context, f volume.File) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// loadKey gives the key. Without a Secret it is one of this process: after a restart the driver writes the files again, and nothing worse.
+// loadKey returns the key. If the Secret is unavailable, it generates a key for this process. The only cost is that the driver
+// rewrites the files after a restart.
 func (s *Seal) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +61,7 @@ func newKey() []byte {
 	return key
 }
 
-// loadSharedKey reads the key from its Secret, or makes it.
+// loadSharedKey reads the key from the Secret, and creates the Secret if it does not exist.
 func (s *Seal) loadSharedKey(ctx context.Context) ([]byte, error) {
 	for range 2 {
 		secret, err := s.Kube.Secret(ctx, s.Kube.Namespace(), s.Secret)

@@ -31,7 +31,7 @@ func testStaticRole(t *testing.T, w *testEnv) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer followed.Close(true) //nolint:errcheck // the server ends with the test
+	defer followed.Close(true) //nolint:errcheck // the server stops with the test
 	for range 3 {
 		w.write(t, "db/rotate-role/app", nil)
 		polled, _, err := w.mount(t, path, class)

@@ -1,4 +1,4 @@
-// Package socket owns how the services for Kubernetes are offered: gRPC on Unix sockets, and a web page that says that all is well.
+// Package socket serves the CSI gRPC services on Unix sockets, and an HTTP health endpoint.
 package socket
 
 import (
@@ -15,10 +15,11 @@ import (
 	"google.golang.org/grpc"
 )
 
-// shutdownTimeout bounds how long requests under way may take when the program ends.
+// shutdownTimeout limits how long requests in flight may take at shutdown.
 const shutdownTimeout = 5 * time.Second
 
-// Serve offers services on a socket until ctx ends. A socket that a former process left is replaced. Only root may connect.
+// Serve serves gRPC on a Unix socket until ctx is done. It replaces a stale socket from an earlier process. Only the process's
+// user and root can connect.
 func Serve(ctx context.Context, path string, register func(*grpc.Server)) error {
 	path = strings.TrimPrefix(path, "unix://")
 	listener, err := listen(path)
@@ -66,7 +67,7 @@ func listen(path string) (net.Listener, error) {
 	return listener, os.Chmod(path, 0o600)
 }
 
-// ServeHealth answers GET /health/ready at an address until ctx ends. An empty address is none.
+// ServeHealth serves GET /health/ready on address until ctx is done. An empty address disables the endpoint.
 func ServeHealth(ctx context.Context, address string) error {
 	if address == "" {
 		<-ctx.Done()

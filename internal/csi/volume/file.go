@@ -23,7 +23,7 @@ type File struct {
 	Content []byte
 }
 
-// checkName refuses a name that leads out of the volume, or that the volume itself uses.
+// checkName rejects a name that escapes the volume, or that is reserved for the volume's own use.
 func checkName(name string) error {
 	if !filepath.IsLocal(name) || path.Clean(name) != name || name == "." || strings.ContainsRune(name, 0) {
 		return fmt.Errorf("%q is no name of a file in the volume: it must be relative, and without . or .. as a folder", name)
@@ -34,7 +34,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// files are what the objects become. An error names no value.
+// files converts the secrets of the objects to files. Errors never contain a secret value.
 func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	var all []File
 	for i := range list {
@@ -56,13 +56,13 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	return all, nil
 }
 
-// files are what one secret becomes.
+// files converts one secret to files.
 func (o *Object) files(secret *api.Secret) ([]File, error) {
 	mode := cmp.Or(os.FileMode(o.Mode), DefaultMode)
 	data := secretData(secret)
 	if o.Name != "" && o.Key == "" {
 		response := *secret
-		response.RequestID = "" // it is another each time, and the secret the same
+		response.RequestID = "" // it differs for every read, even if the secret has not changed
 		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
@@ -84,14 +84,14 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		}
 		content, err := o.decode(value)
 		if err != nil {
-			return nil, fmt.Errorf("the value of %q is not %s, as encoding says", key, o.Encoding) // the cause may quote it
+			return nil, fmt.Errorf("the value of %q is not %s, as encoding says", key, o.Encoding) // omit the cause: it may quote the value
 		}
 		result = append(result, File{names[key], mode, content})
 	}
 	return result, nil
 }
 
-// secretData are the keys of a secret: in a versioned one they lie a level deeper.
+// secretData returns the key-value pairs of a secret. KV version 2 nests them under "data".
 func secretData(secret *api.Secret) map[string]any {
 	inner, nested := secret.Data["data"].(map[string]any)
 	if _, versioned := secret.Data["metadata"].(map[string]any); nested && versioned {
@@ -100,7 +100,8 @@ func secretData(secret *api.Secret) map[string]any {
 	return secret.Data
 }
 
-// decode is a value as the file has it: a text as it is, all else as JSON.
+// decode returns the file content for a value. A string is decoded according to o.Encoding, and any other value is written as
+// JSON.
 func (o *Object) decode(value any) ([]byte, error) {
 	text, isString := value.(string)
 	if !isString {

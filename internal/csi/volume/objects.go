@@ -11,16 +11,16 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// objectFields are the fields of an Object.
+// objectFields returns the field names of an Object.
 func objectFields() []string {
 	return []string{"objectName", "secretPath", "secretKey", "method", "secretArgs", "encoding", "filePermission"}
 }
 
-// parseObjects reads the parameter objects. Vault's provider ignores fields that it does not know, and manifests have some
-// from its first releases and from other providers. They are returned as warnings.
+// parseObjects parses the objects parameter. It returns warnings for unknown fields. Vault's provider ignores such fields, and
+// manifests contain some from its first releases and from other providers.
 func parseObjects(text string) (list []Object, warnings []string, err error) {
 	var fields []map[string]any
-	// As written: the other decoder turns the key `on` into "true", and `1.10` into "1.1".
+	// Read the names literally: the other decoder turns the key `on` into "true", and `1.10` into "1.1".
 	var names []struct {
 		Name string `yaml:"objectName"`
 		Key  string `yaml:"secretKey"`
@@ -45,8 +45,8 @@ func parseObjects(text string) (list []Object, warnings []string, err error) {
 	return list, warnings, nil
 }
 
-// checkField returns a warning for a field that is ignored. A misspelt one is an error: without its secretKey or filePermission,
-// a file would expose more than was asked for.
+// checkField returns a warning for an ignored field. A misspelt field is an error: without its secretKey or filePermission, a
+// file would expose more than intended.
 func checkField(field string, value any) (warning string, err error) {
 	if slices.ContainsFunc(objectFields(), func(known string) bool { return strings.EqualFold(known, field) }) {
 		return "", nil

@@ -14,22 +14,23 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// Pool has the volumes of a node share their connections to a server. The zero value is ready.
+// Pool lets the volumes of a node share their connections to a server. The zero value is ready to use.
 type Pool struct {
 	mu       sync.Mutex
-	byServer map[string]connections // by the settings of the server
+	byServer map[string]connections // keyed by the server's settings
 }
 
 type connections struct {
-	certStamp string // of the certificates that they were made with
+	certStamp string // identifies the certificate files that the transport was created with
 	slots     chan struct{}
 	http.RoundTripper
 }
 
-// maxConcurrentFills is how many volumes of a server are filled at a time. More make the last one ready no sooner: they only need memory while they wait.
+// maxConcurrentFills limits how many volumes of one server are filled at a time. A higher limit would use more memory without
+// finishing sooner.
 const maxConcurrentFills = 32
 
-// AcquireSlot waits until a volume of the server may be filled. done must be called when it is.
+// AcquireSlot waits until another volume of this server may be filled. The caller must call done when it has filled the volume.
 func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	select {
 	case s.slots <- struct{}{}:
@@ -39,11 +40,11 @@ func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	}
 }
 
-// Join has s use the connections of all others that reach its server in the same way. Its stamp changes with the certificates on the disk: a volume that
-// has another one is to be opened again.
+// Join makes s share connections with all volumes that have the same server settings. It sets s.CertStamp, which changes when the
+// certificate files do. A volume with an outdated stamp must be reopened.
 func (p *Pool) Join(s *Spec) error {
 	server := s.Server
-	server.Namespace = "" // it is a header
+	server.Namespace = "" // the namespace is only a header
 	settings, err := json.Marshal(server)
 	if err != nil {
 		return err
@@ -67,11 +68,11 @@ func (p *Pool) Join(s *Spec) error {
 	return nil
 }
 
-// certStampOf changes when a file changes that s names.
+// certStampOf returns a string that changes when one of the certificate files of s changes.
 func certStampOf(s config.Server) string {
 	files := []string{s.CACert, s.ClientCert, s.ClientKey}
 	if s.CAPath != "" {
-		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // it fails for a wrong pattern only
+		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // fails only for a malformed pattern
 		files = append(files, more...)
 	}
 	stamp := ""

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// A volume waits until one of those before it is filled. Volumes of another server do not.
+// A volume waits for a free slot. Volumes of another server do not.
 func TestTurn(t *testing.T) {
 	pool := new(Pool)
 	join := func(address string) *Spec {

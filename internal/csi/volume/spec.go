@@ -1,4 +1,5 @@
-// Package volume owns what a pod's volume of secrets holds: which secrets become which files, how the pod logs in, and that the files stay current.
+// Package volume provides the content of a pod's secrets volume. It maps secrets to files, logs in as the pod, and keeps the
+// files up to date.
 package volume
 
 import (
@@ -15,31 +16,31 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// Spec says what a volume holds, and how its pod logs in.
+// Spec describes the content of a volume, and how its pod logs in.
 type Spec struct {
 	Server    config.Server
-	Mount     string // of the auth method, as auth/kubernetes
+	Mount     string // path of the auth method, such as auth/kubernetes
 	Role      string
-	Audience  string      // of the token of the pod's service account; "": the API server's own
-	Mode      os.FileMode // of files without filePermission; 0: DefaultMode
+	Audience  string      // of the service account token; empty means the API server's audience
+	Mode      os.FileMode // for files without filePermission; 0 means DefaultMode
 	Objects   []Object
-	CertStamp string // see Pool
+	CertStamp string // set by Pool.Join
 
-	slots chan struct{} // from Pool.Join
+	slots chan struct{} // set by Pool.Join
 }
 
-// Object is one secret of a volume. The names of its fields are those of a SecretProviderClass.
+// Object is one secret of a volume. Its JSON field names are those of a SecretProviderClass.
 type Object struct {
-	Name     string         `json:"objectName"` // of the file; "": each key of the secret is a file
+	Name     string         `json:"objectName"` // file name; if empty, each key of the secret becomes a file
 	Path     string         `json:"secretPath"`
-	Key      string         `json:"secretKey"` // "": the whole answer as JSON
+	Key      string         `json:"secretKey"` // if empty, the file holds the whole response as JSON
 	Method   string         `json:"method"`
 	Args     map[string]any `json:"secretArgs"`
 	Encoding string         `json:"encoding"`
 	Mode     Mode           `json:"filePermission"`
 }
 
-// DefaultMode is that of a file without filePermission.
+// DefaultMode is the mode of a file without filePermission.
 const DefaultMode = 0o644
 
 // Mode is the permission of a file: a number, or a string of octal digits. See settings.ParseMode.
@@ -58,7 +59,7 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// names of parameters that a volume knows.
+// Names of volume parameters.
 const (
 	roleName   = "roleName"
 	objects    = "objects"
@@ -69,7 +70,7 @@ const (
 	secretPath = "secretPath"
 )
 
-// serverParameters are the parameters that say how the server is reached.
+// serverParameters maps the names of the connection parameters to the fields of s.
 func serverParameters(s *config.Server) map[string]*string {
 	return map[string]*string{
 		"vaultAddress": &s.Address, "vaultCACertPath": &s.CACert, "vaultCADirectory": &s.CAPath, "vaultTLSServerName": &s.ServerName,
@@ -79,7 +80,8 @@ func serverParameters(s *config.Server) map[string]*string {
 
 const skipVerify = "vaultSkipTLSVerify"
 
-// ParseClass reads the parameters of a SecretProviderClass. What they leave out is as in defaults. The warnings are for whoever wrote them.
+// ParseClass parses the parameters of a SecretProviderClass. Unset parameters are taken from defaults. It also returns warnings
+// for the user.
 func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
 	s = defaults
 	known := serverParameters(&s.Server)
@@ -89,7 +91,7 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 		}
 	}
 	if parameters["vaultCADirectory"] != "" && parameters["vaultCACertPath"] == "" {
-		s.Server.CACert = "" // it would win over the directory
+		s.Server.CACert = "" // it would take precedence over the directory
 	}
 	if value := parameters[skipVerify]; value != "" {
 		if s.Server.SkipVerify, err = strconv.ParseBool(value); err != nil {
@@ -111,7 +113,8 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 	return s, append(warnings, ignored...), err
 }
 
-// ParseInline reads the attributes of an inline volume. Whoever runs the cluster says which server it is.
+// ParseInline parses the attributes of an inline volume. Only the cluster administrator can choose the server, so connection
+// parameters are rejected.
 func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
 	for name := range serverParameters(&s.Server) {
@@ -126,7 +129,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": known are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// No manifest for Vault has such a volume, so nothing needs to be ignored.
+	// Manifests written for Vault have no such volumes, so unknown fields need not be tolerated.
 	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])
@@ -134,11 +137,11 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	return s, err
 }
 
-// checkUnknown names the parameters that have no meaning. One that differs from a known name by its case alone is an error.
+// checkUnknown returns a warning for each unknown parameter. A name that differs from a known one only in case is an error.
 func checkUnknown(parameters map[string]string, known []string) (unrecognized []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		if strings.Contains(name, "/") || name == "secretProviderClass" || slices.Contains(known, name) {
-			continue // those with a slash are Kubernetes' own
+			continue // Kubernetes adds the names that contain a slash
 		}
 		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) }); i >= 0 {
 			return nil, fmt.Errorf("there is no parameter %s: write %s", name, known[i])
@@ -148,7 +151,7 @@ func checkUnknown(parameters map[string]string, known []string) (unrecognized []
 	return unrecognized, nil
 }
 
-// parseCommon reads what both kinds of volumes have. The warnings name fields that it ignores.
+// parseCommon parses the parameters that both types of volume have. It returns warnings for ignored fields.
 func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err error) {
 	if err := s.parseLogin(parameters); err != nil {
 		return nil, err
@@ -164,7 +167,7 @@ func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err
 	return warnings, s.checkObjects()
 }
 
-// parseLogin reads how the pod logs in.
+// parseLogin parses the parameters for the pod's login.
 func (s *Spec) parseLogin(parameters map[string]string) error {
 	if parameters[authMount] != "" && parameters[kubeMount] != "" {
 		return fmt.Errorf("%s and %s say the same: remove one", authMount, kubeMount)
@@ -200,7 +203,7 @@ func (s *Spec) checkObjects() error {
 	return nil
 }
 
-// check finds what cannot be honoured, and fills in what is left out.
+// check validates the object and fills in its defaults.
 func (o *Object) check() error {
 	if o.Path = strings.Trim(o.Path, "/"); o.Path == "" {
 		return errors.New("secretPath is missing")
@@ -226,5 +229,5 @@ func (o *Object) check() error {
 	return nil
 }
 
-// isWrite is whether the secret is the answer to a write.
+// isWrite reports whether the secret is the response to a write.
 func (o *Object) isWrite() bool { return o.Method == "PUT" || o.Method == "POST" }

@@ -57,7 +57,7 @@ func TestClass(t *testing.T) {
 	}
 }
 
-// What cannot be honoured is refused by its name, and no file leaves the volume.
+// An invalid parameter is rejected by name, and no file can escape the volume.
 func TestClassRefuses(t *testing.T) {
 	object := func(text string) map[string]string {
 		return map[string]string{"roleName": "app", "objects": "- {secretPath: p, " + text + "}"}
@@ -91,7 +91,7 @@ func TestClassRefuses(t *testing.T) {
 	}
 }
 
-// Fields that Vault's provider ignores change nothing here either. Those that look as if they did get a warning.
+// Fields that Vault's provider ignores are ignored here too. Those that appear to have an effect get a warning.
 func TestIgnoredFields(t *testing.T) {
 	for fields, want := range map[string]string{
 		`objectVersion: ""`:     "",
@@ -124,7 +124,7 @@ func TestNamesStayAsWritten(t *testing.T) {
 	}
 }
 
-// A pod chooses its secrets, not the server that is sent its token.
+// A pod can choose its secrets, but not the server that receives its token.
 func TestInline(t *testing.T) {
 	s, err := ParseInline(map[string]string{"csi.storage.k8s.io/ephemeral": "true", "roleName": "app", "secretPath": "secret/app"}, defaults)
 	if err != nil || s.Server.Address != "https://here" || len(s.Objects) != 1 {

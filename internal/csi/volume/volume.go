@@ -18,13 +18,13 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/session"
 )
 
-// revokeTimeout bounds what is asked of the server when a volume goes.
+// revokeTimeout limits how long Close spends revoking the token.
 const revokeTimeout = 5 * time.Second
 
-// TokenFunc gives a token of the pod's service account.
+// TokenFunc returns a service account token for the pod.
 type TokenFunc func(ctx context.Context) (string, error)
 
-// Volume is the content of one volume. It logs in as the pod, keeps alive what that is lent, and reads again what changes.
+// Volume is the content of one volume. It logs in as the pod, renews the token and leases, and rereads secrets that change.
 type Volume struct {
 	objects      []Object
 	session      *session.Session
@@ -33,18 +33,18 @@ type Volume struct {
 	cancel       context.CancelFunc
 	running      sync.WaitGroup
 
-	loginFailed chan struct{} // receives after a login that failed
+	loginFailed chan struct{} // receives after a failed login
 	mu          sync.Mutex
-	loginErr    error // why the last one failed
+	loginErr    error // error of the last failed login
 }
 
-// Options say how a volume is kept current.
+// Options configures how a volume is kept up to date.
 type Options struct {
-	WatchEvents bool          // read again what the server says has changed
-	Interval    time.Duration // between two reads of what has no lease
+	WatchEvents bool          // reread a secret when the server reports a change
+	Interval    time.Duration // how often secrets without a lease are reread
 }
 
-// Open begins to fill a volume. Close ends it.
+// Open logs in and starts reading the volume's secrets in the background. The caller must call Close.
 func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, error) {
 	c := &config.Config{
 		Server: spec.Server,
@@ -77,7 +77,7 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 		o := &spec.Objects[i]
 		requests = append(requests, render.Request{Path: o.Path, Write: o.isWrite(), Body: o.Args})
 	}
-	v.running.Go(func() { _ = v.session.Run(volumeCtx) }) // it fails only where the configuration says so
+	v.running.Go(func() { _ = v.session.Run(volumeCtx) }) // Run fails only with exit_on_err, which is not set
 	v.subscription = v.store.Subscribe(requests)
 	if o.WatchEvents {
 		v.running.Go(func() { v.store.WatchEvents(volumeCtx) })
@@ -85,7 +85,7 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 	return v, nil
 }
 
-// noTokenError is a login that did not come to the server.
+// noTokenError means that no service account token was available, so the login never reached the server.
 type noTokenError struct{ error }
 
 func (e noTokenError) Unwrap() error { return e.error }
@@ -100,10 +100,10 @@ func (v *Volume) recordLoginError(err error) {
 	}
 }
 
-// Changed receives when there may be other files than before.
+// Changed returns a channel that receives when the files may have changed.
 func (v *Volume) Changed() <-chan struct{} { return v.subscription.Attempted() }
 
-// Current are the files as they are known now. It is an error if one is not there yet, or cannot be made.
+// Current returns the files without waiting. It returns an error if a secret has not been read yet or cannot be converted.
 func (v *Volume) Current() ([]File, error) {
 	secrets, complete, err := v.subscription.Secrets()
 	if !complete {
@@ -112,10 +112,11 @@ func (v *Volume) Current() ([]File, error) {
 	return files(v.objects, secrets)
 }
 
-// Refresh reads everything once more that has no lease.
+// Refresh rereads all secrets without a lease.
 func (v *Volume) Refresh(ctx context.Context) error { return v.subscription.Refresh(ctx) }
 
-// Files waits until everything is there. It returns at once if the server refuses something, and when ctx ends, with the reason.
+// Files waits until all secrets have been read, and returns the files. If the server rejects a request or ctx is done, it returns
+// the cause immediately.
 func (v *Volume) Files(ctx context.Context) ([]File, error) {
 	for {
 		secrets, complete, err := v.subscription.Secrets()
@@ -145,12 +146,12 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 	}
 }
 
-// isPermanent is whether waiting is no use.
+// isPermanent reports whether waiting for a retry is pointless.
 func isPermanent(err error) bool {
 	return err != nil && (render.IsPermanent(err) || remote.IsRejected(err) || errors.As(err, new(noTokenError)) || errors.As(err, new(*tls.CertificateVerificationError)))
 }
 
-// explain is err in one line, with what is often forgotten.
+// explain formats err as one line, and adds a hint for a common mistake.
 func (v *Volume) explain(err error) error {
 	text := err.Error()
 	if respErr := new(api.ResponseError); errors.As(err, &respErr) && len(respErr.Errors) > 0 {
@@ -173,7 +174,8 @@ func (v *Volume) explain(err error) error {
 	return errors.New(text)
 }
 
-// Close ends the volume. revoke ends what it was lent too; else that ends by itself, and the files may be used until then.
+// Close stops updating the volume. If revoke is true, it revokes the token and its leases. Otherwise the files stay usable until
+// the leases expire.
 func (v *Volume) Close(revoke bool) error {
 	v.cancel()
 	v.running.Wait()

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// Prefix begins the names of all annotations for the injector.
+// Prefix is the prefix of all injector annotations.
 const Prefix = "vault.hashicorp.com/"
 
-// Defaults are the documented values of annotations that a pod does not have, by their names without the prefix.
+// Defaults returns the documented default values of annotations, keyed by name without the prefix.
 func Defaults() map[string]string {
 	return map[string]string{
 		"agent-pre-populate": "true", "agent-inject-default-template": "map", "template-config-exit-on-retry-failure": "true",
@@ -23,10 +23,11 @@ func Defaults() map[string]string {
 	}
 }
 
-// annotationSet are the annotations of one pod. Each is read by its name without the prefix; those that nobody has read in the end mean nothing.
+// annotationSet holds the annotations of one pod, keyed by name without the prefix. It tracks which ones are read, so that check
+// can report the rest as unknown.
 type annotationSet struct {
-	explicit map[string]string // by the pod
-	defaults map[string]string // by the injector
+	explicit map[string]string // set by the pod
+	defaults map[string]string // set by the injector
 	read     map[string]bool
 	errs     []error
 	warnings []string
@@ -43,7 +44,7 @@ func newAnnotationSet(annotations, defaults map[string]string) *annotationSet {
 	return n
 }
 
-// fail notes that the annotation called name cannot be honoured.
+// fail records an error for the named annotation.
 func (n *annotationSet) fail(name, format string, args ...any) {
 	n.errs = append(n.errs, fmt.Errorf("%s%s: %w", Prefix, name, fmt.Errorf(format, args...)))
 }
@@ -55,7 +56,7 @@ func (n *annotationSet) warn(name, format string, args ...any) {
 	}
 }
 
-// get is the value of an annotation, or its default.
+// get returns the value of an annotation, or its default.
 func (n *annotationSet) get(name string) string {
 	n.read[name] = true
 	if value, ok := n.explicit[name]; ok {
@@ -64,7 +65,7 @@ func (n *annotationSet) get(name string) string {
 	return n.defaults[name]
 }
 
-// parseAnnotation is the value of an annotation in another type. An empty one is nought.
+// parseAnnotation parses the value of an annotation. An empty annotation yields the zero value.
 func parseAnnotation[T any](n *annotationSet, name string, parse func(string) (T, error), wanted string) (value T) {
 	text := strings.TrimSpace(n.get(name))
 	if text == "" {
@@ -81,7 +82,7 @@ func (n *annotationSet) getBool(name string) bool {
 	return parseAnnotation(n, name, strconv.ParseBool, "true or false")
 }
 
-// getList is a value that has several, with commas between them.
+// getList returns the items of a comma-separated annotation.
 func (n *annotationSet) getList(name string) (values []string) {
 	for value := range strings.SplitSeq(n.get(name), ",") {
 		if value = strings.TrimSpace(value); value != "" {
@@ -91,7 +92,7 @@ func (n *annotationSet) getList(name string) (values []string) {
 	return values
 }
 
-// withPrefix are the values of the annotations FAMILY-NAME, by NAME.
+// withPrefix returns the values of the annotations FAMILY-NAME, keyed by NAME.
 func (n *annotationSet) withPrefix(family string) map[string]string {
 	values := map[string]string{}
 	for key, value := range n.explicit {
@@ -103,7 +104,8 @@ func (n *annotationSet) withPrefix(family string) map[string]string {
 	return values
 }
 
-// keyFor is the name keyFor the annotation that speaks keyFor one secret: FAMILY-NAME, or FAMILY, which speaks keyFor all.
+// keyFor returns the annotation that applies to one secret: FAMILY-NAME if the pod has it, or else FAMILY, which applies to all
+// secrets.
 func (n *annotationSet) keyFor(family, name string) string {
 	n.read[family] = true
 	if _, ok := n.explicit[family+"-"+name]; ok {
@@ -112,7 +114,7 @@ func (n *annotationSet) keyFor(family, name string) string {
 	return family
 }
 
-// families are the annotations that end with the name of a secret.
+// families returns the annotation names that take the name of a secret as a suffix.
 func families() []string {
 	return []string{
 		"agent-inject-secret", "agent-inject-template-file", "agent-inject-template", "agent-inject-file", "agent-inject-command", "agent-inject-perms",
@@ -120,7 +122,7 @@ func families() []string {
 	}
 }
 
-// check is all that cannot be honoured, annotations that nobody has read among it.
+// check returns all recorded errors, plus one for each annotation that was never read.
 func (n *annotationSet) check() error {
 	for _, key := range slices.Sorted(maps.Keys(n.explicit)) {
 		if n.read[key] {

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	home      = "/home/vault"          // of the agent's user; a volume in memory
+	home      = "/home/vault"          // home directory of the agent's user; an in-memory volume
 	tokenFile = home + "/.vault-token" // where the CLI in the agent's container finds the token
 )
 
-// configs are the configurations of the agent that ends when all files are there, and of the one that stays.
+// configs returns the agent configurations for the init container, which exits once all files are written, and for the sidecar.
 func (d *builder) configs() (initConfig, sidecarConfig object) {
 	n := d.annotations
-	d.secretDir("secret-volume-path")         // it is there even if nothing is written to it
+	d.secretDir("secret-volume-path")         // mount it even if nothing is written to it
 	render := object{"revoke_on_exit": false} // revokeScript does that
 	for key, annotation := range map[string]string{
 		"exit_on_retry_failure": "template-config-exit-on-retry-failure", "static_secret_render_interval": "template-static-secret-render-interval",
@@ -31,7 +31,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	auth := object{"method": d.method()}
 	sidecarConfig = object{
 		"auto_auth": auth, "template_config": render, "template": d.templates(), "pid_file": home + "/.pid",
-		// The probe of the start quotes its last complaint.
+		// The startup probe quotes the last warning or error in the log.
 		"log_file": home + "/agent.log", "log_rotate_bytes": 1 << 20, "log_rotate_max_files": -1,
 	}
 	tokens := []string{tokenFile}
@@ -53,7 +53,8 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	return initConfig, sidecarConfig
 }
 
-// cache is the persistent cache, or nil. With it, an agent keeps the token and leases of the init container, or its own after a restart.
+// cache returns the block for the persistent cache, or nil. The cache lets an agent keep the init container's token and leases,
+// or its own after a restart.
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations
@@ -76,15 +77,15 @@ func (d *builder) cache() object {
 	return nil
 }
 
-// method is how the agent logs in.
+// method returns the method block of auto_auth.
 func (d *builder) method() object {
 	n := d.annotations
 	kind, mount := n.get("auth-type"), n.get("auth-path")
 	if n.explicit["auth-path"] == "" && kind != n.defaults["auth-type"] {
-		mount = "auth/" + kind // the default is for the default method
+		mount = "auth/" + kind // the default path applies only to the default method
 	}
 	settings := object{}
-	switch kind { // volumes of Secrets are read-only, so nothing can be deleted there
+	switch kind { // Secret volumes are read-only, so the agent cannot delete credential files
 	case "approle":
 		settings["remove_secret_id_file_after_reading"] = "false"
 	case "jwt":
@@ -118,7 +119,8 @@ func (d *builder) method() object {
 	return method
 }
 
-// encode is a configuration as a file. connection is added for a look at the whole: the agent refuses nothing later that can be refused now.
+// encode returns c as JSON. It also validates c together with connection, so that an invalid configuration fails at admission
+// instead of when the agent starts.
 func (d *builder) encode(c, connection object) string {
 	text, err := json.Marshal(c)
 	if err == nil && len(d.annotations.errs) == 0 {
@@ -136,5 +138,5 @@ func (d *builder) encode(c, connection object) string {
 	return string(text)
 }
 
-// positionPattern is a place in the configuration, which nobody has written.
+// positionPattern matches positions in the generated configuration, which mean nothing to the user.
 var positionPattern = regexp.MustCompile(`( found in configuration)?( at )?annotations:\d+:\d+(: )?`)

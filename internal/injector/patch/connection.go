@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// setting is how an agent speaks to the server, or of itself: an annotation, the variable that says it, and where a configuration has it.
+// setting maps an annotation for the agent's connection or process to its environment variable and configuration key.
 type setting struct{ annotation, variable, block, key string }
 
 func settings() []setting {
@@ -29,8 +29,9 @@ func settings() []setting {
 	}
 }
 
-// connection is the environment of an agent, by which commands in its container reach the server too, and the same as parts of a configuration.
-// A ConfigMap says what the annotations do not.
+// connection returns the connection settings both as configuration blocks and as environment variables. The variables also let
+// commands in the agent's container reach the server. With a ConfigMap, only the pod's own annotations are used, not the
+// defaults.
 func (d *builder) connection() (config object, variables []object) {
 	n, vault := d.annotations, object{}
 	config = object{"vault": vault}
@@ -53,7 +54,7 @@ func (d *builder) connection() (config object, variables []object) {
 	}
 	parseInt := func(text string) (int, error) { return strconv.Atoi(text) }
 	if n.get("client-max-retries") != "" {
-		// The variable cannot turn retries off: the agent takes 0 for its default, and the client library refuses -1.
+		// The variable cannot turn retries off: the agent treats 0 as its default, and the client library rejects -1.
 		if retries := parseAnnotation(n, "client-max-retries", parseInt, "a number"); retries > 0 {
 			set("VAULT_MAX_RETRIES", strconv.Itoa(retries))
 		} else {
@@ -77,7 +78,7 @@ func (d *builder) connection() (config object, variables []object) {
 	return config, variables
 }
 
-// parseTimeout is a time, which may be a plain number of them.
+// parseTimeout parses a positive duration. A plain number means seconds.
 func parseTimeout(text string) (time.Duration, error) {
 	if strings.Trim(text, "0123456789") == "" {
 		text += "s"

@@ -11,12 +11,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// Scripts of the agent's containers. What users write comes as variables and arguments, never as a part of a script.
+// Scripts for the agent's containers. User input is passed in variables and arguments, never as part of a script.
 const (
 	writeConfig = `printf %s "$VAULT_CONFIG" | base64 -d > ` + home + `/config.json`
 	agentLine   = `vault agent -config=` + home + `/config.json`
 	startScript = writeConfig + ` && exec ` + agentLine
-	// Its output becomes an event: the last complaint in the agent's log, which may have several lines.
+	// The output of readyScript becomes a pod event. It quotes the last warning or error in the agent's log, which may span
+	// several lines.
 	readyScript = `for file; do
   test -e "$file" && continue
   echo "$file is not there yet."
@@ -28,8 +29,9 @@ const (
 done`
 )
 
-// revokeScript runs the agent and then revokes its token, which the agent does not do for a token in a sink. A preStop hook would be
-// too early: it runs while the application still shuts down. If the application has the token, it stays valid when the agent fails.
+// revokeScript runs the agent and then revokes its token, because the agent does not revoke a token that is in a sink. A preStop
+// hook would be too early: it runs while the application is still shutting down. If the application has the token, it stays valid
+// when the agent fails.
 func revokeScript(shared bool) string {
 	script := writeConfig + `
 rm -f ` + tokenFile + ` # the init container's token is not this agent's to revoke
@@ -46,7 +48,8 @@ if test "$stopped"; then code=0; until wait; do :; done; fi
 	return script + "test ! -s " + tokenFile + " || VAULT_TOKEN=`cat " + tokenFile + "` VAULT_CLIENT_TIMEOUT=5s vault token revoke -self || true\nexit $code"
 }
 
-// commands are what the init container and the sidecar run. The script is in args, where JSON patches for Vault's injector expect it.
+// commands returns the command, arguments and environment of the init container and the sidecar. The script is in args, where
+// JSON patches for Vault's injector expect it.
 func (d *builder) commands() (initContainer, sidecar object) {
 	connection, variables := d.connection()
 	run := func(script, config string) object {
@@ -57,7 +60,7 @@ func (d *builder) commands() (initContainer, sidecar object) {
 		}
 		return object{"command": []string{"/bin/sh", "-ec"}, "args": []string{script}, "env": slices.Insert(slices.Clone(variables), position, variable)}
 	}
-	server := object{} // what no variable can express
+	server := object{} // settings that have no environment variable
 	if retry := connection["vault"].(object)["retry"]; retry != nil {
 		server["retry"] = retry
 	}
@@ -75,12 +78,12 @@ func (d *builder) commands() (initContainer, sidecar object) {
 	d.warnOfConfigMapConflicts()
 	// The ConfigMap's file is read second, so its own address takes precedence over the injector's.
 	server["address"] = cmp.Or(d.annotations.get("service"), d.annotations.defaults["service"])
-	defaults, _ := json.Marshal(object{"vault": server}) // strings and numbers
+	defaults, _ := json.Marshal(object{"vault": server}) // cannot fail for strings and numbers
 	const withConfigMap = startScript + " -config=/vault/configs/"
 	return run(withConfigMap+"config-init.hcl", string(defaults)), run(withConfigMap+"config.hcl", string(defaults))
 }
 
-// warnOfConfigMapConflicts names the annotations that say what a ConfigMap says already.
+// warnOfConfigMapConflicts reports the annotations whose settings the ConfigMap replaces.
 func (d *builder) warnOfConfigMapConflicts() {
 	n, files := d.annotations, d.files
 	before, errs, warnings := map[string]bool{}, n.errs, n.warnings
@@ -101,7 +104,8 @@ func (d *builder) warnOfConfigMapConflicts() {
 	}
 }
 
-// container is an agent's, with all that both have. The annotation patch changes it in the end.
+// container completes c with the fields that both agent containers share. It then applies the JSON patch in the annotation named
+// patch.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
 	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts
@@ -127,7 +131,7 @@ func (d *builder) container(name string, c object, patch string) any {
 	return json.RawMessage(encoded)
 }
 
-// resourceList are the limits or requests of an agent. An empty annotation is none.
+// resourceList returns the agent's resource limits or requests. An empty annotation omits that resource.
 func (d *builder) resourceList(kind string) object {
 	all := object{}
 	for short, name := range map[string]string{"cpu": "cpu", "mem": "memory", "ephemeral": "ephemeral-storage"} {
@@ -144,13 +148,14 @@ func (d *builder) resourceList(kind string) object {
 	return all
 }
 
-// securityContext passes Pod Security's level restricted. Nil leaves it to the cluster.
+// securityContext returns a context that meets the restricted Pod Security Standard. It returns nil to leave the choice to the
+// cluster.
 func (d *builder) securityContext() object {
 	n := d.annotations
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
 	user, group := parseAnnotation(n, "agent-run-as-user", number, "a user's number"), parseAnnotation(n, "agent-run-as-group", number, "a group's number")
 	same := n.getBool("agent-run-as-same-user")
-	// A pod that names a user overrides the injector's default, but not its own annotation.
+	// A pod that specifies a user overrides the injector's default for agent-set-security-context, but not its own annotation.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
 	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""
 	if !n.getBool("agent-set-security-context") && (!named || n.explicit["agent-set-security-context"] != "") {
@@ -176,7 +181,7 @@ func (d *builder) securityContext() object {
 	}
 }
 
-// probe holds the application back until every file is there.
+// probe returns a startup probe that delays the application until every file exists.
 func (d *builder) probe() object {
 	command := []string{"/bin/sh", "-c", escapeVariables(readyScript), "sh"}
 	for _, file := range d.files {
@@ -185,7 +190,8 @@ func (d *builder) probe() object {
 	return object{"exec": object{"command": command}, "periodSeconds": 1, "timeoutSeconds": 5, "failureThreshold": 1 << 30}
 }
 
-// revokesOnShutdown reports whether the sidecar revokesOnShutdown its token when the pod stops. A token from a file belongs to whoever wrote the file.
+// revokesOnShutdown reports whether the sidecar revokes its token when the pod stops. A token from a file is never revoked,
+// because the agent does not own it.
 func revokesOnShutdown(n *annotationSet) bool {
 	const annotation = "agent-revoke-on-shutdown"
 	if n.getBool(annotation) && n.get("auth-type") == "token_file" {
@@ -195,8 +201,8 @@ func revokesOnShutdown(n *annotationSet) bool {
 	return n.getBool(annotation)
 }
 
-// lifecycle delays the revocation of the token, to give the application time to stop. A native sidecar stops after the application anyway.
-// It is never nil: JSON patches add hooks to it.
+// lifecycle delays the revocation of the token, to give the application time to stop. A native sidecar stops after the
+// application anyway. The result is never nil, because JSON patches add hooks to it.
 func lifecycle(n *annotationSet, native bool) object {
 	grace := parseAnnotation(n, "agent-revoke-grace", func(text string) (int, error) { return strconv.Atoi(strings.TrimSuffix(text, "s")) }, "a number of seconds")
 	if native || grace <= 0 || !revokesOnShutdown(n) || n.get("agent-configmap") != "" {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Patches that were written when the container had no args keep their effect.
+// Patches that expect everything in command, without args, still work.
 func TestPatchesOfCommand(t *testing.T) {
 	const fromMap = "vault agent -config=/vault/configs/config.hcl"
 	for _, test := range []struct{ configMap, patch, want string }{

@@ -14,9 +14,9 @@ import (
 // documented is an annotation of Vault's injector.
 type documented struct {
 	name         string
-	value, shows string      // a value, and what it adds to the pod or the agent's configuration; "!" before it: what it removes
-	fallback     string      // the value that Vault's injector uses without the annotation; "": none
-	needs        annotations // others, without which it does nothing
+	value, shows string      // a value, and what it adds to the pod or agent configuration (or removes, with a "!" prefix)
+	fallback     string      // the default in Vault's injector; empty if there is none
+	needs        annotations // other annotations that it depends on
 }
 
 // documentedAnnotations lists https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations as of Vault 1.21, and two
@@ -188,7 +188,7 @@ func withSpec(t *testing.T, fields string, a annotations) []byte {
 	return []byte(strings.Replace(string(all.pod(t)), `"spec": {`, `"spec": {`+fields+",", 1))
 }
 
-// With hostNetwork, the listener on 127.0.0.1 is the node's. Only a pod that asks for it offers its token there.
+// With hostNetwork, the whole node can reach the listener on 127.0.0.1. It offers the token only if the pod opts in.
 func TestHostNetworkKeepsTheToken(t *testing.T) {
 	for explicit, uses := range map[string]bool{omitted: false, "true": true} {
 		pod, change := apply(t, cluster(true), withSpec(t, `"hostNetwork": true`, annotations{"agent-cache-enable": "true", "agent-cache-use-auto-auth-token": explicit}))

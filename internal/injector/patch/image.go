@@ -11,10 +11,11 @@ var foreignImage = regexp.MustCompile(`^(` +
 	`|(docker\.io/)?(library/)?vault(:latest)?` + // Docker Hub's former official image
 	`)(@.*)?$`)
 
-// IsForeignImage reports whether an image has another agent than Strongroom's.
+// IsForeignImage reports whether an image contains an agent other than Strongroom's.
 func IsForeignImage(image string) bool { return foreignImage.MatchString(image) }
 
-// checkImage refuses an agent that would exit on the generated configuration. Any agent can run with the user's own ConfigMap.
+// checkImage rejects an image whose agent cannot read the generated configuration. Any agent is allowed with the user's own
+// ConfigMap.
 func checkImage(n *annotationSet, c Cluster, annotation, image string) {
 	if !c.SkipImageCheck && IsForeignImage(image) && n.get("agent-configmap") == "" {
 		n.fail(annotation, "the agent in %s cannot read this injector's configuration: remove the image to use Strongroom's, or give the agent its own configuration with %sagent-configmap", image, Prefix)

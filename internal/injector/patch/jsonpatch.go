@@ -10,7 +10,8 @@ import (
 )
 
 // patchContainer applies a user's JSON patch to an agent's container. Patches for Vault's injector expect the script in args.
-// Those for Strongroom's first releases expect everything in command, so one that does not fit the first form gets the second.
+// Patches for Strongroom's first releases expect everything in command. A patch that does not fit the first layout is applied to
+// the second.
 func patchContainer(c object, text string) ([]byte, error) {
 	steps, err := jsonpatch.DecodePatch([]byte(text))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// listener returns the blocks with which the sidecar serves the other containers: its cache, metrics and quit endpoint.
+// listener returns the blocks for what the sidecar offers to the other containers: its cache, metrics and quit endpoint.
 func listener(n *annotationSet, p *pod) object {
 	cache, quit := n.getBool("agent-cache-enable"), n.getBool("agent-enable-quit")
 	blocks := object{}
@@ -34,8 +34,8 @@ func listener(n *annotationSet, p *pod) object {
 	return blocks
 }
 
-// useAutoAuthToken returns the value of use_auto_auth_token, or "" for none. Whoever reaches the listener then acts with the pod's role.
-// With hostNetwork that is every process on the node, so such a pod must ask for it.
+// useAutoAuthToken returns the value of use_auto_auth_token, or "" to leave it unset. When it is enabled, any client of the
+// listener acts with the pod's role. With hostNetwork that includes every process on the node, so such a pod must opt in.
 func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 	const annotation = "agent-cache-use-auto-auth-token"
 	if value := n.get(annotation); value != "" || !cache {

@@ -1,5 +1,5 @@
-// Package patch owns how a pod gets its agent: what the annotations of vault.hashicorp.com/ ask for
-// (https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations), and the changes to the pod that do it.
+// Package patch builds the JSON patch that adds an agent to a pod, based on its vault.hashicorp.com/ annotations
+// (https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations).
 package patch
 
 import (
@@ -9,20 +9,20 @@ import (
 	"strings"
 )
 
-// Cluster is what does not depend on the pod.
+// Cluster holds the settings that apply to all pods.
 type Cluster struct {
-	Defaults map[string]string // of annotations, by their names without the prefix; see [Defaults]
-	Native   bool              // every kubelet knows init containers that stay
-	CA       []byte            // PEM: whom agents trust that name no other authority; empty: the system's
+	Defaults map[string]string // default annotations, keyed by name without the prefix; see [Defaults]
+	Native   bool              // every kubelet supports native sidecars
+	CA       []byte            // default CA for agents, as PEM; if empty, they use the system's CAs
 
-	SkipImageCheck bool // images that look like Vault's hold Strongroom
+	SkipImageCheck bool // accept images that are named like Vault's
 }
 
-// Change is what is done to a pod.
+// Change is the mutation of a pod.
 type Change struct {
 	Patch    []byte   // JSON patch
 	Kind     string   // init_only, sidecar_only or init_and_sidecar
-	Warnings []string // what has no effect
+	Warnings []string // about annotations that have no effect
 }
 
 const (
@@ -30,7 +30,7 @@ const (
 	injected         = "injected"
 )
 
-// Build is the change that a pod asks for; nil: none. An error names every annotation that cannot be honoured.
+// Build returns the change that a pod's annotations request, or nil if there is none. The error lists every invalid annotation.
 func Build(text []byte, cluster Cluster) (*Change, error) {
 	p, err := parsePod(text)
 	if err != nil {
@@ -50,20 +50,20 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 	return &Change{patched, kind, slices.Compact(n.warnings)}, err
 }
 
-// builder collects what one pod gets.
+// builder collects the changes to one pod.
 type builder struct {
 	pod         *pod
 	annotations *annotationSet
 	cluster     Cluster
 
-	secretDirs []string // for secrets
-	files      []string // that are there when the agent has done its work
-	tokenPath  string   // the file with the service account's token; empty: the agent has none
+	secretDirs []string // directories that secrets are written to
+	files      []string // files that exist once the agent is ready
+	tokenPath  string   // path of the service account token; empty if the agent has none
 	volumes    []object
-	mounts     []object // of the agent
+	mounts     []object // the agent's volume mounts
 }
 
-// steps are the patch, and the kind of the change.
+// steps returns the patch operations and the injection type.
 func (d *builder) steps() (steps []operation, kind string) {
 	n, spec := d.annotations, d.pod.Spec
 	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
@@ -74,7 +74,7 @@ func (d *builder) steps() (steps []operation, kind string) {
 	initContainer, sidecarBase := d.commands()
 	shared := d.secretMounts()
 
-	// One agent does both where it can stay: what it leases for the start of the application is used from then on.
+	// A native sidecar also does the init container's work, so the leases it gets at startup stay in use.
 	patched := n.get("agent-init-json-patch") != ""
 	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !patched
 	warnOfMissingContainer(n, prePopulate, initOnly)
@@ -110,7 +110,7 @@ func (d *builder) steps() (steps []operation, kind string) {
 	return append(steps, operation{"add", "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation, injected}), kind
 }
 
-// warnOfMissingContainer names the annotations that configure a container which the pod does not get.
+// warnOfMissingContainer warns about annotations that configure a container that is not injected.
 func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	if !init {
 		n.warn("agent-init-json-patch", "has no effect: agent-pre-populate is false, so there is no init container")
@@ -143,7 +143,7 @@ func shareProcesses(n *annotationSet, p *pod) []operation {
 	return []operation{{"add", "/spec/shareProcessNamespace", share}}
 }
 
-// addInitContainers adds containers to those that run before the application: after the others, or before them.
+// addInitContainers adds init containers after the existing ones or, with agent-init-first, before them.
 func (d *builder) addInitContainers(containers []any) (steps []operation) {
 	existing := len(d.pod.Spec.InitContainers)
 	if !d.annotations.getBool("agent-init-first") || existing == 0 {
@@ -155,7 +155,7 @@ func (d *builder) addInitContainers(containers []any) (steps []operation) {
 	return steps
 }
 
-// mountSecrets mounts the folders with secrets in the containers of the application.
+// mountSecrets mounts the secret directories in the application's containers.
 func (d *builder) mountSecrets(mounts []object) (steps []operation) {
 	wanted := d.annotations.getList("agent-inject-containers")
 	for _, name := range wanted {

@@ -16,7 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// application is a pod as the API server hands it to the webhook. It has a field that no Kubernetes knows yet.
+// application is a pod as the API server sends it to the webhook.
 const application = `{
   "metadata": {"generateName": "app-", "annotations": %s},
   "spec": {
@@ -57,7 +57,7 @@ func cluster(native bool) Cluster {
 	return Cluster{Native: native, Defaults: map[string]string{"agent-image": "strongroom:1", "service": "http://vault.vault.svc:8200"}}
 }
 
-// inject is the pod after the change. Everything in it must be a field that Kubernetes has.
+// inject returns the patched pod. It fails if the pod has a field that Kubernetes does not define.
 func inject(t *testing.T, c Cluster, a annotations) (*corev1.Pod, *Change) {
 	t.Helper()
 	all := annotations{"agent-inject": "true", "role": "app"}
@@ -87,7 +87,7 @@ func apply(t *testing.T, c Cluster, text []byte) (*corev1.Pod, *Change) {
 	return pod, change
 }
 
-// find is a container by its name; nil: there is none.
+// find returns the container with the given name, or nil.
 func find(pod *corev1.Pod, name string) *corev1.Container {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		if c.Name == name {
@@ -113,7 +113,7 @@ func variable(c *corev1.Container, name string) string {
 	return ""
 }
 
-// configOf is the configuration that a container gives its agent, as the file has it.
+// configOf returns the agent configuration of a container, both decoded and as text.
 func configOf(t *testing.T, c *corev1.Container) (config map[string]any, text string) {
 	t.Helper()
 	content, err := base64.StdEncoding.DecodeString(variable(c, "VAULT_CONFIG"))
@@ -187,7 +187,7 @@ func TestConfig(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		a        annotations
-		has, not []string // in the configuration of the agent that stays
+		has, not []string // in the sidecar's configuration
 	}{
 		{
 			"the least", annotations{"agent-inject-secret-DB.txt": `secret/data/"db`},
@@ -373,7 +373,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// The scripts do what their containers need, with the shell of this machine.
+// The probe's script works with this machine's shell.
 func TestReadyScript(t *testing.T) {
 	dir := t.TempDir()
 	script := strings.ReplaceAll(readyScript, home, dir)

@@ -9,7 +9,7 @@ import (
 // object is a part of a manifest.
 type object = map[string]any
 
-// pod is what has to be known of a pod. Everything else of it stays as it is, since changes are sent as a patch.
+// pod holds the fields of a pod that the injector needs. Other fields are preserved, because changes are sent as a patch.
 type pod struct {
 	Metadata struct{ Annotations map[string]string }
 	Spec     struct {
@@ -43,12 +43,12 @@ func parsePod(text []byte) (*pod, error) {
 	return p, nil
 }
 
-// allContainers are the containers of p, those for its start first.
+// allContainers returns the init containers of p, followed by its regular containers.
 func (p *pod) allContainers() []container {
 	return append(append([]container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
 
-// findMount is the findMount of a volume, or at a path, that any container has.
+// findMount returns the first volume mount in any container whose field key equals value, or nil.
 func (p *pod) findMount(key, value string) object {
 	for _, c := range p.allContainers() {
 		for _, m := range c.VolumeMounts {
@@ -60,7 +60,7 @@ func (p *pod) findMount(key, value string) object {
 	return nil
 }
 
-// escapeVariables keeps Kubernetes from replacing $(NAME) in a text: that is for commands, their arguments, and the environment.
+// escapeVariables stops Kubernetes from expanding $(NAME) in a command, argument or environment variable.
 func escapeVariables(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
 // operation is a step of a JSON patch.
@@ -70,7 +70,7 @@ type operation struct {
 	Value any    `json:"value"`
 }
 
-// appendOps puts values at the end of a list, which may not be there yet.
+// appendOps returns the operations that append values to the list at path. If length is 0, they create the list.
 func appendOps[T any](path string, length int, values ...T) (steps []operation) {
 	if len(values) == 0 {
 		return nil

@@ -11,13 +11,13 @@ import (
 	"text/template/parse"
 )
 
-// templates are the template blocks of the agent: one for each secret that annotations name.
+// templates returns the agent's template blocks, one for each secret in the annotations.
 func (d *builder) templates() (blocks []object) {
 	n := d.annotations
 	paths, texts, sources, names := n.withPrefix("agent-inject-secret"), n.withPrefix("agent-inject-template"), n.withPrefix("agent-inject-template-file"), map[string]bool{}
 	n.read["agent-inject-default-template"], n.read["preserve-secret-case"] = true, true // valid even if no secret needs them
 	for name := range texts {
-		if strings.HasPrefix(name, "file-") { // it speaks of the secret whose name follows
+		if strings.HasPrefix(name, "file-") { // this is agent-inject-template-file-NAME, not a secret named file-NAME
 			delete(texts, name)
 		}
 	}
@@ -61,7 +61,7 @@ func (d *builder) templates() (blocks []object) {
 	return blocks
 }
 
-// defaultTemplate is the template of a secret that has none of its own.
+// defaultTemplate returns the template for a secret that has no custom one.
 func (d *builder) defaultTemplate(path string) string {
 	body := "{{ range $k, $v := .Data }}{{ $k }}: {{ $v }}\n{{ end }}"
 	switch kind := d.annotations.get("agent-inject-default-template"); strings.ToLower(kind) {
@@ -74,7 +74,8 @@ func (d *builder) defaultTemplate(path string) string {
 	return fmt.Sprintf("{{ with secret %s }}%s{{ end }}", strconv.Quote(path), body)
 }
 
-// checkTemplate finds faults of the syntax. Nothing is executed here: the functions of a template read files and run programs.
+// checkTemplate reports syntax errors. It must not execute the template, because template functions can read files and run
+// commands.
 func (d *builder) checkTemplate(name, text, left, right string) {
 	tree := parse.New(name)
 	tree.Mode = parse.SkipFuncCheck
@@ -83,7 +84,7 @@ func (d *builder) checkTemplate(name, text, left, right string) {
 	}
 }
 
-// destination is the file that a secret is written to, in a folder that the application sees.
+// destination returns the path that a secret is written to, in a directory that the application mounts.
 func (d *builder) destination(name string) string {
 	n := d.annotations
 	dir := d.secretDir(n.keyFor("secret-volume-path", name))
@@ -102,7 +103,7 @@ func (d *builder) destination(name string) string {
 	return file
 }
 
-// secretDir is where an annotation puts secrets. It is in memory.
+// secretDir returns the directory that an annotation specifies for secrets, and records that it needs an in-memory volume.
 func (d *builder) secretDir(annotation string) string {
 	text := d.annotations.get(annotation)
 	dir := path.Clean(text)
@@ -115,7 +116,7 @@ func (d *builder) secretDir(annotation string) string {
 	return dir
 }
 
-// secretMounts gives each folder for secrets a volume, and returns the mounts, which the agent has too.
+// secretMounts adds a volume for each secret directory and mounts it in the agent. It returns the mounts.
 func (d *builder) secretMounts() (mounts []object) {
 	for i, dir := range d.secretDirs {
 		name := "vault-secrets"

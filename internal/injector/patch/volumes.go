@@ -5,13 +5,14 @@ import (
 	"strings"
 )
 
-// Where containers have their service account's token: all of them, and those that are given one for the server alone.
+// Mount paths of the default service account token, and of a token that is meant only for the server.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
 )
 
-// addAgentVolumes gives the agent what it reads: its configuration, certificates, credentials, and the volumes of another container.
+// addAgentVolumes mounts what the agent reads: its configuration, certificates, credentials, and any volumes copied from another
+// container.
 func (d *builder) addAgentVolumes() {
 	n := d.annotations
 	d.volumes = append(d.volumes, memoryVolume("vault-agent-home"))
@@ -30,7 +31,7 @@ func (d *builder) addAgentVolumes() {
 	d.copyMounts()
 }
 
-// appendMount adds a mount, unless it is there: Kubernetes refuses two mounts at one path.
+// appendMount adds a mount unless it already exists. Kubernetes rejects two mounts at one path.
 func appendMount(mounts []object, m object) []object {
 	if slices.ContainsFunc(mounts, func(other object) bool { return other["name"] == m["name"] && other["mountPath"] == m["mountPath"] }) {
 		return mounts
@@ -62,7 +63,8 @@ func (d *builder) copyMounts() {
 	d.annotations.fail(annotation, "the pod has no container %q", name)
 }
 
-// mountServiceAccountToken gives the agent the token of the pod's service account. Where the application must not have one, the agent gets its own.
+// mountServiceAccountToken mounts the pod's service account token in the agent. If the pod does not mount one, the agent gets its
+// own projected token.
 func (d *builder) mountServiceAccountToken() {
 	const annotation = "agent-service-account-token-volume-name"
 	defaultMount := d.pod.findMount("mountPath", serviceAccountDir)
@@ -93,7 +95,7 @@ func (d *builder) mountServiceAccountToken() {
 	}
 }
 
-// tokenPathIn is the file with a service account's token in a volume; empty: there is none.
+// tokenPathIn returns the path of the service account token in the named volume, or "" if there is none.
 func (p *pod) tokenPathIn(name string) string {
 	for _, v := range p.Spec.Volumes {
 		for _, source := range v.Projected.Sources {
