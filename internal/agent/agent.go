@@ -44,7 +44,7 @@ type Agent struct {
 // exitError stops the agent with the exit code of its child process.
 type exitError int
 
-func (e exitError) Error() string { return fmt.Sprintf("the process ended with code %d", int(e)) }
+func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
 // newAgent creates the agent for c. It replaces previous, which has stopped or is the zero Agent. Secrets are refreshed until ctx
 // is done. name is "agent" or "proxy".
@@ -158,7 +158,7 @@ func (a *Agent) run(ctx context.Context) error {
 	case <-ctx.Done():
 	case err = <-a.failed:
 	case <-complete:
-		a.logger.Info("every file is written: ending, as exit_after_auth says")
+		a.logger.Info("all files are written: exiting because exit_after_auth is set")
 	}
 	stopRendering()
 	renderer.Wait()
@@ -180,7 +180,7 @@ func (a *Agent) revokeLeases() {
 		err = a.store.Revoke(ctx)
 	}
 	if err != nil {
-		a.logger.Warn("leases could not be revoked: they end by themselves", "error", err)
+		a.logger.Warn("failed to revoke leases: they stay valid until they expire", "error", err)
 	}
 }
 

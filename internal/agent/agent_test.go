@@ -290,8 +290,8 @@ func testOutage(t *testing.T, w *testEnv) {
 	awaitFile(t, w.path("out/app"), "ada:after")
 	end()
 	watcher.Wait()
-	a.awaitLog(t, "the server is away: what was rendered stays")
-	a.awaitLog(t, "the server is back")
+	a.awaitLog(t, "the server is unreachable: keeping the rendered output")
+	a.awaitLog(t, "the server is reachable again")
 	if code := a.stop(); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
@@ -372,7 +372,7 @@ exec { command = ["/bin/sh", "-c", "echo $NAME:$PASSWORD >> DIR/seen; test $PASS
 func testRefused(t *testing.T, w *testEnv) {
 	for _, test := range []struct{ name, rest, want string }{
 		{"a template that is malformed", "}\ntemplate {\n contents = \"{{ if }}\"\n destination = \"x\"\n}", "missing value for if"},
-		{"Consul", "}\ntemplate_config { exit_on_retry_failure = true }\ntemplate {\n contents = \"{{ key \\\"a\\\" }}\"\n destination = \"x\"\n}", "asks Consul or Nomad"},
+		{"Consul", "}\ntemplate_config { exit_on_retry_failure = true }\ntemplate {\n contents = \"{{ key \\\"a\\\" }}\"\n destination = \"x\"\n}", "needs Consul or Nomad"},
 		{"a function that shows what it cannot read", "}\ntemplate_config { exit_on_retry_failure = true }\ntemplate {\n" +
 			" contents = \"{{ with secret \\\"secret/app\\\" }}{{ .Data.data.password | parseInt }}{{ end }}\"\n destination = \"x\"\n}", "error calling parseInt"},
 	} {

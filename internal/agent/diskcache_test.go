@@ -56,7 +56,7 @@ template {
 			t.Errorf("after a restart the lease %s was replaced by %s", leaseID, now)
 		}
 		awaitFile(t, w.path("lease"), rendered)
-		if !strings.Contains(a.log.String(), "going on with the token from before the start") {
+		if !strings.Contains(a.log.String(), "reusing the cached token") {
 			t.Error("the agent has logged in again")
 		}
 	}

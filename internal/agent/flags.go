@@ -9,10 +9,10 @@ import (
 
 // requestFlags adds the flags that every command has for its requests. Wrapper scripts pass them to the agent too.
 func (o *options) requestFlags(flags *flag.FlagSet) {
-	flags.Func("header", "`key=value` of a header for every request to the server; may be repeated", func(s string) error {
+	flags.Func("header", "`key=value` header to send with every request to the server; may be repeated", func(s string) error {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok || name == "" {
-			return errors.New("write it as key=value")
+			return errors.New("expected key=value")
 		}
 		if strings.HasPrefix(strings.ToLower(name), "x-vault-") {
 			return errors.New("headers that start with X-Vault- are reserved")
@@ -32,13 +32,13 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 			return apply()
 		})
 	}
-	onlyIfTrue("policy-override", "ask to override a soft-mandatory Sentinel policy, if the server has those", func() error {
+	onlyIfTrue("policy-override", "request an override of soft-mandatory Sentinel policies, if the server supports them", func() error {
 		o.headers.Set("X-Vault-Policy-Override", "true")
 		return nil
 	})
 	flags.Bool("non-interactive", false, "has no effect: the "+o.name+" never prompts")
 	for name, reason := range map[string]string{
-		"agent-address": "the " + o.name + " connects to the server that -address names",
+		"agent-address": "the " + o.name + " connects to the server at -address",
 		"unlock-key":    "the " + o.name + " does not unlock namespaces",
 	} {
 		flags.Func(name, "has no effect: "+reason, func(string) error {
@@ -47,8 +47,8 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 		})
 	}
 	for _, name := range []string{"output-curl-string", "output-policy"} {
-		onlyIfTrue(name, "is refused: it describes a single request", func() error {
-			return errors.New("it describes a single request, and the " + o.name + " sends many: use it with vault read")
+		onlyIfTrue(name, "not supported: this flag applies to a single request", func() error {
+			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: use it with vault read")
 		})
 	}
 }

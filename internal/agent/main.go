@@ -24,7 +24,7 @@ type program struct{ name, description string }
 var help = `Usage: vault %s -config=PATH [options]
 
 %s
-  Files and processes stay as they are while the server is unreachable. SIGHUP reloads the configuration.
+  Existing files and processes are kept while the server is unreachable. SIGHUP reloads the configuration.
   docs/guides/agent.md explains the configuration.
 
 Options:
@@ -33,7 +33,7 @@ Options:
 
 // Main runs the agent until ctx is done, and returns the exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return run(ctx, program{"agent", `  Logs in, keeps the token alive, and writes secrets into files, or into the environment of a process.
+	return run(ctx, program{"agent", `  Logs in, renews the token, and writes secrets to files or to the environment of a process.
 
     $ vault agent -config=agent.hcl
 `}, args, stdout, stderr)
@@ -63,7 +63,7 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	o := &options{program: p, flags: map[string]string{}, headers: http.Header{}}
 	flags := flag.NewFlagSet(p.name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.Func("config", "`path` of a configuration file, or of a folder of *.hcl and *.json files; may be repeated", func(s string) error {
+	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", func(s string) error {
 		o.paths = append(o.paths, s)
 		return nil
 	})
@@ -71,20 +71,20 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 		flags.Func(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
 	stringFlag("address", "address", "`URL` of the server (VAULT_ADDR)")
-	stringFlag("namespace", "namespace", "`namespace` to work in (VAULT_NAMESPACE)")
+	stringFlag("namespace", "namespace", "`namespace` to use (VAULT_NAMESPACE)")
 	stringFlag("ns", "namespace", "short for -namespace")
 	stringFlag("ca-cert", "ca_cert", "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT)")
-	stringFlag("ca-path", "ca_path", "`directory` of such files (VAULT_CAPATH)")
-	stringFlag("client-cert", "client_cert", "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT)")
-	stringFlag("client-key", "client_key", "PEM `file` with its private key (VAULT_CLIENT_KEY)")
-	stringFlag("tls-server-name", "tls_server_name", "`name` that the server's certificate must carry (VAULT_TLS_SERVER_NAME)")
+	stringFlag("ca-path", "ca_path", "`directory` of PEM files with CA certificates (VAULT_CAPATH)")
+	stringFlag("client-cert", "client_cert", "PEM `file` with the client certificate for TLS (VAULT_CLIENT_CERT)")
+	stringFlag("client-key", "client_key", "PEM `file` with the private key of the client certificate (VAULT_CLIENT_KEY)")
+	stringFlag("tls-server-name", "tls_server_name", "host `name` to expect in the server's certificate (VAULT_TLS_SERVER_NAME)")
 	boolFlag := func(name, key, usage string) {
 		flags.BoolFunc(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
-	boolFlag("tls-skip-verify", "tls_skip_verify", "accept any certificate (VAULT_SKIP_VERIFY)")
+	boolFlag("tls-skip-verify", "tls_skip_verify", "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
 	boolFlag("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
-	stringFlag("wrap-ttl", "wrap_ttl", "wrap the token of the login for this `duration`, as wrap_ttl in the method block does")
-	boolFlag("exit-after-auth", "exit_after_auth", "end when every sink has a token and every template is rendered")
+	stringFlag("wrap-ttl", "wrap_ttl", "wrap the auto-auth token for this `duration`, like wrap_ttl in the method block")
+	boolFlag("exit-after-auth", "exit_after_auth", "exit when every sink has a token and every template is rendered")
 	o.requestFlags(flags)
 	o.log.Flags(flags)
 	err := flags.Parse(args)
@@ -95,7 +95,7 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 		return nil, err
 	}
 	if err == nil && flags.NArg() > 0 {
-		err = fmt.Errorf("unexpected argument %q: the configuration is named with -config=PATH", flags.Arg(0))
+		err = fmt.Errorf("unexpected argument %q: specify the configuration with -config=PATH", flags.Arg(0))
 	}
 	return o, err
 }
@@ -106,7 +106,7 @@ func (o *options) load() (*config.Config, []string, error) {
 	if err == nil && o.name == "proxy" {
 		switch {
 		case len(c.Files)+len(c.Env) > 0 || c.Exec != nil:
-			err = errors.New("the proxy has no templates: use vault agent for them")
+			err = errors.New("the proxy does not support templates: use vault agent instead")
 		case len(c.Listeners) == 0:
 			err = errors.New("no listener is configured: add listener \"tcp\" { address = \"127.0.0.1:8100\" tls_disable = true }")
 		}
@@ -152,7 +152,7 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 		}
 	}
 	if err != nil && !errors.As(err, new(exitError)) {
-		fmt.Fprintf(stderr, "The %s has ended: %v\n", p.name, err)
+		fmt.Fprintf(stderr, "The %s stopped: %v\n", p.name, err)
 	}
 	return exitCode(err)
 }
@@ -181,7 +181,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 			// Some errors only appear at this point, such as a port that is in use.
 			c = a.config
 			logger.SetLevel(hclog.LevelFromString(c.Log.Level))
-			logger.Error("the new configuration cannot be applied; the old one stays", "error", err)
+			logger.Error("failed to apply the new configuration: keeping the previous one", "error", err)
 			continue
 		}
 		a = next
@@ -194,7 +194,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 			}
 		}()
 		if err := notify("READY=1"); err != nil {
-			logger.Warn("systemd could not be told that all is ready", "error", err)
+			logger.Warn("failed to notify systemd of readiness", "error", err)
 		}
 		err = a.run(runCtx)
 		cancel()
@@ -223,14 +223,14 @@ func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logg
 			err = render.Check(c)
 		}
 		if err != nil {
-			logger.Error("the configuration was read again and cannot be used; the old one stays", "error", err)
+			logger.Error("the reloaded configuration is invalid: keeping the previous one", "error", err)
 			continue
 		}
 		for _, warning := range warnings {
 			logger.Warn(warning)
 		}
 		logger.SetLevel(hclog.LevelFromString(c.Log.Level))
-		logger.Info("the configuration was read again")
+		logger.Info("reloaded the configuration")
 		return c
 	}
 }

@@ -91,7 +91,7 @@ listener "unix" {
 	}
 	first := issue()
 	if second := issue(); second != first {
-		t.Errorf("what was lent was not remembered: %s, then %s", first, second)
+		t.Errorf("the lease was not cached: %s, then %s", first, second)
 	}
 	if _, err := client.Logical().Write("../agent/v1/cache-clear", nil); err == nil {
 		t.Error("cache-clear took a body without a type")
@@ -139,7 +139,7 @@ func testReload(t *testing.T, w *testEnv) {
 		}
 	}
 	hangup(string(text) + "\ntemplate {}")
-	a.awaitLog(t, "the old one stays") // the configuration is invalid
+	a.awaitLog(t, "keeping the previous one") // the configuration is invalid
 	hangup(string(text) + "\ntemplate {\n contents = \"{{ with secret \\\"secret/app\\\" }}{{ .Data.data.user }}{{ end }}\"\n destination = \"" + w.path("second") + "\"\n}")
 	awaitFile(t, w.path("second"), "ada")
 }

@@ -32,13 +32,13 @@ template {
 			t.Error(err)
 		}
 	}
-	a.awaitLog(t, "following changes")
+	a.awaitLog(t, "subscribed to events")
 	rotate()
 	rotate()
 	if err := w.root.Sys().SealWithContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	a.awaitLog(t, "the server is away")
+	a.awaitLog(t, "the server is unreachable")
 	if err := w.Unseal(t.Context(), w.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ template {
   contents    = "{{ with secret \"ldap/static-cred/team/ada\" }}{{ .Data.password }}{{ end }}"
   destination = "DIR/password"
 }`))
-	a.awaitLog(t, "following changes")
+	a.awaitLog(t, "subscribed to events")
 	for range 3 {
 		w.write(t, "ldap/rotate-role/team/ada", nil)
 		creds, err := w.root.Logical().ReadWithContext(t.Context(), "ldap/static-cred/team/ada")

@@ -87,7 +87,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			}
 			return ctx.Err()
 		case <-done:
-			s.logger.Info("the process has ended", "code", process.Code())
+			s.logger.Info("the process exited", "code", process.Code())
 			if !interrupted.IsZero() || process.Code() > 128 { // after a signal, its descendants must not outlive it
 				process.Stop(syscall.SIGTERM)
 			}
@@ -121,7 +121,7 @@ func (s *supervisor) run(ctx context.Context) error {
 				continue
 			}
 			if process != nil {
-				s.logger.Info("a secret has changed: starting the process again")
+				s.logger.Info("a secret changed: restarting the process")
 				process.Stop(s.restartSignal)
 				values, version = s.snapshot() // the values may have changed while the process was stopping
 			}
@@ -145,7 +145,7 @@ func (s *supervisor) start(values map[string]string) (*child.Process, error) {
 		}
 		f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 		if err != nil {
-			return nil, fmt.Errorf("exec: the file for the output of the process cannot be opened: %w", err)
+			return nil, fmt.Errorf("exec: cannot open the output file of the process: %w", err)
 		}
 		defer f.Close()
 		*stream = f

@@ -46,16 +46,16 @@ func (o *options) flags(f *flag.FlagSet) {
 		f.StringVar(into, name, cmp.Or(os.Getenv(variable), fallback), usage+" ("+variable+")")
 	}
 	text(&s.Address, "vault-addr", "VAULT_ADDR", "https://127.0.0.1:8200", "`URL` of the server")
-	text(&s.Namespace, "vault-namespace", "VAULT_NAMESPACE", "", "`namespace` to work in")
-	text(&s.CACert, "vault-tls-ca-cert", "VAULT_CACERT", "", "PEM `file` with the authority that signed the server's certificate")
-	text(&s.CAPath, "vault-tls-ca-directory", "VAULT_CAPATH", "", "`folder` of such files")
-	text(&s.ServerName, "vault-tls-server-name", "VAULT_TLS_SERVER_NAME", "", "`name` that the server's certificate must carry")
-	text(&s.ClientCert, "vault-tls-client-cert", "VAULT_CLIENT_CERT", "", "PEM `file` with the certificate to show the server")
-	text(&s.ClientKey, "vault-tls-client-key", "VAULT_CLIENT_KEY", "", "PEM `file` with its private key")
+	text(&s.Namespace, "vault-namespace", "VAULT_NAMESPACE", "", "`namespace` to use")
+	text(&s.CACert, "vault-tls-ca-cert", "VAULT_CACERT", "", "PEM `file` with the CA that signed the server's certificate")
+	text(&s.CAPath, "vault-tls-ca-directory", "VAULT_CAPATH", "", "`directory` of PEM files with CA certificates")
+	text(&s.ServerName, "vault-tls-server-name", "VAULT_TLS_SERVER_NAME", "", "host `name` to expect in the server's certificate")
+	text(&s.ClientCert, "vault-tls-client-cert", "VAULT_CLIENT_CERT", "", "PEM `file` with the client certificate for TLS")
+	text(&s.ClientKey, "vault-tls-client-key", "VAULT_CLIENT_KEY", "", "PEM `file` with the private key of the client certificate")
 	skip, _ := strconv.ParseBool(os.Getenv("VAULT_SKIP_VERIFY"))
-	f.BoolVar(&s.SkipVerify, "vault-tls-skip-verify", skip, "accept any certificate (VAULT_SKIP_VERIFY)")
+	f.BoolVar(&s.SkipVerify, "vault-tls-skip-verify", skip, "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
 	f.StringVar(&o.spec.Mount, "vault-mount", "kubernetes", "`path` of the auth method that pods log in with")
-	f.StringVar(&o.health, "health-addr", ":8080", "`address` that answers GET /health/ready; empty: none")
+	f.StringVar(&o.health, "health-addr", ":8080", "`address` on which to serve GET /health/ready; empty disables it")
 	f.BoolFunc("debug", "the same as -log-level=debug", func(text string) error {
 		on, err := strconv.ParseBool(text)
 		if on {
@@ -63,7 +63,7 @@ func (o *options) flags(f *flag.FlagSet) {
 		}
 		return err
 	})
-	f.BoolVar(&o.version, "version", false, "print the version and end")
+	f.BoolVar(&o.version, "version", false, "print the version and exit")
 	o.log.Flags(f)
 }
 
@@ -92,7 +92,7 @@ func (p program) main(ctx context.Context, args []string, process Process) int {
 		fmt.Fprintln(process.Stdout, process.Version)
 		return 0
 	case err == nil && f.NArg() > 0:
-		err = fmt.Errorf("unexpected argument %q: everything is said by options", f.Arg(0))
+		err = fmt.Errorf("unexpected argument %q: this command takes only flags", f.Arg(0))
 	}
 	if err == nil {
 		o.spec.Mount = "auth/" + strings.TrimPrefix(strings.Trim(o.spec.Mount, "/"), "auth/")
@@ -100,7 +100,7 @@ func (p program) main(ctx context.Context, args []string, process Process) int {
 		err = p.start(ctx, o, process)
 	}
 	if err != nil {
-		fmt.Fprintf(process.Stderr, "%s has ended: %v\n", p.name, err)
+		fmt.Fprintf(process.Stderr, "%s stopped: %v\n", p.name, err)
 		return 1
 	}
 	return 0
@@ -127,8 +127,8 @@ func Provider(ctx context.Context, args []string, process Process) int {
 		name: "csi-provider",
 		help: `Usage: vault csi-provider [options]
 
-  Supplies the Secrets Store CSI driver with secrets: it is the provider "vault" of a SecretProviderClass. The chart runs it on each node.
-  docs/guides/volumes.md explains it.
+  Supplies secrets to the Secrets Store CSI driver, as the provider "vault" in a SecretProviderClass. The chart runs it on each node.
+  See docs/guides/volumes.md.
 
     $ vault csi-provider -endpoint=/provider/vault.sock -vault-addr=https://vault.vault.svc:8200
 
@@ -137,13 +137,13 @@ Options:
 `,
 		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&endpoint, "endpoint", "/tmp/vault.sock", "`path` of the socket that the driver connects to")
-			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the key of version numbers; it is created if it is missing")
-			f.IntVar(&cacheSize, "cache-size", 1000, "`number` of pods whose logins are kept; 0: each request logs in again")
+			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the HMAC key for file versions; it is created if missing")
+			f.IntVar(&cacheSize, "cache-size", 1000, "maximum `number` of volumes whose logins are cached; 0 logs in for every request")
 		},
 		run: func(ctx context.Context, o *options, version string, logger hclog.Logger) error {
 			client, err := kube.InCluster(kube.InPod())
 			if err != nil {
-				logger.Warn("tokens must come from the driver", "reason", err)
+				logger.Warn("cannot create service account tokens: the driver must send them", "reason", err)
 			}
 			p := provider.New(provider.Options{
 				Defaults: o.spec, Version: version, Kube: client, MaxVolumes: cacheSize, Logger: logger,
@@ -167,7 +167,7 @@ func Driver(ctx context.Context, args []string, process Process) int {
 		name: "csi-driver",
 		help: `Usage: vault csi-driver -node=NAME [options]
 
-  Mounts secrets into pods as files in memory, which follow every change. The chart runs it on each node. docs/guides/volumes.md explains it.
+  Mounts secrets into pods as in-memory files, and keeps them up to date. The chart runs it on each node. See docs/guides/volumes.md.
 
     $ vault csi-driver -node=node1 -vault-addr=https://vault.vault.svc:8200
 
@@ -175,14 +175,14 @@ Options:
 
 `,
 		addFlags: func(f *flag.FlagSet) {
-			f.StringVar(&o.Name, "name", "csi.strongroom", "`name` of the driver, as pods and the CSIDriver object have it")
+			f.StringVar(&o.Name, "name", "csi.strongroom", "`name` of the driver, as used in pods and the CSIDriver object")
 			f.StringVar(&o.Node, "node", os.Getenv("NODE_NAME"), "`name` of this node (NODE_NAME)")
-			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "`folder` of the kubelet, at the same path as on the node")
-			f.StringVar(&o.Defaults.Audience, "audience", "", "`audience` of the tokens that pods log in with; by default the API server")
+			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "`directory` of the kubelet, at the same path as on the node")
+			f.StringVar(&o.Defaults.Audience, "audience", "", "`audience` of the tokens that pods log in with; defaults to the API server's audience")
 		},
 		run: func(ctx context.Context, common *options, version string, logger hclog.Logger) error {
 			if o.Node == "" {
-				return errors.New("-node is missing: it names this node as Kubernetes does")
+				return errors.New("-node is missing: set it to the Kubernetes name of this node")
 			}
 			o.Version, o.Logger = version, logger
 			common.spec.Audience = o.Defaults.Audience

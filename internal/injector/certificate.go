@@ -57,7 +57,7 @@ func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlss
 	}
 	pair, err := tls.X509KeyPair(secret.Data["tls.crt"], secret.Data["tls.key"])
 	if err != nil {
-		return false, fmt.Errorf("the certificate in Secret %s/%s cannot be used: delete the Secret, and it is made anew", r.Namespace, r.Name)
+		return false, fmt.Errorf("the certificate in Secret %s/%s cannot be used: delete the Secret so that it is recreated", r.Namespace, r.Name)
 	}
 	if changed, err = client.SetWebhookCA(ctx, webhook, secret.Data["ca.crt"]); err != nil {
 		return false, err

@@ -67,7 +67,7 @@ func Main(ctx context.Context, args []string, lookup func(name string) (string, 
 		return 1
 	}
 	if err := i.run(ctx); err != nil {
-		fmt.Fprintf(stderr, "The injector has ended: %v\n", err)
+		fmt.Fprintf(stderr, "The injector stopped: %v\n", err)
 		return 1
 	}
 	return 0
@@ -85,7 +85,7 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 		return nil, err
 	}
 	if client.Namespace() == "" && o.certFile == "" {
-		return nil, errors.New("the namespace for the certificate's Secret is not known: set one in the context of the kubeconfig")
+		return nil, errors.New("the namespace for the certificate's Secret is unknown: set one in the kubeconfig context")
 	}
 	return &Injector{
 		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), certRejected: make(chan struct{}, 1),
@@ -134,7 +134,7 @@ func (i *Injector) run(ctx context.Context) error {
 func (i *Injector) whenReady(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if i.cluster.Load() == nil {
-			http.Error(w, "the injector is starting: its log says what it waits for", http.StatusServiceUnavailable)
+			http.Error(w, "the injector is starting: see its log for details", http.StatusServiceUnavailable)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -158,7 +158,7 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := refreshInterval
 		if err := i.refresh(ctx); err != nil && ctx.Err() == nil {
-			i.logger.Error("Kubernetes does not let the injector do its work: trying again", "error", err)
+			i.logger.Error("failed to refresh the certificate or the cluster information: retrying", "error", err)
 			wait = retryInterval
 		}
 		select { // rate limit: any client can trigger a refresh by rejecting the certificate
@@ -183,7 +183,7 @@ func (i *Injector) refresh(ctx context.Context) error {
 			return err
 		}
 		if changed {
-			i.logger.Info("the API server trusts the certificate of the webhook")
+			i.logger.Info("updated the webhook's certificate or CA bundle")
 		}
 	}
 	cluster, err := o.cluster()

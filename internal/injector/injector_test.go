@@ -39,9 +39,9 @@ func TestAnswers(t *testing.T) {
 	}{
 		{"an agent", "work", good, false, "", "", true},
 		{"none", "kube-system", ``, false, "", "", false},
-		{"a typo", "work", wrong, false, "vault.hashicorp.com/typo: there is no such annotation", "work ReplicaSet/app-1 FailedInjection: The pod cannot have an agent: vault.hashicorp.com/typo", false},
-		{"a dry run", "work", wrong, true, "there is no such annotation", "", false},
-		{"a system's pod", "kube-system", good, false, "the injector changes no pods in kube-system", "kube-system ReplicaSet/app-1 FailedInjection", false},
+		{"a typo", "work", wrong, false, "vault.hashicorp.com/typo: unknown annotation", "work ReplicaSet/app-1 FailedInjection: Cannot inject an agent into the pod: vault.hashicorp.com/typo", false},
+		{"a dry run", "work", wrong, true, "unknown annotation", "", false},
+		{"a system's pod", "kube-system", good, false, "the injector does not modify pods in kube-system", "kube-system ReplicaSet/app-1 FailedInjection", false},
 		{"beside a ConfigMap", "work", `"vault.hashicorp.com/agent-inject": "true", "vault.hashicorp.com/agent-configmap": "c", "vault.hashicorp.com/role": "x"`, false, "", "work ReplicaSet/app-1 IgnoredAnnotations: vault.hashicorp.com/role has no effect", true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -84,8 +84,8 @@ func TestOptions(t *testing.T) {
 		t.Errorf("%v, %+v, %v", err, o, cluster)
 	}
 	for want, args := range map[string][]string{
-		"no certificate: give -tls-cert-file":                      {"-vault-address=x"},
-		"-tls-cert-file and -tls-key-file belong":                  {"-tls-cert-file=x"},
+		"no certificate: set -tls-cert-file":                       {"-vault-address=x"},
+		"-tls-cert-file and -tls-key-file must be set together":    {"-tls-cert-file=x"},
 		"-tls-auto needs -tls-auto-hosts":                          {"-tls-auto=x"},
 		"-vault-address is missing":                                {"-tls-auto=x", "-tls-auto-hosts=y"},
 		"-vault-image: the agent in hashicorp/vault:1 cannot read": {"-tls-auto=x", "-tls-auto-hosts=y", "-vault-address=x", "-vault-image=hashicorp/vault:1"},

@@ -22,12 +22,12 @@ func newMetrics() *metrics {
 	const prefix = "vault_agent_injector"
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
-		queue:    prometheus.NewGauge(prometheus.GaugeOpts{Namespace: prefix, Name: "request_queue_length", Help: "Requests under way"}),
+		queue:    prometheus.NewGauge(prometheus.GaugeOpts{Namespace: prefix, Name: "request_queue_length", Help: "Requests in flight"}),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Namespace: prefix, Name: "request_processing_duration_ms", Help: "Time that requests took, in milliseconds", Buckets: prometheus.ExponentialBuckets(0.1, 3, 10),
+			Namespace: prefix, Name: "request_processing_duration_ms", Help: "Request duration in milliseconds", Buckets: prometheus.ExponentialBuckets(0.1, 3, 10),
 		}),
-		injections: prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "injections_by_namespace_total", Help: "Pods that got an agent"}, []string{"namespace", "injection_type"}),
-		failures:   prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "failed_injections_by_namespace_total", Help: "Pods that were refused"}, []string{"namespace"}),
+		injections: prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "injections_by_namespace_total", Help: "Pods that had an agent injected"}, []string{"namespace", "injection_type"}),
+		failures:   prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "failed_injections_by_namespace_total", Help: "Pods that were rejected"}, []string{"namespace"}),
 	}
 	m.registry.MustRegister(m.queue, m.duration, m.injections, m.failures, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m

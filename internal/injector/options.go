@@ -18,10 +18,10 @@ import (
 
 const usage = `Usage: vault injector [options]
 
-  Gives pods their secrets: a webhook of Kubernetes that adds an agent to every pod with the annotation
-  vault.hashicorp.com/agent-inject. The chart vault installs it, with injector.enabled=true. docs/guides/injector.md lists the annotations.
+  Runs a Kubernetes admission webhook that adds an agent to every pod with the annotation
+  vault.hashicorp.com/agent-inject. The vault chart installs it with injector.enabled=true. docs/guides/injector.md lists the annotations.
 
-  Every option has a variable: AGENT_INJECT_LISTEN for -listen, for example. Options about agents are for pods that do not say it themselves.
+  Every option has an environment variable, such as AGENT_INJECT_LISTEN for -listen. Options for agents are defaults that annotations override.
 
 Options:
 
@@ -75,49 +75,49 @@ func (o *options) agentOptions() []option {
 		o.annotationOption("vault-image", "VAULT_IMAGE", "agent-image", "container `image` of agents"),
 		o.annotationOption("vault-auth-type", "VAULT_AUTH_TYPE", "auth-type", "`type` of the auth method"),
 		o.annotationOption("vault-auth-path", "VAULT_AUTH_PATH", "auth-path", "`path` of the auth method"),
-		o.annotationOption("vault-namespace", "VAULT_NAMESPACE", "namespace", "`namespace` of the server"),
+		o.annotationOption("vault-namespace", "VAULT_NAMESPACE", "namespace", "`namespace` that agents use on the server"),
 		o.annotationOption("proxy-address", "PROXY_ADDR", "proxy-address", "`URL` of an HTTP proxy between agents and the server"),
-		o.annotationOption("run-as-user", "RUN_AS_USER", "agent-run-as-user", "`number` of the user that agents run as"),
-		o.annotationOption("run-as-group", "RUN_AS_GROUP", "agent-run-as-group", "`number` of their group"),
+		o.annotationOption("run-as-user", "RUN_AS_USER", "agent-run-as-user", "user `ID` that agents run as"),
+		o.annotationOption("run-as-group", "RUN_AS_GROUP", "agent-run-as-group", "group `ID` that agents run as"),
 		o.annotationBoolOption("run-as-same-user", "RUN_AS_SAME_USER", "agent-run-as-same-user", "run agents as the user of the pod's first container"),
 		o.annotationBoolOption("set-security-context", "SET_SECURITY_CONTEXT", "agent-set-security-context", "give agents a security context"),
-		o.annotationBoolOption("revoke-on-shutdown", "REVOKE_ON_SHUTDOWN", "agent-revoke-on-shutdown", "have agents revoke their token when their pod ends"),
-		o.annotationOption("cpu-request", "CPU_REQUEST", "agent-requests-cpu", "`amount` of processor time that agents request"),
-		o.annotationOption("cpu-limit", "CPU_LIMIT", "agent-limits-cpu", "`amount` of processor time that they may use"),
+		o.annotationBoolOption("revoke-on-shutdown", "REVOKE_ON_SHUTDOWN", "agent-revoke-on-shutdown", "make agents revoke their token when their pod stops"),
+		o.annotationOption("cpu-request", "CPU_REQUEST", "agent-requests-cpu", "`amount` of CPU that agents request"),
+		o.annotationOption("cpu-limit", "CPU_LIMIT", "agent-limits-cpu", "maximum `amount` of CPU that agents can use"),
 		o.annotationOption("memory-request", "MEM_REQUEST", "agent-requests-mem", "`amount` of memory that agents request"),
-		o.annotationOption("memory-limit", "MEM_LIMIT", "agent-limits-mem", "`amount` of memory that they may use"),
+		o.annotationOption("memory-limit", "MEM_LIMIT", "agent-limits-mem", "maximum `amount` of memory that agents can use"),
 		o.annotationOption("ephemeral-storage-request", "EPHEMERAL_REQUEST", "agent-requests-ephemeral", "`amount` of ephemeral storage that agents request"),
-		o.annotationOption("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral", "`amount` of ephemeral storage that they may use"),
-		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`form` of secrets without a template: map or json"),
-		o.annotationBoolOption("template-config-exit-on-retry-failure", "TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure", "end an agent when the server refuses a secret again and again"),
-		o.annotationOption("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`time` between two reads of secrets without a lease"),
+		o.annotationOption("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral", "maximum `amount` of ephemeral storage that agents can use"),
+		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`format` of secrets without a template: map or json"),
+		o.annotationBoolOption("template-config-exit-on-retry-failure", "TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure", "make an agent exit when the server repeatedly rejects its request for a secret"),
+		o.annotationOption("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`interval` between reads of secrets without a lease"),
 		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of connections from an agent's templates to the server"),
-		o.annotationOption("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "shortest `time` between two logins that fail"),
-		o.annotationOption("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "longest `time` between two logins that fail"),
-		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "`features` of agents that close idle connections"),
-		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "`features` of agents that open a connection for each request"),
+		o.annotationOption("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "minimum `delay` before retrying a failed login"),
+		o.annotationOption("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "maximum `delay` before retrying a failed login"),
+		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "agent `features` that close idle connections"),
+		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "agent `features` that open a connection for each request"),
 	}
 }
 
 func (o *options) injectorOptions() []option {
 	log := o.log.Settings()
 	return []option{
-		{name: "listen", usage: "`address` to listen at", set: settings.Text(&o.listen)},
-		{name: "kubeconfig", usage: "`path` of a kubeconfig, outside Kubernetes", set: settings.Text(&o.kubeconfig)},
-		{name: "log-level", usage: "`level` of the log: trace, debug, info, warn or error", set: log["log_level"]},
-		{name: "log-format", usage: "`format` of the log: standard or json", set: log["log_format"]},
+		{name: "listen", usage: "`address` to listen on", set: settings.Text(&o.listen)},
+		{name: "kubeconfig", usage: "`path` of a kubeconfig, for running outside Kubernetes", set: settings.Text(&o.kubeconfig)},
+		{name: "log-level", usage: "log `level`: trace, debug, info, warn or error", set: log["log_level"]},
+		{name: "log-format", usage: "log `format`: standard or json", set: log["log_format"]},
 		{name: "tls-cert-file", usage: "PEM `file` with the certificate of the webhook", set: settings.Text(&o.certFile)},
-		{name: "tls-key-file", usage: "PEM `file` with its private key", set: settings.Text(&o.keyFile)},
-		{name: "tls-auto", usage: "create and renew the certificate, and have the MutatingWebhookConfiguration `name` trust it", set: settings.Text(&o.webhook)},
-		{name: "tls-auto-hosts", usage: "DNS `names` of that certificate, with commas between them", set: settings.Texts(&o.hosts)},
-		{name: "tls-auto-secret", usage: "`name` of the Secret that keeps it; NAME-ca keeps its authority", set: settings.Text(&o.secret)},
-		{name: "tls-min-version", usage: "oldest `version` of TLS: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
-		{name: "tls-cipher-suites", usage: "cipher `suites` of TLS 1.2, with commas between them", set: settings.CipherSuites(&o.suites)},
-		{name: "native-sidecars", usage: "run agents as init containers that stay: `auto`, where every node knows them; true or false", set: settings.OneOf(&o.native, "auto", "true", "false")},
+		{name: "tls-key-file", usage: "PEM `file` with the private key of the webhook", set: settings.Text(&o.keyFile)},
+		{name: "tls-auto", usage: "create and renew the certificate, and add its CA to the MutatingWebhookConfiguration with this `name`", set: settings.Text(&o.webhook)},
+		{name: "tls-auto-hosts", usage: "comma-separated DNS `names` for the -tls-auto certificate", set: settings.Texts(&o.hosts)},
+		{name: "tls-auto-secret", usage: "`name` of the Secret that stores the -tls-auto certificate; NAME-ca stores its CA", set: settings.Text(&o.secret)},
+		{name: "tls-min-version", usage: "minimum TLS `version`: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
+		{name: "tls-cipher-suites", usage: "comma-separated cipher `suites` for TLS 1.2", set: settings.CipherSuites(&o.suites)},
+		{name: "native-sidecars", usage: "run agents as native sidecars: true, false, or `auto` to use them if every node supports them", set: settings.OneOf(&o.native, "auto", "true", "false")},
 		{name: "skip-image-check", usage: "accept agent images that are named like Vault's", set: settings.Boolean(&o.skipImageCheck), isBool: true},
-		{name: "telemetry-path", usage: "`path` of metrics for Prometheus, such as /metrics", set: settings.Text(&o.metrics)},
-		{name: "vault-ca-file", usage: "PEM `file` with the authorities of the server, for agents", set: settings.Text(&o.caFile)},
-		{name: "vault-cacert-bytes", usage: "the same as `text`, which may be base64-encoded", set: settings.Text(&o.ca)},
+		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metrics)},
+		{name: "vault-ca-file", usage: "PEM `file` with the CAs that agents use to verify the server", set: settings.Text(&o.caFile)},
+		{name: "vault-cacert-bytes", usage: "like -vault-ca-file, but as a PEM `string`, which may be base64-encoded", set: settings.Text(&o.ca)},
 	}
 }
 
@@ -165,15 +165,15 @@ func (o *options) check(rest []string) error {
 	case len(rest) > 0:
 		return fmt.Errorf("unexpected argument %q", rest[0])
 	case (o.certFile == "") != (o.keyFile == ""):
-		return errors.New("-tls-cert-file and -tls-key-file belong together")
+		return errors.New("-tls-cert-file and -tls-key-file must be set together")
 	case o.certFile == "" && o.webhook == "":
-		return errors.New("no certificate: give -tls-cert-file and -tls-key-file, or -tls-auto with the name of the MutatingWebhookConfiguration")
+		return errors.New("no certificate: set -tls-cert-file and -tls-key-file, or -tls-auto with the name of the MutatingWebhookConfiguration")
 	case o.certFile == "" && len(o.hosts) == 0:
-		return errors.New("-tls-auto needs -tls-auto-hosts: the names by which the API server calls the webhook, such as vault-agent-injector-svc.vault.svc")
+		return errors.New("-tls-auto needs -tls-auto-hosts: the DNS names that the API server uses to reach the webhook, such as vault-agent-injector-svc.vault.svc")
 	case o.annotations["service"] == "":
-		return errors.New("-vault-address is missing: the URL of the server that agents speak to")
+		return errors.New("-vault-address is missing: set it to the URL of the server that agents connect to")
 	case !o.skipImageCheck && patch.IsForeignImage(o.annotations["agent-image"]):
-		return fmt.Errorf("-vault-image: the agent in %s cannot read this injector's configuration: name Strongroom's image, or add -skip-image-check if this is it", o.annotations["agent-image"])
+		return fmt.Errorf("-vault-image: the agent in %s cannot read this injector's configuration: use Strongroom's image, or add -skip-image-check if this image contains Strongroom", o.annotations["agent-image"])
 	}
 	return nil
 }

@@ -50,35 +50,35 @@ func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 	incoming := review{}
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReview)).Decode(&incoming)
 	if err != nil || incoming.Request == nil {
-		http.Error(w, "an AdmissionReview with a request is needed here", http.StatusBadRequest)
+		http.Error(w, "the body must be an AdmissionReview with a request", http.StatusBadRequest)
 		return
 	}
 	resp := i.admit(r.Context(), incoming.Request)
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(review{APIVersion: incoming.APIVersion, Kind: incoming.Kind, Response: resp}); err != nil {
-		i.logger.Warn("the API server did not hear the answer", "error", err)
+		i.logger.Warn("failed to send the response to the API server", "error", err)
 	}
 }
 
 func (i *Injector) admit(ctx context.Context, r *request) *response {
 	change, err := patch.Build(r.Object, *i.cluster.Load())
 	if system := r.Namespace == "kube-system" || r.Namespace == "kube-public"; system && (err != nil || change != nil) {
-		err = fmt.Errorf("the injector changes no pods in %s: remove the annotation %sagent-inject, or use another namespace", r.Namespace, patch.Prefix)
+		err = fmt.Errorf("the injector does not modify pods in %s: remove the annotation %sagent-inject, or use another namespace", r.Namespace, patch.Prefix)
 	}
 	object := owner(r)
 	switch {
 	case err != nil:
 		i.metrics.failed(r.Namespace)
-		i.logger.Warn("a pod was refused", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "error", err)
+		i.logger.Warn("rejected a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "error", err)
 		if !r.DryRun {
-			i.warn(ctx, object, "FailedInjection", "The pod cannot have an agent: "+err.Error())
+			i.warn(ctx, object, "FailedInjection", "Cannot inject an agent into the pod: "+err.Error())
 		}
 		return &response{UID: r.UID, Status: &status{http.StatusBadRequest, err.Error()}}
 	case change == nil:
 		return &response{UID: r.UID, Allowed: true}
 	}
 	i.metrics.injected(r.Namespace, change.Kind)
-	i.logger.Debug("a pod gets an agent", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "type", change.Kind)
+	i.logger.Debug("injecting an agent into a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "type", change.Kind)
 	if len(change.Warnings) > 0 && !r.DryRun {
 		i.warn(ctx, object, "IgnoredAnnotations", strings.Join(change.Warnings, "\n"))
 	}

@@ -125,7 +125,7 @@ func (s *Server) Run(ctx context.Context) {
 		}
 		running.Go(func() {
 			if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-				s.logger.Error("a listener has ended", "address", l.Addr(), "error", err)
+				s.logger.Error("a listener failed", "address", l.Addr(), "error", err)
 			}
 		})
 		running.Go(func() {
@@ -152,14 +152,14 @@ func (s *Server) handler(l config.Listener) http.Handler {
 	}
 	if l.EnableQuit {
 		mux.HandleFunc("POST /"+s.Name+"/v1/quit", func(http.ResponseWriter, *http.Request) {
-			s.logger.Info("asked to quit")
+			s.logger.Info("received a quit request")
 			s.Quit()
 		})
 	}
 	mux.HandleFunc("POST /"+s.Name+"/v1/cache-clear", s.handleCacheClear)
 	mux.HandleFunc("PUT /"+s.Name+"/v1/cache-clear", s.handleCacheClear)
 	mux.HandleFunc("/"+s.Name+"/", func(w http.ResponseWriter, r *http.Request) {
-		writeError(w, http.StatusNotFound, "there is nothing at "+r.URL.Path)
+		writeError(w, http.StatusNotFound, "no endpoint at "+r.URL.Path)
 	})
 	mux.HandleFunc("/", s.forward)
 	if !l.RequireHeader {
@@ -180,7 +180,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	if s.Login != nil && (s.config.UseAutoAuthToken == config.ForcedToken || s.config.UseAutoAuthToken == config.FallbackToken && !hasToken) {
 		token := s.awaitToken(r.Context())
 		if token == "" {
-			writeError(w, http.StatusServiceUnavailable, "the "+s.Name+" has not logged in yet: its log says why")
+			writeError(w, http.StatusServiceUnavailable, "the "+s.Name+" has not logged in yet: see its log for the cause")
 			return
 		}
 		r.Header.Del("Authorization")
@@ -246,8 +246,8 @@ func (s *Server) handleProxyError(w http.ResponseWriter, r *http.Request, err er
 		return // the client has disconnected
 	}
 	s.Metrics.Counter(s.Name + ".proxy.error").Add(1)
-	s.logger.Warn("a request could not be passed on", "path", r.URL.Path, "error", err)
-	writeError(w, http.StatusBadGateway, "the server cannot be reached: "+err.Error())
+	s.logger.Warn("failed to forward a request", "path", r.URL.Path, "error", err)
+	writeError(w, http.StatusBadGateway, "cannot reach the server: "+err.Error())
 }
 
 // handleMetrics serves metrics in the same formats as the server's sys/metrics.

@@ -89,7 +89,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		writeError(w, http.StatusBadRequest, "the body ended too early")
+		writeError(w, http.StatusBadRequest, "the request body is incomplete")
 		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
@@ -291,7 +291,7 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 			schedule.ScheduleRetry()
 		}
 	}
-	c.logger.Debug("forgetting what was lent", "path", e.Path, "error", err)
+	c.logger.Debug("evicting a cached response", "path", e.Path, "error", err)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[e.key] == e {

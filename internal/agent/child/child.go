@@ -54,7 +54,7 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Stderr, os.Stderr)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: o.Tree && !inForeground() && !stdinIsTerminal()}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("the command cannot be started: %w", err)
+		return nil, fmt.Errorf("cannot start the command: %w", err)
 	}
 	p := &Process{cmd: cmd, grouped: cmd.SysProcAttr.Setpgid, shell: o.Shell, done: make(chan struct{})}
 	go func() {

@@ -101,7 +101,7 @@ func (d *decoder) autoAuth(f settings.Field) error {
 	setters["sinks"] = d.Nested(settings.Setters{"sink": setters["sink"]})
 	err := d.Nested(setters)(f)
 	if err == nil && a.Method.Type == "" {
-		return f.Errorf("a method block is missing: it says how to log in")
+		return f.Errorf("the method block is missing: add one to specify the auth method")
 	}
 	return err
 }
@@ -117,7 +117,7 @@ func (d *decoder) method(f settings.Field, m *Method) error {
 	*m = Method{Type: kind, Mount: "auth/" + kind, MinWait: time.Second, MaxWait: 5 * time.Minute}
 	methodSetters, check := d.methodConfig(m)
 	if methodSetters == nil {
-		return f.Errorf("auto-auth has no method %q: it has kubernetes, approle, jwt, cert, ldap and userpass, and token_file uses a token that is there", kind)
+		return f.Errorf("auto-auth does not support the method %q: use kubernetes, approle, jwt, cert, ldap or userpass, or token_file for an existing token", kind)
 	}
 	err = d.Decode(body, settings.Setters{
 		"config":      d.Nested(methodSetters),
@@ -177,7 +177,7 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 				"client_key": settings.Text(&cfg.ClientKey), "reload": settings.Boolean(&cfg.Reload), "reload_period": positiveDuration(&cfg.Every),
 			}, func() error {
 				if (cfg.ClientCert == "") != (cfg.ClientKey == "") {
-					return errors.New("client_cert and client_key belong together")
+					return errors.New("client_cert and client_key must be set together")
 				}
 				return nil
 			}
@@ -212,7 +212,7 @@ func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {
 			if *pair[1].(*string) == "" {
-				return errors.New(pair[0].(string) + " is missing in its config block")
+				return errors.New(pair[0].(string) + " is missing from the config block")
 			}
 		}
 		return nil
@@ -225,7 +225,7 @@ func (d *decoder) sink(f settings.Field, a *Auth) error {
 		return err
 	}
 	if kind != "file" {
-		return f.Errorf("%q is no type of sink: it is \"file\"", kind)
+		return f.Errorf("unknown sink type %q: use \"file\"", kind)
 	}
 	s := Sink{File: files.Options{Mode: 0o640, Owner: -1, Group: -1}}
 	var dh, variable string
@@ -248,13 +248,13 @@ func (d *decoder) sink(f settings.Field, a *Auth) error {
 	case err != nil:
 		return err
 	case s.Path == "":
-		return f.Errorf("path is missing in its config block")
+		return f.Errorf("path is missing from the config block")
 	case (dh == "") != (s.KeyFile == ""):
-		return f.Errorf("dh_type and dh_path belong together")
+		return f.Errorf("dh_type and dh_path must be set together")
 	case variable != "" && s.AAD == "":
-		return f.Errorf("aad_env_var: the environment has no variable %s", variable)
+		return f.Errorf("aad_env_var: the environment variable %s is empty or not set", variable)
 	case s.AAD != "" && s.KeyFile == "":
-		return f.Errorf("aad is for encrypted tokens: add dh_type and dh_path")
+		return f.Errorf("aad applies only to encrypted tokens: add dh_type and dh_path")
 	}
 	a.Sinks = append(a.Sinks, s)
 	return nil

@@ -111,7 +111,7 @@ type decoder struct {
 func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	d := newDecoder()
 	if len(paths) == 0 {
-		return nil, nil, errors.New("no configuration: name a file or a folder with -config=PATH")
+		return nil, nil, errors.New("no configuration: specify a file or directory with -config=PATH")
 	}
 	if err := settings.Load(paths, func(b *settings.Block) error { return d.Decode(b, d.root()) }); err != nil {
 		return nil, d.Warnings, err
@@ -222,17 +222,17 @@ func (d *decoder) check() error {
 	case len(c.Env) > 0 && c.Exec == nil:
 		return errors.New("env_template needs an exec block, which names the process that gets the variables")
 	case c.Exec != nil && len(c.Env) == 0:
-		return errors.New("exec needs one env_template block at least; for a command after a change of a file, put the exec block into its template block")
+		return errors.New("exec needs at least one env_template block; to run a command when a file changes, move exec into that file's template block")
 	case len(c.Env) > 0 && len(c.Files) > 0:
-		return errors.New("env_template and template cannot stand in one configuration: run a second agent for the files")
+		return errors.New("env_template and template cannot be used in the same configuration: run a second agent for the files")
 	case c.Auth == nil && (len(c.Listeners) == 0 || len(c.Files)+len(c.Env) > 0):
-		return errors.New("no auto_auth block: it says how to log in")
+		return errors.New("the auto_auth block is missing: add one to specify how to log in")
 	case c.Auth != nil && len(c.Auth.Sinks)+len(c.Files)+len(c.Env)+len(c.Listeners) == 0:
 		return errors.New("nothing to do: add a sink to auto_auth, or a template or listener block")
 	case c.Persist != nil && (c.Auth == nil || c.Auth.Method.WrapTTL > 0):
-		return errors.New("cache: persist needs an auto_auth block whose method has no wrap_ttl: it keeps the token of this login, and what was lent to it")
+		return errors.New("cache: persist needs an auto_auth block whose method has no wrap_ttl: it stores the auto-auth token and its leases")
 	case c.Auth != nil && c.Auth.Method.WrapTTL > 0 && len(c.Files)+len(c.Env) > 0:
-		return errors.New("a token that the method wraps (wrap_ttl in method) is for the sinks alone, so templates cannot use it: set wrap_ttl in the sink instead")
+		return errors.New("templates cannot use a token that is wrapped by wrap_ttl in the method block: set wrap_ttl in the sink instead")
 	}
 	seen := map[string]bool{}
 	for _, t := range c.Files {

@@ -214,18 +214,18 @@ func TestErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      "is empty (of a folder, *.hcl and *.json files are read)",
 		auth:                                    "nothing to do: add a sink to auto_auth, or a template or listener block",
-		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: auto-auth has no method "aws"`,
-		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing in its config block",
-		"auto_auth {\n" + method + method + "}": "a second method block: keep one",
-		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: "disk" is no type of a cache on disk: it is "kubernetes"`,
-		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                          "path is missing: the folder for the cache",
+		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: auto-auth does not support the method "aws"`,
+		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing from the config block",
+		"auto_auth {\n" + method + method + "}": "only one method block is allowed",
+		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: unknown persistent cache type "disk": use "kubernetes"`,
+		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                          "path is missing: set it to the cache directory",
 		"listener \"unix\" { address = \"a\" }\ncache {\npersist \"kubernetes\" {\npath = \"p\"\n}\n}": "persist needs an auto_auth block",
 		auth + "telemetry { circonus_api_token = \"x\" }":                                              "agent.hcl:7:13: circonus_api_token: this service is not supported",
-		auth + "template {\ndestination = \"d\"\n}":                                                    "either source or contents is needed",
+		auth + "template {\ndestination = \"d\"\n}":                                                    "set exactly one of source (a template file) and contents",
 		auth + "template {\ncontents = \"x\"\n}":                                                       "destination is missing",
 		auth + file + file:                                                                             "two templates write to d",
 		auth + "env_template \"A\" { contents=\"x\"}":                                                  "env_template needs an exec block",
-		"auto_auth {\n" + method + "sink \"file\" {\naad = \"x\"\nconfig = { path = \"p\" }\n}\n}":     "aad is for encrypted tokens",
+		"auto_auth {\n" + method + "sink \"file\" {\naad = \"x\"\nconfig = { path = \"p\" }\n}\n}":     "aad applies only to encrypted tokens",
 	} {
 		if _, _, err := load(t, text, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

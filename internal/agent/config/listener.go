@@ -56,13 +56,13 @@ func (d *decoder) listener(f settings.Field) error {
 	l.OnlyMetrics = role == "metrics_only"
 	switch {
 	case kind != "tcp" && kind != "unix":
-		return f.Errorf("%q is no type of listener: it is \"tcp\" or \"unix\"", kind)
+		return f.Errorf("unknown listener type %q: use \"tcp\" or \"unix\"", kind)
 	case kind == "unix" && l.Address == "":
-		return f.Errorf("address is missing: the path of the socket")
+		return f.Errorf("address is missing: set it to the path of the socket")
 	case l.RequireClientCert && tlsDisabled:
 		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_disable = false, tls_cert_file and tls_key_file")
 	case l.ClientCAFile != "" && !l.RequireClientCert:
-		return f.Errorf("tls_client_ca_file alone would keep no client out: add tls_require_and_verify_client_cert = true, or remove it")
+		return f.Errorf("tls_client_ca_file alone does not require client certificates: add tls_require_and_verify_client_cert = true, or remove it")
 	case l.MaxVersion != 0 && l.MaxVersion < l.MinVersion:
 		return f.Errorf("tls_max_version is below tls_min_version")
 	case kind == "tcp" && l.Address == "":
@@ -71,7 +71,7 @@ func (d *decoder) listener(f settings.Field) error {
 	if tlsDisabled {
 		l.CertFile, l.KeyFile = "", ""
 	} else if l.CertFile == "" || l.KeyFile == "" {
-		return f.Errorf("tls_cert_file and tls_key_file are needed; for plain HTTP, on this machine alone, say tls_disable = true")
+		return f.Errorf("tls_cert_file and tls_key_file are required; for plain HTTP, which is safe only on localhost, set tls_disable = true")
 	}
 	if kind == "tcp" {
 		if l.Address, err = settings.ParseHostPort(l.Address); err != nil {
@@ -84,7 +84,7 @@ func (d *decoder) listener(f settings.Field) error {
 
 // proxy returns the setters of the api_proxy block. The cache block accepts them too, for older configurations.
 func (d *decoder) proxy() settings.Setters {
-	consistent := d.Ignored("reads are always current")
+	consistent := d.Ignored("reads are always consistent")
 	return settings.Setters{
 		"use_auto_auth_token": settings.Parsed(&d.config.UseAutoAuthToken, func(text string) (string, error) {
 			if text == ForcedToken {
@@ -92,7 +92,7 @@ func (d *decoder) proxy() settings.Setters {
 			}
 			on, err := strconv.ParseBool(text)
 			if err != nil {
-				return "", errors.New("true, false or \"force\" is needed here")
+				return "", errors.New("must be true, false or \"force\"")
 			}
 			return strconv.FormatBool(on), nil
 		}),
@@ -127,9 +127,9 @@ func (d *decoder) persist(f settings.Field) error {
 	case err != nil:
 		return err
 	case kind != "kubernetes":
-		return f.Errorf("%q is no type of a cache on disk: it is \"kubernetes\"", kind)
+		return f.Errorf("unknown persistent cache type %q: use \"kubernetes\"", kind)
 	case p.Path == "":
-		return f.Errorf("path is missing: the folder for the cache, such as /vault/agent-cache")
+		return f.Errorf("path is missing: set it to the cache directory, such as /vault/agent-cache")
 	}
 	d.config.Persist = p
 	return nil
@@ -138,16 +138,16 @@ func (d *decoder) persist(f settings.Field) error {
 // checkListeners rejects a listener that would forward requests to itself, and use_auto_auth_token without auto_auth.
 func (c *Config) checkListeners() error {
 	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
-		return errors.New("use_auto_auth_token needs an auto_auth block: there is no token to lend")
+		return errors.New("use_auto_auth_token needs an auto_auth block: without one, there is no token to add to requests")
 	}
 	_, server, _ := strings.Cut(c.Server.Address, "://")
 	for _, l := range c.Listeners {
 		host, port, _ := net.SplitHostPort(l.Address)
 		if l.Network == "tcp" && (l.Address == server || (host == "" || host == "0.0.0.0") && server == "127.0.0.1:"+port) {
 			if os.Getenv("VAULT_ADDR") != "" {
-				return errors.New("the listener has the address of the server, which VAULT_ADDR names: that would pass requests to itself; unset VAULT_ADDR")
+				return errors.New("the listener would forward requests to itself, because VAULT_ADDR points to it: unset VAULT_ADDR")
 			}
-			return errors.New("the listener has the address of the server: set address in the vault block")
+			return errors.New("the listener has the same address as the server: set address in the vault block")
 		}
 	}
 	return nil

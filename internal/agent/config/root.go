@@ -83,7 +83,7 @@ func (d *decoder) addConnectionSetters(setters settings.Setters) {
 		err := settings.Texts(&names)(f)
 		for _, name := range names {
 			if !slices.Contains([]string{"auto-auth", "caching", "proxying", "templating"}, name) {
-				err = errors.Join(err, f.Errorf("%q is none of auto-auth, caching, proxying and templating", name))
+				err = errors.Join(err, f.Errorf("unknown feature %q: use auto-auth, caching, proxying or templating", name))
 			}
 		}
 		d.config.Server.NoKeepAlive = append(d.config.Server.NoKeepAlive, names...)
@@ -102,7 +102,7 @@ func (d *decoder) render() settings.Setters {
 		"lease_renewal_threshold": settings.Parsed(&r.Threshold, func(text string) (float64, error) {
 			n, err := strconv.ParseFloat(text, 64)
 			if err != nil || !(n > 0 && n < 1) {
-				return 0, errors.New("a number between 0 and 1 is needed here, such as 0.9")
+				return 0, errors.New("must be a number between 0 and 1, such as 0.9")
 			}
 			return n, nil
 		}),
@@ -111,7 +111,7 @@ func (d *decoder) render() settings.Setters {
 
 func (d *decoder) exec(f settings.Field) error {
 	if d.config.Exec != nil {
-		return f.Errorf("a second exec block: an agent runs one process")
+		return f.Errorf("only one exec block is allowed: an agent runs one process")
 	}
 	e := &Exec{RestartSignal: "SIGTERM"}
 	restart := "always"
@@ -128,7 +128,7 @@ func (d *decoder) exec(f settings.Field) error {
 	})(f)
 	e.KeepRunning = restart == "never"
 	if err == nil && len(e.Command) == 0 {
-		return f.Errorf("command is missing: name the program and its arguments, as a list")
+		return f.Errorf("command is missing: set it to a list of the binary and its arguments")
 	}
 	return err
 }
@@ -148,7 +148,7 @@ func command(to *[]string) settings.Setter {
 				*to = nil
 			}
 		default:
-			return f.Errorf("a list is needed here: the program and its arguments")
+			return f.Errorf("must be a list of the binary and its arguments")
 		}
 		return nil
 	}
@@ -157,7 +157,7 @@ func command(to *[]string) settings.Setter {
 // rejectDuplicate returns an error if a block that may appear only once, such as method, is already set.
 func rejectDuplicate(f settings.Field, set bool) error {
 	if set {
-		return f.Errorf("a second %s block: keep one", f.Name)
+		return f.Errorf("only one %s block is allowed", f.Name)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func rejectDuplicate(f settings.Field, set bool) error {
 func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)
 	if !ok {
-		return "", nil, f.Errorf("a block is needed here: %s { … }", f.Name)
+		return "", nil, f.Errorf("must be a block: %s { … }", f.Name)
 	}
 	if len(b.Fields) == 1 && !slices.Contains(keys, b.Fields[0].Name) {
 		if inner, ok := b.Fields[0].Value.(*settings.Block); ok {

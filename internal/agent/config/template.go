@@ -45,7 +45,7 @@ func (d *decoder) template(f settings.Field) error {
 		return err
 	}
 	if t.Destination == "" {
-		return f.Errorf("destination is missing: the file that is written")
+		return f.Errorf("destination is missing: set it to the file to write")
 	}
 	d.config.Files = append(d.config.Files, t)
 	return t.check(f)
@@ -55,7 +55,7 @@ func (d *decoder) envTemplate(f settings.Field) error {
 	decode := func(name string, body *settings.Block) error {
 		t := Template{At: f.At, Variable: name}
 		if name == "" || strings.ContainsAny(name, "=\x00") {
-			return f.Errorf("%q cannot be the name of an environment variable", name)
+			return f.Errorf("%q is not a valid environment variable name", name)
 		}
 		d.config.Env = append(d.config.Env, t)
 		added := &d.config.Env[len(d.config.Env)-1]
@@ -73,7 +73,7 @@ func (d *decoder) source(t *Template) settings.Setters {
 		"source":               settings.Text(&t.Source),
 		"contents":             settings.Text(&t.Contents),
 		"error_on_missing_key": settings.Boolean(&t.ErrorOnMissingKey),
-		"error_fatal":          d.Ignored("exit_on_retry_failure in template_config decides that"),
+		"error_fatal":          d.Ignored("use exit_on_retry_failure in template_config instead"),
 		"left_delimiter":       settings.Text(&t.Left),
 		"right_delimiter":      settings.Text(&t.Right),
 		"function_denylist":    settings.Texts(&t.DeniedFunctions),
@@ -83,7 +83,7 @@ func (d *decoder) source(t *Template) settings.Setters {
 
 func (t *Template) check(f settings.Field) error {
 	if (t.Source == "") == (t.Contents == "") {
-		return f.Errorf("either source or contents is needed: a file with the template, or the template itself")
+		return f.Errorf("set exactly one of source (a template file) and contents (an inline template)")
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (d *decoder) wait(t *Template) settings.Setter {
 			t.MaxWait = 4 * t.MinWait
 		}
 		if t.MaxWait < t.MinWait {
-			return f.Errorf("the longest wait is shorter than the shortest")
+			return f.Errorf("the maximum wait is shorter than the minimum")
 		}
 		return nil
 	}
@@ -121,7 +121,7 @@ func positiveDuration(to *time.Duration) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Duration(to)(f)
 		if err == nil && *to <= 0 {
-			return f.Errorf("a duration above 0 is needed here")
+			return f.Errorf("must be a duration greater than 0")
 		}
 		return err
 	}

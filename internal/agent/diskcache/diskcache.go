@@ -78,14 +78,14 @@ func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) 
 		return nil, err
 	}
 	if err := os.MkdirAll(f.Path, 0o700); err != nil {
-		return nil, fmt.Errorf("cache: persist: path must be a folder that the agent can write to: %w", err)
+		return nil, fmt.Errorf("cache: persist: path must be a directory that the agent can write to: %w", err)
 	}
 	err = f.restore()
 	if err != nil && f.ExitOnErr {
-		return nil, fmt.Errorf("cache: persist: %s cannot be read back: %w; delete the file, or set exit_on_err = false to start without it", f.path(), err)
+		return nil, fmt.Errorf("cache: persist: cannot restore %s: %w; delete the file, or set exit_on_err = false to start without it", f.path(), err)
 	}
 	if err != nil {
-		logger.Warn("the cache cannot be read back: starting without it", "path", f.path(), "error", err)
+		logger.Warn("cannot restore the persistent cache: starting without it", "path", f.path(), "error", err)
 	}
 	return f, nil
 }
@@ -96,10 +96,10 @@ func (f *File) path() string { return filepath.Join(f.Path, fileName) }
 func (f *File) readSecret() ([]byte, error) {
 	secret, err := os.ReadFile(f.TokenFile)
 	if err == nil && len(bytes.TrimSpace(secret)) == 0 {
-		err = errors.New("it is empty")
+		err = errors.New("the file is empty")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w; the cache is encrypted with it: outside of Kubernetes, name a file with a long random secret",
+		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w; the cache's encryption key is derived from this file; outside Kubernetes, specify a file with a long random secret",
 			f.TokenFile, err)
 	}
 	return bytes.TrimSpace(secret), nil
@@ -116,7 +116,7 @@ func (f *File) restore() error {
 	}
 	plaintext, err := open(sealed, f.secret)
 	if errors.Is(err, errWrongKey) {
-		f.logger.Warn("the cache is not used", "path", f.path(), "reason", err)
+		f.logger.Warn("ignoring the persistent cache", "path", f.path(), "reason", err)
 		return nil
 	}
 	var c content
@@ -127,7 +127,7 @@ func (f *File) restore() error {
 		return err
 	}
 	if c.Login != f.login {
-		f.logger.Info("the cache is not used: the login or the server is another one now", "path", f.path())
+		f.logger.Info("ignoring the persistent cache: the auth method or the server has changed", "path", f.path())
 		return nil
 	}
 	f.inherited = c.Records
@@ -148,7 +148,7 @@ func (f *File) Put(name string, record any) {
 	}
 	text, err := json.Marshal(record)
 	if err != nil {
-		f.logger.Error("a record of the cache cannot be written", "error", err)
+		f.logger.Error("failed to encode a cache record", "error", err)
 		return
 	}
 	f.update(func() { f.current[name] = text; delete(f.inherited, name) })
@@ -232,7 +232,7 @@ func (f *File) Save() {
 		return
 	}
 	if err := f.save(); err != nil {
-		f.logger.Error("the cache cannot be written: after a restart the agent logs in and reads again", "path", f.path(), "error", err)
+		f.logger.Error("failed to write the persistent cache: after a restart, the agent will log in and read its secrets again", "path", f.path(), "error", err)
 	}
 }
 

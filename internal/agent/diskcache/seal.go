@@ -20,8 +20,8 @@ const (
 )
 
 var (
-	errWrongKey = errors.New("it was encrypted with another service account token")
-	errDamaged  = errors.New("it is damaged, or no cache of an agent")
+	errWrongKey = errors.New("the file was encrypted with a different service account token")
+	errDamaged  = errors.New("the file is corrupt or is not an agent cache")
 )
 
 // deriveKey derives the key for one file, and a fingerprint that lets a reader check that it has the right key.

@@ -68,7 +68,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	exists := err == nil
 	if exists {
 		if info.IsDir() {
-			return false, fmt.Errorf("%s is a folder: name a file in it", path)
+			return false, fmt.Errorf("%s is a directory: specify a file in it", path)
 		}
 		if keepMode {
 			mode = info.Mode().Perm()
@@ -108,7 +108,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	if err != nil {
 		_ = os.Remove(temp)
 		if errors.Is(err, syscall.EBUSY) {
-			return false, fmt.Errorf("%s cannot be replaced, as it is a mount of its own: mount its folder instead", path)
+			return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its directory instead", path)
 		}
 		return false, fmt.Errorf("%s cannot be replaced: %w", path, err)
 	}
@@ -118,7 +118,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 // Writable returns an error if Replace could not create a file at path.
 func Writable(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return fmt.Errorf("%s is a directory: name a file in it", path)
+		return fmt.Errorf("%s is a directory: specify a file in it", path)
 	}
 	temp, err := writeTemp(path, nil, 0o600, -1, -1)
 	if err != nil {

@@ -43,7 +43,7 @@ func TestReplace(t *testing.T) {
 	if old, err := os.ReadFile(path + ".bak"); err != nil || string(old) != "two" {
 		t.Errorf("the backup has %q: %v", old, err)
 	}
-	if _, err := Replace(dir, nil, defaults); err == nil || !strings.Contains(err.Error(), "is a folder: name a file in it") {
+	if _, err := Replace(dir, nil, defaults); err == nil || !strings.Contains(err.Error(), "is a directory: specify a file in it") {
 		t.Errorf("a folder: %v", err)
 	}
 	defaults.CreateDirs = false

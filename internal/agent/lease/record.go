@@ -12,7 +12,7 @@ import (
 )
 
 // ErrExpired means that a token or lease has expired or was revoked.
-var ErrExpired = errors.New("it has ended")
+var ErrExpired = errors.New("the token or lease has expired or was revoked")
 
 // ErrEmpty is the error for a successful response that lacks what was requested.
 var ErrEmpty = errors.New("the server's response is empty")

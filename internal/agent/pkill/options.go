@@ -17,9 +17,9 @@ const usage = `Usage: pkill [-SIGNAL] [-efnovx] [-P PARENT] [-u USER] [PATTERN]
 
   PATTERN is a regular expression for the name of a process, or for its first argument.
 
-  -f  match the whole command line       -x  match all of it, not a part
+  -f  match the whole command line       -x  require an exact match
   -n  only the newest                    -o  only the oldest
-  -v  those that do not match            -e  print what was signalled
+  -v  invert the match                   -e  print what was signalled
   -l  print names                        -a  print command lines
 `
 
@@ -98,7 +98,7 @@ func (o *options) compile(patterns []string) error {
 	case len(patterns) == 0 && (o.parent >= 0 || o.user >= 0):
 		return nil
 	case len(patterns) != 1 || patterns[0] == "":
-		return errors.New("give one pattern")
+		return errors.New("specify exactly one pattern")
 	}
 	var err error
 	if o.pattern, err = regexp.Compile(patterns[0]); err == nil && o.has('x') {

@@ -152,7 +152,7 @@ func parsePEM(text []byte) (pems dependency.PemEncoded, leaf *x509.Certificate, 
 		pems.CA = pems.CAChain[0]
 	}
 	if pems.Cert == "" {
-		return pems, nil, errors.New("there is no certificate in it")
+		return pems, nil, errors.New("no leaf certificate found")
 	}
 	return pems, leaf, nil
 }

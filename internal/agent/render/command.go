@@ -103,7 +103,7 @@ func (r *Renderer) flushCommands() {
 			continue
 		}
 		if p := r.awaitedBy(c); p != nil {
-			r.logger.Error("a command was not run, because a file of the same change could not be written", "destination", c.templates[0].Destination, "missing", p.name())
+			r.logger.Error("a command was not run, because a file that it depends on could not be written", "destination", c.templates[0].Destination, "missing", p.name())
 			continue
 		}
 		r.run(c)
@@ -115,6 +115,6 @@ func (r *Renderer) run(c *command) {
 	c.due, c.postponed = false, false
 	defer c.limiter.Record()
 	if err := child.Run(c.args, c.env, c.timeout); err != nil {
-		r.logger.Error("the command after a change failed", "destination", c.templates[0].Destination, "error", err)
+		r.logger.Error("the template's command failed", "destination", c.templates[0].Destination, "error", err)
 	}
 }

@@ -23,7 +23,7 @@ func (s *Store) WatchEvents(ctx context.Context) {
 	loggedUnsupported, unreachable := false, false
 	onConnect := func() {
 		if unreachable {
-			s.logger.Info("the server is back")
+			s.logger.Info("the server is reachable again")
 		}
 		unreachable = false
 	}
@@ -47,16 +47,16 @@ func (s *Store) WatchEvents(ctx context.Context) {
 		}
 		if errors.Is(err, eventstream.ErrNone) {
 			if !loggedUnsupported {
-				s.logger.Info("the server tells of no changes: secrets are read again at their interval", "interval", s.config.Interval, "reason", err)
+				s.logger.Info("events are not available from the server: polling secrets instead", "interval", s.config.Interval, "reason", err)
 			}
 			loggedUnsupported = true
 			wait = time.After(eventsRetryInterval)
 		}
 		if errors.As(err, new(*eventstream.Away)) && !unreachable {
 			unreachable = true
-			s.logger.Warn("the server is away: what was rendered stays", "error", err)
+			s.logger.Warn("the server is unreachable: keeping the rendered output", "error", err)
 		}
-		s.logger.Debug("changes are not followed", "error", err)
+		s.logger.Debug("not subscribed to events", "error", err)
 		select {
 		case <-wait:
 		case <-tokenChanged:
@@ -90,7 +90,7 @@ func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan st
 		}
 	}()
 	onConnect()
-	s.logger.Debug("following changes")
+	s.logger.Debug("subscribed to events")
 	s.Wake("") // secrets may have changed before the subscription
 	tokenExpired, err := stream.Run(ctx, func(event eventstream.Event) { s.Wake(event.Path) })
 	if tokenExpired {
@@ -103,7 +103,7 @@ func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan st
 func webSocketClient(client *api.Client) (*http.Client, error) {
 	transport, ok := reconnect.Base(client.CloneConfig().HttpClient.Transport)
 	if !ok {
-		return nil, errors.New("the client's transport cannot carry a WebSocket")
+		return nil, errors.New("the client's transport does not support WebSockets")
 	}
 	return &http.Client{
 		Transport:     eventstream.HTTP1(transport),

@@ -15,7 +15,7 @@ import (
 )
 
 // errAbort makes the template library stop. The real error is in the execution's err field.
-var errAbort = errors.New("see the cause")
+var errAbort = errors.New("template execution aborted")
 
 func (p *templateState) fail(err error) error {
 	p.last.err = err
@@ -54,7 +54,7 @@ func (p *templateState) functions() template.FuncMap {
 		"services", "tree", "safeTree", "caRoots", "caLeaf", "nomadServices", "nomadService", "nomadVarList", "nomadVarListSafe", "nomadVar", "nomadVarExists",
 	} {
 		funcs[name] = func(...any) (any, error) {
-			return nil, p.fail(fmt.Errorf("the function %s asks Consul or Nomad, and this agent speaks to neither", name))
+			return nil, p.fail(fmt.Errorf("the function %s needs Consul or Nomad, which this agent does not support", name))
 		}
 	}
 	return funcs
@@ -98,7 +98,7 @@ func checkSandbox(dir, path string) error {
 // content. The arguments are the path, user, group, mode, an optional "append,newline", and the content.
 func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
-		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, maybe \"append\" or \"newline\", and the content"))
+		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))
 	}
 	perms, _, err := settings.ParseMode(mode, false)
 	if err != nil {

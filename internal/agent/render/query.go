@@ -55,7 +55,7 @@ func parseQuery(args []string) (query, error) {
 		}
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return q, fmt.Errorf("what follows the path %s must be key=value", q.path) // omit the argument: it may be a secret
+			return q, fmt.Errorf("arguments after the path %s must be key=value", q.path) // omit the argument: it may be a secret
 		}
 		if q.body == nil {
 			q.body = map[string]any{}

@@ -156,12 +156,12 @@ func (s *Store) renew(client *api.Client, src *source, secret *api.Secret, token
 		case err == nil && renewed != nil:
 			schedule.Update(renewed.LeaseDuration, renewed.Renewable)
 		case remote.IsRejected(err):
-			s.logger.Info("a lease cannot be renewed: reading the secret anew", "path", src.path, "error", err)
+			s.logger.Info("a lease cannot be renewed: requesting a new secret", "path", src.path, "error", err)
 			return
 		case schedule.Expired():
 			return
 		default:
-			s.logger.Warn("a lease could not be renewed: trying again", "path", src.path, "error", err)
+			s.logger.Warn("failed to renew a lease: retrying", "path", src.path, "error", err)
 			schedule.ScheduleRetry()
 		}
 	}

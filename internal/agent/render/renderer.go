@@ -108,7 +108,7 @@ func (r *Renderer) render(p *templateState) {
 		return
 	}
 	p.logged = err.Error()
-	r.logger.Error("a template cannot be rendered: what was there stays", "template", p.name(), "error", err)
+	r.logger.Error("failed to render a template: keeping the previous output", "template", p.name(), "error", err)
 	if r.store.config.ExitOnFailure {
 		r.store.fatal(fmt.Errorf("a template cannot be rendered, and exit_on_retry_failure is set: %w", err))
 	}
@@ -124,7 +124,7 @@ func (r *Renderer) write(p *templateState) {
 		p.failedWrites++
 		p.retryAt = time.Now().Add(p.backoff.Next())
 		r.dueOrSchedule(p.retryAt)
-		r.logger.Error("a rendered template cannot be written: retrying, and commands that need it wait", "template", p.name(), "error", err)
+		r.logger.Error("failed to write a rendered template: retrying, and delaying the commands that depend on it", "template", p.name(), "error", err)
 		if r.store.config.ExitOnFailure && p.failedWrites >= writeAttempts {
 			r.store.fatal(fmt.Errorf("a template cannot be written, and exit_on_retry_failure is set: %w", err))
 		}

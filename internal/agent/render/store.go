@@ -229,7 +229,7 @@ func (s *Store) poll(src *source) {
 		} else {
 			wait = min(wait, remote.Jitter(maxRetryDelay))
 		}
-		s.logger.Warn("a secret cannot be read: what was rendered stays", "path", src.path, "error", err, "next try in", wait.Round(time.Millisecond))
+		s.logger.Warn("failed to read a secret: keeping the rendered output", "path", src.path, "error", err, "next try in", wait.Round(time.Millisecond))
 		s.waitForRefresh(src, tokenChanged, time.After(wait))
 	}
 }

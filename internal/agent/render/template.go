@@ -162,5 +162,5 @@ func redactError(err error) error {
 	if cause := safeCauses.FindString(strings.TrimPrefix(text, where)); cause != "" {
 		return fmt.Errorf("%s>: %s", where, cause)
 	}
-	return errors.New(where + ">: it cannot be evaluated")
+	return errors.New(where + ">: evaluation failed")
 }

@@ -49,7 +49,7 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	case *config.TokenFile:
 		return &tokenFile{m, credential{CredentialFile: config.CredentialFile{Path: cfg.Path}, logger: logger}}
 	}
-	panic("config let a method through that has no way to log in")
+	panic("the configuration contains an unimplemented auth method")
 }
 
 // markCredentialsSeen records the current credentials as those of the last login, which a previous agent performed.
@@ -92,7 +92,7 @@ func (c *credential) read() (string, error) {
 		return c.value, nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("the login's file cannot be read: %w", err)
+		return "", fmt.Errorf("cannot read the credential file: %w", err)
 	}
 	text, err := usertext.Decode(content)
 	if err != nil {
@@ -121,7 +121,7 @@ func (c *credential) removeAfterLogin() {
 		}
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.logger.Warn("the login's file cannot be removed", "error", err)
+		c.logger.Warn("failed to remove the credential file", "error", err)
 	}
 }
 
@@ -138,7 +138,7 @@ func requireToken(secret *api.Secret, err error) (*api.Secret, error) {
 		return nil, err
 	}
 	if secret == nil || secret.WrapInfo == nil && (secret.Auth == nil || secret.Auth.ClientToken == "") {
-		return nil, errors.New("the server answered without a token")
+		return nil, errors.New("the login response contains no token")
 	}
 	return secret, nil
 }
@@ -238,21 +238,21 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 	}
 	info, err := client.Logical().WriteWithContext(ctx, "sys/wrapping/lookup", map[string]any{"token": token})
 	if err != nil {
-		return "", fmt.Errorf("the wrapped secret id cannot be opened: %w", err)
+		return "", fmt.Errorf("cannot unwrap the secret ID: %w", err)
 	}
 	if info == nil || info.Data["creation_path"] != m.wrappingPath {
-		return "", fmt.Errorf("the wrapped secret id was not made by %s: somebody may have read it; make a new one", m.wrappingPath)
+		return "", fmt.Errorf("the wrapped secret ID was not created by %s: someone may have intercepted it; generate a new one", m.wrappingPath)
 	}
 	secret, err := client.Logical().UnwrapWithContext(ctx, token)
 	if err != nil {
-		return "", fmt.Errorf("the wrapped secret id cannot be opened: %w", err)
+		return "", fmt.Errorf("cannot unwrap the secret ID: %w", err)
 	}
 	id := ""
 	if secret != nil {
 		id, _ = secret.Data["secret_id"].(string)
 	}
 	if id == "" {
-		return "", errors.New("the wrapped answer holds no secret_id")
+		return "", errors.New("the wrapped response contains no secret_id")
 	}
 	m.wrappingToken, m.secretID = token, id
 	return id, nil

@@ -193,16 +193,16 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 		}
 		switch {
 		case err == nil:
-			s.logger.Info("going on with the token from before the start")
+			s.logger.Info("reusing the cached token")
 			markCredentialsSeen(s.method)
 			return record.Secret
 		case errors.Is(err, lease.ErrExpired):
-			s.logger.Info("the token from before the start is no longer good: logging in", "error", err)
+			s.logger.Info("the cached token is no longer valid: logging in", "error", err)
 			return nil
 		}
 		wait := backoff.Next()
 		if ctx.Err() == nil {
-			s.logger.Warn("the token from before the start cannot be checked: trying again", "error", err, "next try in", wait.Round(time.Millisecond))
+			s.logger.Warn("failed to check the cached token: retrying", "error", err, "next try in", wait.Round(time.Millisecond))
 		}
 		if !remote.Sleep(ctx, wait) {
 			return nil
@@ -213,7 +213,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 // login retries until it gets a token, which may be wrapped. It returns nil when ctx is done.
 func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	if delay := s.logins.Delay(); delay > 0 {
-		s.logger.Warn("logging in too often: check the role's token TTL, and that the token may renew and look up itself", "next login in", delay.Round(time.Millisecond))
+		s.logger.Warn("logging in too often: check the role's token TTL, and that the token is allowed to renew and look up itself", "next login in", delay.Round(time.Millisecond))
 	}
 	if !s.logins.Wait(ctx) {
 		return nil, nil
@@ -290,13 +290,13 @@ func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
 		case ctx.Err() != nil:
 			return
 		case remote.IsRejected(err):
-			s.logger.Warn("the token has ended: logging in again", "error", err)
+			s.logger.Warn("the token has expired or was revoked: logging in again", "error", err)
 			return
 		case err != nil:
 			if schedule.Expired() {
 				return
 			}
-			s.logger.Warn("the token could not be renewed: trying again", "error", err)
+			s.logger.Warn("failed to renew the token: retrying", "error", err)
 			schedule.ScheduleRetry()
 		case next != nil:
 			schedule.Update(next.Auth.LeaseDuration, next.Auth.Renewable)
@@ -337,7 +337,7 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wa
 			return wakeRecheck
 		case <-poll:
 			if s.method.changed() {
-				s.logger.Info("there are new credentials: logging in again")
+				s.logger.Info("the credentials have changed: logging in again")
 				return wakeNewCredentials
 			}
 		}

@@ -34,7 +34,7 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 		var failed []config.Sink
 		for _, sink := range waiting {
 			if err := s.writeSink(ctx, sink, secret); err != nil && ctx.Err() == nil {
-				s.logger.Error("a sink did not get the token", "path", sink.Path, "error", err)
+				s.logger.Error("failed to write the token to a sink", "path", sink.Path, "error", err)
 				failed = append(failed, sink)
 			}
 		}
@@ -128,7 +128,7 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 		err = json.Unmarshal([]byte(decoded), &readerKey)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dh_path: %s holds no public key: {\"curve25519_public_key\": \"BASE64\"} is needed", sink.KeyFile)
+		return nil, fmt.Errorf("dh_path: %s does not contain a public key: expected {\"curve25519_public_key\": \"BASE64\"}", sink.KeyFile)
 	}
 	public, err := ecdh.X25519().NewPublicKey(readerKey.Key)
 	if err != nil {

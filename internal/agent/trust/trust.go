@@ -72,7 +72,7 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	}
 	pair, err := usertext.KeyPair(certFile, keyFile)
 	if err != nil {
-		return nil, fmt.Errorf("the client certificate %s with the key %s: %w", certFile, keyFile, err)
+		return nil, fmt.Errorf("cannot load the client certificate %s with the key %s: %w", certFile, keyFile, err)
 	}
 	if plain, err := tls.LoadX509KeyPair(certFile, keyFile); err == nil && len(plain.Certificate) == len(pair.Certificate) {
 		return nil, nil

@@ -103,14 +103,14 @@ func TestPublishRefuses(t *testing.T) {
 		change func(r *csi.NodePublishVolumeRequest)
 		want   string
 	}{
-		{func(r *csi.NodePublishVolumeRequest) { r.Readonly = false }, "add readOnly: true to csi"},
-		{func(r *csi.NodePublishVolumeRequest) { delete(r.VolumeContext, "csi.storage.k8s.io/ephemeral") }, "no persistent volumes"},
+		{func(r *csi.NodePublishVolumeRequest) { r.Readonly = false }, "add readOnly: true to the pod's csi volume"},
+		{func(r *csi.NodePublishVolumeRequest) { delete(r.VolumeContext, "csi.storage.k8s.io/ephemeral") }, "does not support persistent volumes"},
 		{func(r *csi.NodePublishVolumeRequest) { delete(r.VolumeContext, "csi.storage.k8s.io/pod.name") }, "set podInfoOnMount: true"},
 		{func(r *csi.NodePublishVolumeRequest) { r.VolumeContext["vaultAddress"] = "http://elsewhere" }, "vaultAddress cannot be set in a pod"},
 		{func(r *csi.NodePublishVolumeRequest) {
 			r.VolumeContext["csi.storage.k8s.io/serviceAccount.tokens"] = "x"
-		}, "are not the JSON that Kubernetes sends"},
-		{func(r *csi.NodePublishVolumeRequest) { r.TargetPath = "mount" }, "a request needs a volume, its path"},
+		}, "are not in the JSON format that Kubernetes uses"},
+		{func(r *csi.NodePublishVolumeRequest) { r.TargetPath = "mount" }, "the request needs a volume ID, an absolute target path"},
 	} {
 		_, err := d.NodePublishVolume(context.Background(), request(test.change))
 		if err == nil || !strings.Contains(err.Error(), test.want) {

@@ -27,7 +27,7 @@ func mount(path string) (isMounted bool, err error) {
 		err = unix.Mount("tmpfs", path, "tmpfs", flags, mountOptions)
 	}
 	if err != nil {
-		return false, fmt.Errorf("a file system in memory cannot be mounted at %s: %w. The driver needs a privileged container", path, err)
+		return false, fmt.Errorf("cannot mount a tmpfs at %s: %w; the driver needs a privileged container", path, err)
 	}
 	return false, nil
 }

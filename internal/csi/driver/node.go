@@ -46,7 +46,7 @@ type publishedVolume struct {
 func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolumeRequest) (*csi.NodePublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" || r.GetVolumeCapability() == nil {
-		return nil, status.Error(codes.InvalidArgument, "a request needs a volume, its path and its capability")
+		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID, an absolute target path and a volume capability")
 	}
 	done, err := d.lockPath(path)
 	if err != nil {
@@ -72,12 +72,12 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		return &csi.NodePublishVolumeResponse{}, nil
 	}
 	if v != nil {
-		v.logger.Info("there are other certificates: logging in again")
+		v.logger.Info("the TLS certificates have changed: logging in again")
 		d.removeVolume(v, false)
 	}
 	v = candidate
 	if err := d.publish(ctx, v, spec); err != nil {
-		v.logger.Error("a volume cannot be mounted", "role", spec.Role, "error", err)
+		v.logger.Error("failed to mount a volume", "role", spec.Role, "error", err)
 		return nil, status.Errorf(codes.FailedPrecondition, "role %s: %v", spec.Role, err)
 	}
 	return &csi.NodePublishVolumeResponse{}, nil
@@ -88,7 +88,7 @@ func (d *Driver) lockPath(path string) (done func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.busy[path] {
-		return nil, status.Error(codes.Aborted, "a request for this volume is under way")
+		return nil, status.Error(codes.Aborted, "another request for this volume is in progress")
 	}
 	d.busy[path] = true
 	return func() {
@@ -112,9 +112,9 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 	case err != nil:
 		return v, defaults, err
 	case attributes["csi.storage.k8s.io/ephemeral"] != "true":
-		return v, defaults, errors.New("this driver has no persistent volumes: use csi in the pod's list of volumes")
+		return v, defaults, errors.New("this driver does not support persistent volumes: use an inline csi volume in the pod")
 	case !r.GetReadonly():
-		return v, defaults, errors.New("add readOnly: true to csi in the pod's list of volumes: its files come from the server")
+		return v, defaults, errors.New("add readOnly: true to the pod's csi volume: its files are managed by the driver")
 	}
 	spec, err := volume.ParseInline(attributes, defaults)
 	if err == nil {
@@ -204,7 +204,7 @@ func (v *publishedVolume) watch() {
 			err = v.write(files)
 		}
 		if err != nil && err.Error() != lastLogged {
-			v.logger.Warn("the files of a volume stay as they are", "error", err)
+			v.logger.Warn("failed to update a volume: keeping its current files", "error", err)
 		}
 		lastLogged = ""
 		if err != nil {
@@ -222,7 +222,7 @@ func (v *publishedVolume) stopWatching() {
 // release closes the volume's session, and optionally revokes its token.
 func (v *publishedVolume) release(revoke bool) {
 	if err := v.Close(revoke); err != nil {
-		v.logger.Warn("a login could not be revoked: it ends by itself", "error", err)
+		v.logger.Warn("failed to revoke a token: it stays valid until it expires", "error", err)
 	}
 }
 
@@ -239,7 +239,7 @@ func (d *Driver) removeVolume(v *publishedVolume, revoke bool) {
 func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolumeRequest) (*csi.NodeUnpublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" {
-		return nil, status.Error(codes.InvalidArgument, "a request needs a volume and its path")
+		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID and an absolute target path")
 	}
 	done, err := d.lockPath(path)
 	if err != nil {

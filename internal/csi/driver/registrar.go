@@ -24,9 +24,9 @@ func (r *Registrar) GetInfo(context.Context, *registration.InfoRequest) (*regist
 // NotifyRegistrationStatus implements the kubelet's service.
 func (r *Registrar) NotifyRegistrationStatus(_ context.Context, status *registration.RegistrationStatus) (*registration.RegistrationStatusResponse, error) {
 	if status.GetPluginRegistered() {
-		r.Logger.Info("the kubelet knows the driver", "name", r.Name)
+		r.Logger.Info("registered the driver with the kubelet", "name", r.Name)
 	} else {
-		r.Failed(fmt.Errorf("the kubelet refuses the driver %s: %s", r.Name, status.GetError()))
+		r.Failed(fmt.Errorf("the kubelet rejected the driver %s: %s", r.Name, status.GetError()))
 	}
 	return &registration.RegistrationStatusResponse{}, nil
 }

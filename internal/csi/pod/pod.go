@@ -22,7 +22,7 @@ func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 		ServiceAccount: attributes[prefix+"serviceAccount.name"],
 	}
 	if p.Namespace == "" || p.Name == "" || p.ServiceAccount == "" {
-		return p, errors.New("the volume comes without its pod: set podInfoOnMount: true in the CSIDriver object")
+		return p, errors.New("the request has no pod information: set podInfoOnMount: true in the CSIDriver object")
 	}
 	return p, nil
 }
@@ -43,7 +43,7 @@ func (w *TokenStore) Put(text string) error {
 		Token string `json:"token"`
 	}
 	if json.Unmarshal([]byte(text), &sent) != nil {
-		return errors.New("the tokens of the service account are not the JSON that Kubernetes sends") // omit the cause: it may quote the tokens
+		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses") // omit the cause: it may quote the tokens
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -77,7 +77,7 @@ func (p *Provider) Version(context.Context, *v1alpha1.VersionRequest) (*v1alpha1
 func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alpha1.MountResponse, error) {
 	var parameters map[string]string
 	if json.Unmarshal([]byte(r.GetAttributes()), &parameters) != nil {
-		return nil, status.Error(codes.InvalidArgument, "the driver's request has no parameters in JSON")
+		return nil, status.Error(codes.InvalidArgument, "the attributes in the driver's request are not valid JSON")
 	}
 	boundPod, err := pod.FromAttributes(parameters)
 	if err != nil {
@@ -95,7 +95,7 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	}
 	files, err := p.loadFiles(ctx, request{r.GetTargetPath(), boundPod, parameters[pod.TokensAttribute], spec}, logger)
 	if err != nil {
-		logger.Error("a volume cannot be filled", "role", spec.Role, "error", err)
+		logger.Error("failed to read the secrets of a volume", "role", spec.Role, "error", err)
 		return nil, status.Errorf(codes.FailedPrecondition, "role %s: %v", spec.Role, err)
 	}
 	return p.mountResponse(ctx, files), nil
@@ -182,7 +182,7 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 		return nil, err
 	}
 	if err := v.Refresh(ctx); err != nil {
-		return nil, errors.New("the server does not answer")
+		return nil, errors.New("the server is not responding")
 	}
 	return v.Files(ctx)
 }
@@ -195,7 +195,7 @@ func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger
 	if err == nil && (evicted != nil || len(p.volumes) < p.MaxVolumes) {
 		p.volumes[path] = v
 	} else {
-		logger.Warn("the login is not kept: what the pod was lent ends by itself", "volumes", len(p.volumes), "error", err)
+		logger.Warn("cannot cache the pod's login: its leases will expire without renewal", "volumes", len(p.volumes), "error", err)
 		evicted = v
 	}
 	p.mu.Unlock()
@@ -206,7 +206,7 @@ func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger
 
 func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	if err := v.Close(revoke); err != nil {
-		p.Logger.Warn("a login could not be revoked: it ends by itself", "error", err)
+		p.Logger.Warn("failed to revoke a token: it stays valid until it expires", "error", err)
 	}
 }
 

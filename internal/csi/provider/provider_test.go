@@ -227,11 +227,11 @@ func testRefuses(t *testing.T, w *testEnv) {
 		want       string
 	}{
 		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/other, secretKey: k}"}, "role app: secret/data/other: permission denied"},
-		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app, secretKey: k}"}, `the secret has no key "k": it has password`},
+		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app, secretKey: k}"}, `the secret has no key "k": its keys are password`},
 		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app}", "roleName": "none"}, `role none: login failed: role "none" could not be found`},
 		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app}", "audience": "x"}, `the driver sends no token for the audience "x"`},
 		{map[string]string{"objects": "- {objectName: a, secretPath: pki/issue/web, secretArgs: {common_name: a}}"}, "add method: PUT"},
-		{map[string]string{"objects": "- {objectName: ../a, secretPath: secret/data/app}"}, "SecretProviderClass app: objects, number 1: objectName: "},
+		{map[string]string{"objects": "- {objectName: ../a, secretPath: secret/data/app}"}, "SecretProviderClass app: objects, item 1: objectName: "},
 	} {
 		files, _, err := w.mount(t, t.TempDir(), test.parameters)
 		if err == nil || !strings.Contains(err.Error(), test.want) {

@@ -46,12 +46,12 @@ func Serve(ctx context.Context, path string, register func(*grpc.Server)) error 
 func listen(path string) (net.Listener, error) {
 	if conn, err := net.DialTimeout("unix", path, time.Second); err == nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("something serves at %s already", path)
+		return nil, fmt.Errorf("another process is already listening on %s", path)
 	}
 	info, err := os.Lstat(path)
 	switch {
 	case err == nil && info.Mode()&os.ModeSocket == 0:
-		return nil, fmt.Errorf("%s is there, and no socket: name another path", path)
+		return nil, fmt.Errorf("%s exists and is not a socket: specify a different path", path)
 	case err == nil:
 		err = os.Remove(path)
 	case errors.Is(err, os.ErrNotExist):

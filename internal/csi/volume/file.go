@@ -26,10 +26,10 @@ type File struct {
 // checkName rejects a name that escapes the volume, or that is reserved for the volume's own use.
 func checkName(name string) error {
 	if !filepath.IsLocal(name) || path.Clean(name) != name || name == "." || strings.ContainsRune(name, 0) {
-		return fmt.Errorf("%q is no name of a file in the volume: it must be relative, and without . or .. as a folder", name)
+		return fmt.Errorf("%q is not a valid file name: it must be a relative path without . or .. elements", name)
 	}
 	if strings.HasPrefix(name, "..") {
-		return fmt.Errorf("%q begins with two dots, which Kubernetes keeps for itself", name)
+		return fmt.Errorf("%q begins with two dots, which Kubernetes reserves", name)
 	}
 	return nil
 }
@@ -47,10 +47,10 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	slices.SortStableFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(all); i++ {
 		if all[i].Name == all[i-1].Name {
-			return nil, fmt.Errorf("two secrets would both become the file %s: give one an objectName", all[i].Name)
+			return nil, fmt.Errorf("two secrets would be written to the file %s: give one an objectName", all[i].Name)
 		}
 		if strings.HasPrefix(all[i].Name, all[i-1].Name+"/") {
-			return nil, fmt.Errorf("%s cannot be a file and a folder: change one objectName", all[i-1].Name)
+			return nil, fmt.Errorf("%s cannot be both a file and a directory: change one objectName", all[i-1].Name)
 		}
 	}
 	return all, nil
@@ -71,7 +71,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		names = map[string]string{}
 		for key := range data {
 			if err := checkName(key); err != nil {
-				return nil, fmt.Errorf("a key of the secret cannot be the name of a file: %w. List it in objects, with an objectName", err)
+				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; list the key in objects with an objectName", err)
 			}
 			names[key] = key
 		}
@@ -80,11 +80,11 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 	for _, key := range slices.Sorted(maps.Keys(names)) {
 		value, ok := data[key]
 		if !ok {
-			return nil, fmt.Errorf("the secret has no key %q: it has %s", key, strings.Join(slices.Sorted(maps.Keys(data)), ", "))
+			return nil, fmt.Errorf("the secret has no key %q: its keys are %s", key, strings.Join(slices.Sorted(maps.Keys(data)), ", "))
 		}
 		content, err := o.decode(value)
 		if err != nil {
-			return nil, fmt.Errorf("the value of %q is not %s, as encoding says", key, o.Encoding) // omit the cause: it may quote the value
+			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding) // omit the cause: it may quote the value
 		}
 		result = append(result, File{names[key], mode, content})
 	}

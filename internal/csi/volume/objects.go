@@ -35,10 +35,10 @@ func parseObjects(text string) (list []Object, warnings []string, err error) {
 		for _, field := range slices.Sorted(maps.Keys(fields[i])) {
 			warning, err := checkField(field, fields[i][field])
 			if err != nil {
-				return nil, nil, fmt.Errorf("%s, number %d: %w", objects, i+1, err)
+				return nil, nil, fmt.Errorf("%s, item %d: %w", objects, i+1, err)
 			}
 			if warning != "" {
-				warnings = append(warnings, fmt.Sprintf("%s, number %d: %s", objects, i+1, warning))
+				warnings = append(warnings, fmt.Sprintf("%s, item %d: %s", objects, i+1, warning))
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func checkField(field string, value any) (warning string, err error) {
 	}
 	for _, known := range objectFields() {
 		if withinEdits(strings.ToLower(field), strings.ToLower(known), 2) {
-			return "", fmt.Errorf("unknown field %q: write %s", field, known)
+			return "", fmt.Errorf("unknown field %q: use %s", field, known)
 		}
 	}
 	return fmt.Sprintf("unknown field %q", field), nil

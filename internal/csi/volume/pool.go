@@ -36,7 +36,7 @@ func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	case s.slots <- struct{}{}:
 		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		return nil, errors.New("the server does not answer: other volumes wait for it too")
+		return nil, errors.New("the server is not responding: other volumes are also waiting for it")
 	}
 }
 
@@ -56,7 +56,7 @@ func (p *Pool) Join(s *Spec) error {
 	if shared.RoundTripper == nil || shared.certStamp != stamp {
 		transport, err := remote.NewSharedTransport(server)
 		if err != nil {
-			return fmt.Errorf("the server cannot be asked: %w", err)
+			return fmt.Errorf("cannot create a client for the server: %w", err)
 		}
 		if p.byServer == nil {
 			p.byServer = map[string]connections{}

@@ -53,7 +53,7 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 	}
 	n, _, err := settings.ParseMode(strings.Trim(string(text), `"`), text[0] != '"')
 	if err != nil {
-		return fmt.Errorf("filePermission: %s is no permission such as 0640", text)
+		return fmt.Errorf("filePermission: %s is not a file mode such as 0640", text)
 	}
 	*m = Mode(n)
 	return nil
@@ -95,11 +95,11 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 	}
 	if value := parameters[skipVerify]; value != "" {
 		if s.Server.SkipVerify, err = strconv.ParseBool(value); err != nil {
-			return s, nil, fmt.Errorf("%s is %q: write \"true\" or \"false\"", skipVerify, value)
+			return s, nil, fmt.Errorf("%s is %q: use \"true\" or \"false\"", skipVerify, value)
 		}
 	}
 	if (s.Server.ClientCert == "") != (s.Server.ClientKey == "") {
-		return s, nil, errors.New("vaultTLSClientCertPath and vaultTLSClientKeyPath belong together")
+		return s, nil, errors.New("vaultTLSClientCertPath and vaultTLSClientKeyPath must be set together")
 	}
 	if parameters[audience] != "" {
 		s.Audience = parameters[audience]
@@ -119,7 +119,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
 	for name := range serverParameters(&s.Server) {
 		if attributes[name] != "" {
-			return s, fmt.Errorf("%s cannot be set in a pod: the server is the one that the driver was installed for", name)
+			return s, fmt.Errorf("%s cannot be set in a pod: the server is configured when the driver is installed", name)
 		}
 	}
 	unrecognized, err := checkUnknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, secretPath})
@@ -127,7 +127,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 		return s, err
 	}
 	if len(unrecognized) > 0 {
-		return s, errors.New(unrecognized[0] + fmt.Sprintf(": known are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
+		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
 	// Manifests written for Vault have no such volumes, so unknown fields need not be tolerated.
 	ignored, err := s.parseCommon(attributes)
@@ -144,9 +144,9 @@ func checkUnknown(parameters map[string]string, known []string) (unrecognized []
 			continue // Kubernetes adds the names that contain a slash
 		}
 		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) }); i >= 0 {
-			return nil, fmt.Errorf("there is no parameter %s: write %s", name, known[i])
+			return nil, fmt.Errorf("unknown parameter %s: use %s", name, known[i])
 		}
-		unrecognized = append(unrecognized, "there is no parameter "+name)
+		unrecognized = append(unrecognized, "unknown parameter "+name)
 	}
 	return unrecognized, nil
 }
@@ -170,7 +170,7 @@ func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err
 // parseLogin parses the parameters for the pod's login.
 func (s *Spec) parseLogin(parameters map[string]string) error {
 	if parameters[authMount] != "" && parameters[kubeMount] != "" {
-		return fmt.Errorf("%s and %s say the same: remove one", authMount, kubeMount)
+		return fmt.Errorf("%s and %s are the same setting: remove one", authMount, kubeMount)
 	}
 	if mount := strings.Trim(parameters[authMount]+parameters[kubeMount], "/"); mount != "" {
 		s.Mount = "auth/" + strings.TrimPrefix(mount, "auth/")
@@ -179,7 +179,7 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 		s.Server.Namespace = parameters[namespace]
 	}
 	if s.Role = parameters[roleName]; s.Role == "" {
-		return fmt.Errorf("%s is missing: it names the role that the pod's service account logs in with", roleName)
+		return fmt.Errorf("%s is missing: set it to the role that the pod's service account logs in with", roleName)
 	}
 	return nil
 }
@@ -187,16 +187,16 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 // checkObjects validates the objects, and fills in their defaults.
 func (s *Spec) checkObjects() error {
 	if len(s.Objects) == 0 {
-		return fmt.Errorf("%s is missing: it lists the secrets of the volume", objects)
+		return fmt.Errorf("%s is missing: list the volume's secrets in it", objects)
 	}
 	names := map[string]bool{}
 	for i := range s.Objects {
 		if err := s.Objects[i].check(); err != nil {
-			return fmt.Errorf("%s, number %d: %w", objects, i+1, err)
+			return fmt.Errorf("%s, item %d: %w", objects, i+1, err)
 		}
 		s.Objects[i].Mode = cmp.Or(s.Objects[i].Mode, Mode(s.Mode))
 		if name := s.Objects[i].Name; name != "" && names[name] {
-			return fmt.Errorf("%s: two are called %s", objects, name)
+			return fmt.Errorf("%s: duplicate objectName %s", objects, name)
 		}
 		names[s.Objects[i].Name] = true
 	}
@@ -219,12 +219,12 @@ func (o *Object) check() error {
 	switch o.Method = strings.ToUpper(o.Method); o.Method {
 	case "", "GET", "PUT", "POST":
 	default:
-		return fmt.Errorf("method is %q: write GET or PUT", o.Method)
+		return fmt.Errorf("method is %q: use GET or PUT", o.Method)
 	}
 	switch o.Encoding = strings.ToLower(o.Encoding); o.Encoding {
 	case "", "utf-8", "hex", "base64":
 	default:
-		return fmt.Errorf("encoding is %q: write utf-8, hex or base64", o.Encoding)
+		return fmt.Errorf("encoding is %q: use utf-8, hex or base64", o.Encoding)
 	}
 	return nil
 }

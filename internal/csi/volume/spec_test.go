@@ -41,7 +41,7 @@ func TestClass(t *testing.T) {
 	}
 	got := fmt.Sprintf("%+v %s %s %s %v", s.Server, s.Mount, s.Role, s.Audience, warnings)
 	want := "{Address:https://there Namespace:team CACert: CAPath:/cas ClientCert:/crt ClientKey:/key ServerName:vault SkipVerify:true Retries:0 NoRedirects:false Headers:map[] NoKeepAlive:[] Connections:<nil>} " +
-		"auth/other app a [there is no parameter usePodIdentity]"
+		"auth/other app a [unknown parameter usePodIdentity]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -69,21 +69,21 @@ func TestClassRefuses(t *testing.T) {
 		{map[string]string{"objects": "[]"}, "roleName is missing"},
 		{map[string]string{"roleName": "app"}, "objects is missing"},
 		{map[string]string{"roleName": "app", "objects": "array:\n  - x"}, "objects is not a list of objects with objectName, secretPath and secretKey"},
-		{map[string]string{"rolename": "app"}, "there is no parameter rolename: write roleName"},
-		{map[string]string{"vaultSkipTLSVerify": "yes"}, `vaultSkipTLSVerify is "yes": write "true" or "false"`},
-		{map[string]string{"vaultTLSClientKeyPath": "/k"}, "belong together"},
-		{map[string]string{"vaultAuthMountPath": "a", "vaultKubernetesMountPath": "b"}, "say the same: remove one"},
-		{object("objectName: a, secret_key: k"), `unknown field "secret_key": write secretKey`},
-		{object("objectName: a, filePermissions: 0400"), `unknown field "filePermissions": write filePermission`},
+		{map[string]string{"rolename": "app"}, "unknown parameter rolename: use roleName"},
+		{map[string]string{"vaultSkipTLSVerify": "yes"}, `vaultSkipTLSVerify is "yes": use "true" or "false"`},
+		{map[string]string{"vaultTLSClientKeyPath": "/k"}, "must be set together"},
+		{map[string]string{"vaultAuthMountPath": "a", "vaultKubernetesMountPath": "b"}, "are the same setting: remove one"},
+		{object("objectName: a, secret_key: k"), `unknown field "secret_key": use secretKey`},
+		{object("objectName: a, filePermissions: 0400"), `unknown field "filePermissions": use filePermission`},
 		{object("objectName: a, secretPath: q"), `key "secretPath" already set`},
-		{object("objectName: ../a"), `"../a" is no name of a file in the volume`},
-		{object("objectName: /etc/passwd"), "is no name of a file in the volume"},
-		{object("objectName: a/../../b"), "is no name of a file in the volume"},
+		{object("objectName: ../a"), `"../a" is not a valid file name`},
+		{object("objectName: /etc/passwd"), "is not a valid file name"},
+		{object("objectName: a/../../b"), "is not a valid file name"},
 		{object("objectName: ..data"), "begins with two dots"},
-		{object("objectName: a, secretKey: k, method: DELETE"), `method is "DELETE": write GET or PUT`},
+		{object("objectName: a, secretKey: k, method: DELETE"), `method is "DELETE": use GET or PUT`},
 		{object("objectName: a, secretKey: k, encoding: rot13"), `encoding is "rot13"`},
-		{object("objectName: a, filePermission: 4000"), "filePermission: 4000 is no permission such as 0640"},
-		{map[string]string{"roleName": "app", "objects": "- {secretPath: p, objectName: a}\n- {secretPath: q, objectName: a}"}, "two are called a"},
+		{object("objectName: a, filePermission: 4000"), "filePermission: 4000 is not a file mode such as 0640"},
+		{map[string]string{"roleName": "app", "objects": "- {secretPath: p, objectName: a}\n- {secretPath: q, objectName: a}"}, "duplicate objectName a"},
 	} {
 		if _, _, err := ParseClass(test.parameters, defaults); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%v: got %v, want %q", test.parameters, err, test.want)
@@ -98,11 +98,11 @@ func TestIgnoredFields(t *testing.T) {
 		`objectVersion: latest`: "",
 		`objectVersion: `:       "",
 		`filePermission: `:      "",
-		`objectVersion: 3`:      "objects, number 1: objectVersion does not pin a version: to pin one, add ?version=3 to secretPath",
-		`objectVersion: "3"`:    "objects, number 1: objectVersion does not pin a version: to pin one, add ?version=3 to secretPath",
-		`objectType: secret`:    `objects, number 1: unknown field "objectType"`,
-		`objectAlias: b`:        `objects, number 1: unknown field "objectAlias"`,
-		`objectPath: /b`:        `objects, number 1: unknown field "objectPath"`,
+		`objectVersion: 3`:      "objects, item 1: objectVersion does not pin a version: to pin one, add ?version=3 to secretPath",
+		`objectVersion: "3"`:    "objects, item 1: objectVersion does not pin a version: to pin one, add ?version=3 to secretPath",
+		`objectType: secret`:    `objects, item 1: unknown field "objectType"`,
+		`objectAlias: b`:        `objects, item 1: unknown field "objectAlias"`,
+		`objectPath: /b`:        `objects, item 1: unknown field "objectPath"`,
 	} {
 		parameters := map[string]string{"roleName": "app", "objects": "- objectName: a\n  secretPath: p\n  secretKey: k\n  " + fields}
 		s, warnings, err := ParseClass(parameters, defaults)
@@ -131,7 +131,7 @@ func TestInline(t *testing.T) {
 		t.Errorf("%+v, %v", s, err)
 	}
 	for name, want := range map[string]string{
-		"vaultAddress": "vaultAddress cannot be set in a pod", "vaultCACertPath": "cannot be set in a pod", "vaultSkipTLSVerify": "there is no parameter vaultSkipTLSVerify: known are roleName",
+		"vaultAddress": "vaultAddress cannot be set in a pod", "vaultCACertPath": "cannot be set in a pod", "vaultSkipTLSVerify": "unknown parameter vaultSkipTLSVerify: the supported parameters are roleName",
 	} {
 		if _, err := ParseInline(map[string]string{"roleName": "app", "secretPath": "x", name: "true"}, defaults); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
@@ -162,10 +162,10 @@ func TestFiles(t *testing.T) {
 		{Object{Path: "s"}, versioned, `key="AAE=" port="80" user="ada"`},
 		{Object{Path: "s", Name: "a/b", Key: "user"}, versioned, `a/b="ada"`},
 		{Object{Path: "s", Name: "k", Key: "key", Encoding: "base64"}, versioned, `k="\x00\x01"`},
-		{Object{Path: "s", Name: "k", Key: "user", Encoding: "hex"}, versioned, `error: s: the value of "user" is not hex, as encoding says`},
-		{Object{Path: "s", Name: "k", Key: "pass"}, versioned, `error: s: the secret has no key "pass": it has key, port, user`},
-		{Object{Path: "s"}, &api.Secret{Data: map[string]any{"../x": "y"}}, `error: s: a key of the secret cannot be the name of a file: "../x" is no name of a file in the volume: ` +
-			`it must be relative, and without . or .. as a folder. List it in objects, with an objectName`},
+		{Object{Path: "s", Name: "k", Key: "user", Encoding: "hex"}, versioned, `error: s: the value of "user" is not valid hex: check the encoding field`},
+		{Object{Path: "s", Name: "k", Key: "pass"}, versioned, `error: s: the secret has no key "pass": its keys are key, port, user`},
+		{Object{Path: "s"}, &api.Secret{Data: map[string]any{"../x": "y"}}, `error: s: cannot use a key of the secret as a file name: "../x" is not a valid file name: ` +
+			`it must be a relative path without . or .. elements; list the key in objects with an objectName`},
 		{Object{Path: "s", Name: "all"}, &api.Secret{RequestID: "r", Data: map[string]any{"a": "b"}},
 			`all="{\"request_id\":\"\",\"lease_id\":\"\",\"lease_duration\":0,\"renewable\":false,\"data\":{\"a\":\"b\"},\"warnings\":null}"`},
 	} {
@@ -174,7 +174,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	_, err := files([]Object{{Path: "s"}, {Path: "t", Name: "user/x", Key: "user"}}, []*api.Secret{versioned, versioned})
-	if err == nil || !strings.Contains(err.Error(), "user cannot be a file and a folder") {
+	if err == nil || !strings.Contains(err.Error(), "user cannot be both a file and a directory") {
 		t.Errorf("a file that is a folder too: %v", err)
 	}
 }

@@ -69,7 +69,7 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 	}
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("the server cannot be asked: %w", err)
+		return nil, fmt.Errorf("cannot create a client for the server: %w", err)
 	}
 	v.session.OnLoginError(v.recordLoginError)
 	var requests []render.Request
@@ -107,7 +107,7 @@ func (v *Volume) Changed() <-chan struct{} { return v.subscription.Attempted() }
 func (v *Volume) Current() ([]File, error) {
 	secrets, complete, err := v.subscription.Secrets()
 	if !complete {
-		return nil, errors.Join(errors.New("a secret is not there yet"), err)
+		return nil, errors.Join(errors.New("a secret has not been read yet"), err)
 	}
 	return files(v.objects, secrets)
 }
@@ -139,7 +139,7 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 		case <-v.loginFailed:
 		case <-ctx.Done():
 			if err == nil {
-				err = errors.New("the server does not answer")
+				err = errors.New("the server is not responding")
 			}
 			return nil, v.explain(err)
 		}

@@ -131,9 +131,9 @@ func (n *annotationSet) check() error {
 		index := slices.IndexFunc(families(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
 		switch {
 		case index < 0:
-			n.fail(key, "there is no such annotation: correct its name, or remove it")
+			n.fail(key, "unknown annotation: correct its name, or remove it")
 		case key == families()[index]:
-			n.fail(key, "the name of a secret is missing at its end: write %s-NAME", key)
+			n.fail(key, "the annotation must end with the name of a secret: use %s-NAME", key)
 		default:
 			name := strings.TrimPrefix(key, families()[index]+"-")
 			n.fail(key, "there is no secret %q: add %sagent-inject-secret-%s", name, Prefix, name)

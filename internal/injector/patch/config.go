@@ -108,7 +108,7 @@ func (d *builder) method() object {
 		n.warn("role", "has no effect: auth-config-%s takes precedence", key)
 	}
 	if key == "role" && settings[key] == nil {
-		n.fail("role", "it is missing: the role of %s that the agent logs in with", mount)
+		n.fail("role", "the annotation is missing: set it to the role in %s that the agent logs in with", mount)
 	}
 	method := object{"type": kind, "mount_path": mount, "config": settings}
 	for key, annotation := range map[string]string{"min_backoff": "auth-min-backoff", "max_backoff": "auth-max-backoff", "exit_on_err": "agent-auto-auth-exit-on-err"} {
@@ -133,7 +133,7 @@ func (d *builder) encode(c, connection object) string {
 		}
 	}
 	if err != nil {
-		d.annotations.errs = append(d.annotations.errs, fmt.Errorf("the agent cannot do what the annotations say: %s", positionPattern.ReplaceAllString(err.Error(), "")))
+		d.annotations.errs = append(d.annotations.errs, fmt.Errorf("the annotations produce an invalid agent configuration: %s", positionPattern.ReplaceAllString(err.Error(), "")))
 	}
 	return string(text)
 }

@@ -62,7 +62,7 @@ func (d *builder) connection() (config object, variables []object) {
 		}
 	}
 	if n.get("client-timeout") != "" {
-		timeout := parseAnnotation(n, "client-timeout", parseTimeout, "a time such as 60s")
+		timeout := parseAnnotation(n, "client-timeout", parseTimeout, "a duration such as 60s")
 		set("VAULT_CLIENT_TIMEOUT", timeout.String())
 	}
 	parseAnnotation(n, "go-max-procs", parseInt, "a number")
@@ -85,7 +85,7 @@ func parseTimeout(text string) (time.Duration, error) {
 	}
 	timeout, err := time.ParseDuration(text)
 	if err == nil && timeout <= 0 {
-		err = fmt.Errorf("%s is no time to wait", text)
+		err = fmt.Errorf("%s is not a positive duration", text)
 	}
 	return timeout, err
 }

@@ -20,8 +20,8 @@ const (
 	// several lines.
 	readyScript = `for file; do
   test -e "$file" && continue
-  echo "$file is not there yet."
-  awk '/\[(WARN|ERROR)\]|"@level":"(warn|error)"/ { said = "The agent says:"; on = 1 }
+  echo "$file does not exist yet."
+  awk '/\[(WARN|ERROR)\]|"@level":"(warn|error)"/ { said = "Agent log:"; on = 1 }
     /\[(TRACE|DEBUG|INFO)\]|"@level":"(trace|debug|info)"/ { on = 0 }
     on { sub(/^ +[|]?/, ""); said = said " " $0 }
     END { print substr(said, 1, 600) }' ` + home + `/agent.log 2> /dev/null
@@ -97,9 +97,9 @@ func (d *builder) warnOfConfigMapConflicts() {
 		switch {
 		case !n.read[name] || before[name] || name == "secret-volume-path":
 		case strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-"):
-			n.fail(name, "the ConfigMap of %sagent-configmap says what is written: remove one of them", Prefix)
+			n.fail(name, "conflicts with %sagent-configmap, whose ConfigMap defines the templates: remove one of the annotations", Prefix)
 		default:
-			n.warn(name, "has no effect: the ConfigMap of %sagent-configmap says it", Prefix)
+			n.warn(name, "has no effect: the ConfigMap in %sagent-configmap takes precedence", Prefix)
 		}
 	}
 }
@@ -141,7 +141,7 @@ func (d *builder) resourceList(kind string) object {
 			continue
 		}
 		if _, err := resource.ParseQuantity(text); err != nil {
-			d.annotations.fail(annotation, "%q is no amount such as 500m or 128Mi", text)
+			d.annotations.fail(annotation, "%q is not a quantity such as 500m or 128Mi", text)
 		}
 		all[name] = text
 	}
@@ -153,7 +153,7 @@ func (d *builder) resourceList(kind string) object {
 func (d *builder) securityContext() object {
 	n := d.annotations
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
-	user, group := parseAnnotation(n, "agent-run-as-user", number, "a user's number"), parseAnnotation(n, "agent-run-as-group", number, "a group's number")
+	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
 	// A pod that specifies a user overrides the injector's default for agent-set-security-context, but not its own annotation.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}

@@ -15,7 +15,7 @@ import (
 func patchContainer(c object, text string) ([]byte, error) {
 	steps, err := jsonpatch.DecodePatch([]byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("it is no JSON patch: %w", err)
+		return nil, fmt.Errorf("invalid JSON patch: %w", err)
 	}
 	apply := func(c object) ([]byte, error) {
 		encoded, err := json.Marshal(c)

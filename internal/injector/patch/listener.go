@@ -21,7 +21,7 @@ func listener(n *annotationSet, p *pod) object {
 			blocks["api_proxy"] = object{"use_auto_auth_token": useToken}
 		}
 	} else if useToken != "" && useToken != "false" {
-		n.fail("agent-cache-use-auto-auth-token", "it needs %sagent-cache-enable", Prefix)
+		n.fail("agent-cache-use-auto-auth-token", "requires %sagent-cache-enable", Prefix)
 	}
 	if quit {
 		l["agent_api"] = object{"enable_quit": true}
@@ -42,11 +42,11 @@ func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 		return value
 	}
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "does not use the agent's token: with hostNetwork, every process on the node could. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "does not use the agent's token: with hostNetwork, every process on the node could use it. Set %s to true or false", annotation)
 		return ""
 	}
 	if len(n.getList("agent-inject-containers")) > 0 {
-		n.warn("agent-cache-enable", "lets all containers use the agent's token, not only those of agent-inject-containers. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "lets all containers use the agent's token, not only those in agent-inject-containers. Set %s to true or false", annotation)
 	}
 	return "true"
 }

@@ -68,7 +68,7 @@ func (d *builder) steps() (steps []operation, kind string) {
 	n, spec := d.annotations, d.pod.Spec
 	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
 	if initOnly && !prePopulate {
-		n.fail("agent-pre-populate-only", "agent-pre-populate is false, so that no agent would run: remove one of them")
+		n.fail("agent-pre-populate-only", "agent-pre-populate is false, so no agent would run: remove one of them")
 	}
 	d.addAgentVolumes()
 	initContainer, sidecarBase := d.commands()

@@ -339,31 +339,31 @@ func TestUntouched(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for want, a := range map[string]annotations{
-		`vault.hashicorp.com/agent-inject: "yes" is not true or false`:                                                    {"agent-inject": "yes"},
-		"vault.hashicorp.com/agent-inject-secert-db: there is no such annotation":                                         {"agent-inject-secert-db": "x"},
-		"vault.hashicorp.com/agent-inject-secret: the name of a secret is missing at its end":                             {"agent-inject-secret": "x"},
-		`vault.hashicorp.com/agent-inject-perms-dp: there is no secret "dp": add vault.hashicorp.com/agent-inject-secret`: {"agent-inject-perms-dp": "0400"},
-		"vault.hashicorp.com/role: it is missing: the role of auth/kubernetes that the agent logs in with":                {"role": ""},
-		`vault.hashicorp.com/agent-inject-file-db: "../../etc/x" is no file below /vault/secrets`:                         {"agent-inject-file-db": "../../etc/x"},
-		`vault.hashicorp.com/secret-volume-path: "relative" is no folder`:                                                 {"secret-volume-path": "relative"},
-		"vault.hashicorp.com/agent-inject-template-db: template: db:1: missing value for with":                            {"agent-inject-template-db": "{{ with }}"},
-		`vault.hashicorp.com/agent-limits-cpu: "much" is no amount`:                                                       {"agent-limits-cpu": "much"},
-		`vault.hashicorp.com/agent-inject-containers: the pod has no container "web"`:                                     {"agent-inject-containers": "web"},
-		`vault.hashicorp.com/agent-copy-volume-mounts: the pod has no container "web"`:                                    {"agent-copy-volume-mounts": "web"},
-		`vault.hashicorp.com/agent-service-account-token-volume-name: the pod has no projected volume "data"`:             {"agent-service-account-token-volume-name": "data"},
-		`the agent cannot do what the annotations say: method: auto-auth has no method "aws"`:                             {"auth-type": "aws"},
-		"the annotations say: unknown or unsupported field rol":                                                           {"auth-config-rol": "x"},
-		"a mode such as 0640 is needed here":                                                                              {"agent-inject-perms-db": "rw"},
-		"two templates write to /vault/secrets/db":                                                                        {"agent-inject-secret-DB": "y"},
+		`vault.hashicorp.com/agent-inject: "yes" is not true or false`:                                                           {"agent-inject": "yes"},
+		"vault.hashicorp.com/agent-inject-secert-db: unknown annotation":                                                         {"agent-inject-secert-db": "x"},
+		"vault.hashicorp.com/agent-inject-secret: the annotation must end with the name of a secret":                             {"agent-inject-secret": "x"},
+		`vault.hashicorp.com/agent-inject-perms-dp: there is no secret "dp": add vault.hashicorp.com/agent-inject-secret`:        {"agent-inject-perms-dp": "0400"},
+		"vault.hashicorp.com/role: the annotation is missing: set it to the role in auth/kubernetes that the agent logs in with": {"role": ""},
+		`vault.hashicorp.com/agent-inject-file-db: "../../etc/x" is not a file path inside /vault/secrets`:                       {"agent-inject-file-db": "../../etc/x"},
+		`vault.hashicorp.com/secret-volume-path: "relative" is not a valid directory`:                                            {"secret-volume-path": "relative"},
+		"vault.hashicorp.com/agent-inject-template-db: template: db:1: missing value for with":                                   {"agent-inject-template-db": "{{ with }}"},
+		`vault.hashicorp.com/agent-limits-cpu: "much" is not a quantity`:                                                         {"agent-limits-cpu": "much"},
+		`vault.hashicorp.com/agent-inject-containers: the pod has no container "web"`:                                            {"agent-inject-containers": "web"},
+		`vault.hashicorp.com/agent-copy-volume-mounts: the pod has no container "web"`:                                           {"agent-copy-volume-mounts": "web"},
+		`vault.hashicorp.com/agent-service-account-token-volume-name: the pod has no projected volume "data"`:                    {"agent-service-account-token-volume-name": "data"},
+		`the annotations produce an invalid agent configuration: method: auto-auth does not support the method "aws"`:            {"auth-type": "aws"},
+		"invalid agent configuration: unknown or unsupported field rol":                                                          {"auth-config-rol": "x"},
+		"a mode such as 0640 is needed here":                                                                                     {"agent-inject-perms-db": "rw"},
+		"two templates write to /vault/secrets/db":                                                                               {"agent-inject-secret-DB": "y"},
 		"circonus_api_token: ": {"agent-telemetry-circonus_api_token": "x"},
-		"vault.hashicorp.com/agent-json-patch: it is no JSON patch":                                             {"agent-json-patch": "{"},
-		"vault.hashicorp.com/agent-pre-populate-only: agent-pre-populate is false":                              {"agent-pre-populate": "false", "agent-pre-populate-only": "true"},
-		"vault.hashicorp.com/agent-inject-secret-db: the ConfigMap of vault.hashicorp.com/agent-configmap says": {"agent-configmap": "x"},
-		`vault.hashicorp.com/preserve-secret-case-DB: there is no secret "DB"`:                                  {"preserve-secret-case-DB": "true"},
-		"vault.hashicorp.com/agent-image: the agent in hashicorp/vault:1.21.1 cannot read":                      {"agent-image": "hashicorp/vault:1.21.1"},
-		"vault.hashicorp.com/agent-json-patch: the agent in vault:1.13 cannot read":                             {"agent-json-patch": `[{"op": "replace", "path": "/image", "value": "vault:1.13"}]`},
-		"vault.hashicorp.com/agent-cache-use-auto-auth-token: it needs vault.hashicorp.com/agent-cache-enable":  {"agent-cache-use-auto-auth-token": "true"},
-		`vault.hashicorp.com/client-timeout: "soon" is not a time`:                                              {"client-timeout": "soon"},
+		"vault.hashicorp.com/agent-json-patch: invalid JSON patch":                                             {"agent-json-patch": "{"},
+		"vault.hashicorp.com/agent-pre-populate-only: agent-pre-populate is false":                             {"agent-pre-populate": "false", "agent-pre-populate-only": "true"},
+		"vault.hashicorp.com/agent-inject-secret-db: conflicts with vault.hashicorp.com/agent-configmap":       {"agent-configmap": "x"},
+		`vault.hashicorp.com/preserve-secret-case-DB: there is no secret "DB"`:                                 {"preserve-secret-case-DB": "true"},
+		"vault.hashicorp.com/agent-image: the agent in hashicorp/vault:1.21.1 cannot read":                     {"agent-image": "hashicorp/vault:1.21.1"},
+		"vault.hashicorp.com/agent-json-patch: the agent in vault:1.13 cannot read":                            {"agent-json-patch": `[{"op": "replace", "path": "/image", "value": "vault:1.13"}]`},
+		"vault.hashicorp.com/agent-cache-use-auto-auth-token: requires vault.hashicorp.com/agent-cache-enable": {"agent-cache-use-auto-auth-token": "true"},
+		`vault.hashicorp.com/client-timeout: "soon" is not a duration`:                                         {"client-timeout": "soon"},
 	} {
 		all := annotations{"agent-inject": "true", "role": "app", "agent-inject-secret-db": "x"}
 		maps.Copy(all, a)
@@ -385,7 +385,7 @@ func TestReadyScript(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "agent.log"), []byte("w [ERROR] old\nx [WARN] login failed:\n  error=\n  | no such role\n  \ny [INFO] again\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := run(); err == nil || out != odd+" is not there yet.\nThe agent says: x [WARN] login failed: error=  no such role \n" {
+	if out, err := run(); err == nil || out != odd+" does not exist yet.\nAgent log: x [WARN] login failed: error=  no such role \n" {
 		t.Errorf("%q, %v", out, err)
 	}
 	if err := os.WriteFile(odd, nil, 0o600); err != nil {

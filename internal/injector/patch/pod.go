@@ -38,7 +38,7 @@ type container struct {
 func parsePod(text []byte) (*pod, error) {
 	p := &pod{}
 	if err := json.Unmarshal(text, p); err != nil || len(p.Spec.Containers) == 0 {
-		return nil, errors.New("the request holds no pod with a container")
+		return nil, errors.New("the request does not contain a pod with at least one container")
 	}
 	return p, nil
 }

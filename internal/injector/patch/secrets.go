@@ -31,7 +31,7 @@ func (d *builder) templates() (blocks []object) {
 		left, right := n.get(n.keyFor("agent-template-left-delim", name)), n.get(n.keyFor("agent-template-right-delim", name))
 		switch {
 		case sources[name] != "" && texts[name] != "":
-			n.fail("agent-inject-template-file-"+name, "agent-inject-template-%s gives the template already: remove one of them", name)
+			n.fail("agent-inject-template-file-"+name, "agent-inject-template-%s already sets the template: remove one of them", name)
 		case sources[name] != "":
 			block["source"] = sources[name]
 		case texts[name] != "":
@@ -95,7 +95,7 @@ func (d *builder) destination(name string) string {
 	key := "agent-inject-file-" + name
 	if custom := n.get(key); custom != "" {
 		if file = strings.TrimLeft(custom, "/"); !filepath.IsLocal(file) || strings.HasSuffix(file, "/") {
-			n.fail(key, "%q is no file below %s", custom, dir)
+			n.fail(key, "%q is not a file path inside %s", custom, dir)
 		}
 	}
 	file = path.Join(dir, file)
@@ -108,7 +108,7 @@ func (d *builder) secretDir(annotation string) string {
 	text := d.annotations.get(annotation)
 	dir := path.Clean(text)
 	if !path.IsAbs(dir) || dir == "/" {
-		d.annotations.fail(annotation, "%q is no folder: an absolute path is needed, such as /vault/secrets", text)
+		d.annotations.fail(annotation, "%q is not a valid directory: use an absolute path such as /vault/secrets", text)
 	}
 	if !slices.Contains(d.secretDirs, dir) {
 		d.secretDirs = append(d.secretDirs, dir)
