@@ -51,7 +51,7 @@ type cache struct {
 
 // cachedResponse is the part of an entry that is also stored on disk.
 type cachedResponse struct {
-	Path      string      `json:"path"` // of the request
+	Path      string      `json:"path"` // path of the request
 	Namespace string      `json:"namespace,omitempty"`
 	Token     string      `json:"token,omitempty"` // of the request; empty for a login
 	Status    int         `json:"status"`

@@ -114,7 +114,7 @@ func (p *Process) Forward(s os.Signal) {
 	case !p.grouped && Heard(s):
 		p.treeSignalled = p.treeSignalled || p.shell && s == syscall.SIGINT
 	case (s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2) && p.isShell():
-		// These ask a program to reload. They would kill the shell, and the program's workers.
+		// These signals ask an application to reload. Sent to the whole tree, they would kill the shell and the workers.
 		recipients(p.cmd.Process.Pid, s.(syscall.Signal)).signal(s.(syscall.Signal))
 	default:
 		p.Signal(s)

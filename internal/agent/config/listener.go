@@ -21,7 +21,7 @@ type Listener struct {
 	CipherSuites           []uint16
 	ClientCAFile           string // if empty, the system's CAs are used
 	RequireClientCert      bool
-	Socket                 socket.Access // of a unix listener
+	Socket                 socket.Access // permissions of a unix listener
 	RequireHeader          bool          // require_request_header
 	EnableQuit             bool          // any client of the listener can stop the agent
 	OnlyMetrics            bool          // role = "metrics_only"

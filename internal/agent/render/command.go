@@ -92,7 +92,7 @@ func (r *Renderer) awaitedBy(c *command) *templateState {
 func (r *Renderer) flushCommands() {
 	for _, p := range r.templates {
 		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
-			r.render(p) // cut its wait short
+			r.render(p) // skip the rest of its wait
 			if p.pending != nil {
 				r.write(p)
 			}

@@ -28,7 +28,7 @@ type templateState struct {
 	command *command // may be nil
 	last    execution
 
-	stale            bool      // it must be executed again
+	stale            bool      // the template must be executed again
 	renderAt, latest time.Time // scheduled and latest time of the next execution, from the wait setting
 	logged           string    // the last error of an execution
 

@@ -24,7 +24,7 @@ import (
 // Session keeps the agent logged in while Run is running.
 type Session struct {
 	auth         config.Auth
-	address      string // of the server
+	address      string // address of the server
 	method       authMethod
 	client       *api.Client // used for logins; has no token
 	logger       hclog.Logger

@@ -18,7 +18,7 @@ import (
 
 // Options configures a Driver.
 type Options struct {
-	Name       string // of the CSIDriver object
+	Name       string // name of the CSIDriver object
 	Node       string
 	KubeletDir string // the kubelet's directory, at the same path as on the node
 	Version    string // of this binary

@@ -117,7 +117,7 @@ func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message str
 
 // request is a parsed mount request.
 type request struct {
-	path   string // of the volume, on the node
+	path   string // path of the volume on the node
 	pod    kube.BoundPod
 	tokens string // the pod's service account tokens
 	spec   volume.Spec

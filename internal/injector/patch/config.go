@@ -19,7 +19,7 @@ const (
 func (d *builder) configs() (initConfig, sidecarConfig object) {
 	n := d.annotations
 	d.secretDir("secret-volume-path")         // mount it even if nothing is written to it
-	render := object{"revoke_on_exit": false} // revokeScript does that
+	render := object{"revoke_on_exit": false} // revokeScript handles revocation
 	for key, annotation := range map[string]string{
 		"exit_on_retry_failure": "template-config-exit-on-retry-failure", "static_secret_render_interval": "template-static-secret-render-interval",
 		"max_connections_per_host": "template-max-connections-per-host", "lease_renewal_threshold": "template-lease-renewal-threshold",

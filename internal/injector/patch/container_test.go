@@ -44,7 +44,7 @@ func TestDefaultsThatNoSecretNeeds(t *testing.T) {
 	inject(t, cluster(true), annotations{"agent-inject-token": "true", "preserve-secret-case": "true"})
 }
 
-// A script stands in for the vault binary here. test/charts has the real agent and server.
+// A script replaces the vault binary here. test/charts has the real agent and server.
 func TestRevokeScript(t *testing.T) {
 	const login = `echo own > "$HOME/.vault-token"; `
 	for _, test := range []struct {
