@@ -1,5 +1,5 @@
-// Package agent owns the programs `vault agent` and `vault proxy`: it reads the configuration, and runs the login, the templates, the process and the
-// listeners that this asks for.
+// Package agent implements `vault agent` and `vault proxy`. It reads the configuration and runs the configured auto-auth,
+// templates, child process and listeners.
 package agent
 
 import (
@@ -13,93 +13,94 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/agent/apiproxy"
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/files"
-	"github.com/strongroom/strongroom/internal/agent/gateway"
-	"github.com/strongroom/strongroom/internal/agent/kept"
 	"github.com/strongroom/strongroom/internal/agent/render"
 	"github.com/strongroom/strongroom/internal/agent/session"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
-// farewell bounds what the agent asks of the server when it ends.
-const farewell = 5 * time.Second
+// revokeTimeout limits how long the agent spends revoking its token and leases at exit.
+const revokeTimeout = 5 * time.Second
 
-// Agent is one configuration at work.
+// Agent runs one configuration. A reload creates a new Agent.
 type Agent struct {
-	config   *config.Config
-	logger   hclog.Logger
-	session  *session.Session // nil: no login
-	store    *render.Store    // nil: no templates
-	renderer *render.Renderer // nil: no templates
-	process  *supervisor      // nil: none
-	gateway  *gateway.Gateway // nil: no listeners
-	kept     *kept.File       // tokens and leases for the next configuration, and maybe the next process
+	config    *config.Config
+	logger    hclog.Logger
+	session   *session.Session // nil without auto_auth
+	store     *render.Store    // nil without templates
+	renderer  *render.Renderer // nil without templates
+	process   *supervisor      // nil without an exec block
+	proxy     *apiproxy.Server // nil without listeners
+	diskCache *diskcache.File  // carries tokens and leases across a reload and, if persistent, a restart
 
 	metrics *metrics.Registry
-	failed  chan error // what ends the agent
+	failed  chan error // receives the error that stops the agent
 	running sync.WaitGroup
 }
 
-// exit is the end of the agent with the exit code of its process.
-type exit int
+// exitError stops the agent with the exit code of its child process.
+type exitError int
 
-func (e exit) Error() string { return fmt.Sprintf("the process ended with code %d", int(e)) }
+func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
-// newAgent prepares what c asks for, in place of before, which has ended or is empty. Its sources live as long as ctx. name is that of the program.
-func newAgent(ctx context.Context, name string, c *config.Config, before *Agent, logger hclog.Logger) (*Agent, error) {
+// newAgent creates the agent for c. It replaces previous, which has stopped or is the zero Agent. Secrets are refreshed until ctx
+// is done. name is "agent" or "proxy".
+func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
-	if a.kept, err = kept.Open(c.Persist, c.Login(), before.kept, logger.Named("cache")); err != nil {
+	if a.diskCache, err = diskcache.Open(c.Persist, c.LoginFingerprint(), previous.diskCache, logger.Named("cache")); err != nil {
 		return nil, err
 	}
-	host := gateway.Host{Name: name, Quit: func() { a.fail(nil) }, Metrics: a.metrics, Kept: a.kept}
+	host := apiproxy.Host{Name: name, Quit: func() { a.fail(nil) }, Metrics: a.metrics, DiskCache: a.diskCache}
 	if c.Auth != nil {
-		if a.session, err = session.New(c, before.session, host.Metrics, name, logger.Named("auth")); err != nil {
+		if a.session, err = session.New(c, previous.session, host.Metrics, name, logger.Named("auth")); err != nil {
 			return nil, err
 		}
-		a.session.Remember(a.kept)
+		a.session.SetDiskCache(a.diskCache)
 		host.Login = a.session
-		if c.ExitOnce {
+		if c.ExitAfterAuth {
 			if err := a.session.CheckSinks(c.Files); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if len(c.Files)+len(c.Env) > 0 {
-		if err := a.prepare(ctx, before, logger.Named("template")); err != nil {
+		if err := a.prepareTemplates(ctx, previous, logger.Named("template")); err != nil {
 			return nil, err
 		}
 	}
 	if len(c.Listeners) > 0 {
-		a.gateway, err = gateway.New(c, host, logger.Named("listener"))
+		a.proxy, err = apiproxy.New(c, host, logger.Named("listener"))
 		return a, err
 	}
 	return a, nil
 }
 
-// prepare makes the templates, and the process that some are for.
-func (a *Agent) prepare(ctx context.Context, before *Agent, logger hclog.Logger) (err error) {
+// prepareTemplates creates the store, the renderer and, if there is an exec block, the supervisor.
+func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hclog.Logger) (err error) {
 	c := a.config
 	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {
 		return err
 	}
-	a.store.Remember(a.kept)
-	if before.store != nil && before.config.Login() == c.Login() {
-		a.store.Inherit(before.store)
+	a.store.SetDiskCache(a.diskCache)
+	if previous.store != nil && previous.config.LoginFingerprint() == c.LoginFingerprint() {
+		a.store.Inherit(previous.store)
 	}
 	if c.Exec != nil {
 		if a.process, err = newSupervisor(c, a.logger.Named("exec")); err != nil {
 			return err
 		}
 	}
-	if a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set); err == nil && before.renderer != nil {
-		a.renderer.Inherit(before.renderer)
+	if a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set); err == nil && previous.renderer != nil {
+		a.renderer.Inherit(previous.renderer)
 	}
 	return err
 }
 
-// fail ends the agent; the first reason counts, and nil is one that is no fault.
+// fail stops the agent. Only the first error is kept, and nil means a clean exit.
 func (a *Agent) fail(err error) {
 	select {
 	case a.failed <- err:
@@ -107,46 +108,47 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// run works until ctx ends, something fails that ends the agent, its process ends, or, with exit_after_auth, all is done.
+// run runs the agent until ctx is done, a fatal error occurs or the child process exits. With exit_after_auth, it returns once
+// every file is written.
 func (a *Agent) run(ctx context.Context) error {
 	// The renderer stops first. Its last commands may be slow, and the token and the listeners are needed until then.
-	rendering, stopRendering := context.WithCancel(ctx)
+	renderCtx, stopRendering := context.WithCancel(ctx)
 	defer stopRendering()
-	work, stop := context.WithCancel(context.WithoutCancel(ctx))
+	workCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	if a.session != nil {
 		a.running.Go(func() {
-			if err := a.session.Run(work); err != nil {
+			if err := a.session.Run(workCtx); err != nil {
 				a.fail(err)
 			}
 		})
 	}
 	a.running.Go(func() {
-		a.metrics.Push(work, func(err error) { a.logger.Warn("metrics are being dropped", "error", err) })
+		a.metrics.Push(workCtx, func(err error) { a.logger.Warn("metrics are being dropped", "error", err) })
 	})
 	if a.config.Persist != nil {
-		a.running.Go(func() { a.kept.Run(work) })
-		defer a.kept.Save() // when nothing changes any more
+		a.running.Go(func() { a.diskCache.Run(workCtx) })
+		defer a.diskCache.Save() // runs after everything that changes the cache has stopped
 	}
-	if a.gateway != nil {
-		a.running.Go(func() { a.gateway.Run(work) })
+	if a.proxy != nil {
+		a.running.Go(func() { a.proxy.Run(workCtx) })
 	}
 	var rendered, renderer sync.WaitGroup
 	if a.renderer != nil {
 		rendered.Add(1)
-		renderer.Go(func() { a.renderer.Run(rendering, rendered.Done) })
+		renderer.Go(func() { a.renderer.Run(renderCtx, rendered.Done) })
 	}
-	if a.renderer != nil && !a.config.ExitOnce {
-		a.running.Go(func() { a.store.Follow(work) })
+	if a.renderer != nil && !a.config.ExitAfterAuth {
+		a.running.Go(func() { a.store.WatchEvents(workCtx) })
 	}
-	if a.process != nil && !a.config.ExitOnce {
-		a.running.Go(func() { a.fail(a.process.run(work)) })
+	if a.process != nil && !a.config.ExitAfterAuth {
+		a.running.Go(func() { a.fail(a.process.run(workCtx)) })
 	}
 	var complete chan struct{}
-	if a.config.ExitOnce && a.session != nil {
+	if a.config.ExitAfterAuth && a.session != nil {
 		complete = make(chan struct{})
-		go func() { // ends with the work, or with the process
-			<-a.session.Filled()
+		go func() { // exits once the files are written, or with the process
+			<-a.session.SinksWritten()
 			rendered.Wait()
 			close(complete)
 		}()
@@ -156,7 +158,7 @@ func (a *Agent) run(ctx context.Context) error {
 	case <-ctx.Done():
 	case err = <-a.failed:
 	case <-complete:
-		a.logger.Info("every file is written: ending, as exit_after_auth says")
+		a.logger.Info("all files are written: exiting because exit_after_auth is set")
 	}
 	stopRendering()
 	renderer.Wait()
@@ -165,23 +167,24 @@ func (a *Agent) run(ctx context.Context) error {
 	return err
 }
 
-// leave ends what was leased, when nobody needs it any more: not after exit_after_auth, whose files are used from then on, and not if the next agent goes on.
-func (a *Agent) leave() {
-	if a.session == nil || a.config.ExitOnce || a.config.Render.KeepLeases || a.kept.Lasts() {
+// revokeLeases revokes the agent's token or leases, unless they are still needed. They are needed after exit_after_auth, because
+// the files stay in use, and if the next agent will resume them.
+func (a *Agent) revokeLeases() {
+	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
-	done, err := a.session.Revoke(ctx)
-	if !done && err == nil && a.store != nil {
+	revoked, err := a.session.Revoke(ctx)
+	if !revoked && err == nil && a.store != nil {
 		err = a.store.Revoke(ctx)
 	}
 	if err != nil {
-		a.logger.Warn("leases could not be revoked: they end by themselves", "error", err)
+		a.logger.Warn("failed to revoke leases: they stay valid until they expire", "error", err)
 	}
 }
 
-// writePID puts this process's number into a file; remove takes it away again.
+// writePID writes the process ID to a file. remove deletes the file.
 func writePID(path string) (remove func(), err error) {
 	if path == "" {
 		return func() {}, nil
@@ -192,14 +195,14 @@ func writePID(path string) (remove func(), err error) {
 	return func() { _ = os.Remove(path) }, nil
 }
 
-// code is the exit code that an end earns.
-func code(err error) int {
-	var ended exit
+// exitCode returns the exit code for the error that stopped the agent.
+func exitCode(err error) int {
+	var exitErr exitError
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &ended):
-		return int(ended)
+	case errors.As(err, &exitErr):
+		return int(exitErr)
 	}
 	return 1
 }

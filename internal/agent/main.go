@@ -18,28 +18,28 @@ import (
 	"github.com/strongroom/strongroom/settings/logs"
 )
 
-// program is what differs between the agent and the proxy.
-type program struct{ name, purpose string }
+// program holds what differs between the agent and the proxy.
+type program struct{ name, description string }
 
 var help = `Usage: vault %s -config=PATH [options]
 
 %s
-  Files and processes stay as they are while the server is unreachable. SIGHUP reloads the configuration.
+  Existing files and processes are kept while the server is unreachable. SIGHUP reloads the configuration.
   docs/guides/agent.md explains the configuration.
 
 Options:
 
 `
 
-// Main runs the agent until ctx ends, and returns the exit code.
+// Main runs the agent until ctx is done, and returns the exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return run(ctx, program{"agent", `  Logs in, keeps the token alive, and writes secrets into files, or into the environment of a process.
+	return run(ctx, program{"agent", `  Logs in, renews the token, and writes secrets to files or to the environment of a process.
 
     $ vault agent -config=agent.hcl
 `}, args, stdout, stderr)
 }
 
-// Proxy runs the proxy until ctx ends, and returns the exit code.
+// Proxy runs the proxy until ctx is done, and returns the exit code.
 func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return run(ctx, program{"proxy", `  Forwards requests to the server, adds its own token to them, and caches tokens and leased secrets.
 
@@ -47,66 +47,66 @@ func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 `}, args, stdout, stderr)
 }
 
-// options are the command line.
+// options holds the parsed command line.
 type options struct {
 	program
 	paths []string
 	flags map[string]string
 	log   logs.Options
 
-	headers  http.Header // for every request to the server
+	headers  http.Header // sent with every request to the server
 	warnings []string
 }
 
-// parse reads the arguments. The flags about the server are those of all commands.
+// parse parses the arguments. The connection flags are the same as for all other commands.
 func parse(p program, args []string, out io.Writer) (*options, error) {
 	o := &options{program: p, flags: map[string]string{}, headers: http.Header{}}
 	flags := flag.NewFlagSet(p.name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.Func("config", "`path` of a configuration file, or of a folder of *.hcl and *.json files; may be repeated", func(s string) error {
+	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", func(s string) error {
 		o.paths = append(o.paths, s)
 		return nil
 	})
-	keep := func(name, key, usage string) {
+	stringFlag := func(name, key, usage string) {
 		flags.Func(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
-	keep("address", "address", "`URL` of the server (VAULT_ADDR)")
-	keep("namespace", "namespace", "`namespace` to work in (VAULT_NAMESPACE)")
-	keep("ns", "namespace", "short for -namespace")
-	keep("ca-cert", "ca_cert", "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT)")
-	keep("ca-path", "ca_path", "`directory` of such files (VAULT_CAPATH)")
-	keep("client-cert", "client_cert", "PEM `file` with the certificate to show the server (VAULT_CLIENT_CERT)")
-	keep("client-key", "client_key", "PEM `file` with its private key (VAULT_CLIENT_KEY)")
-	keep("tls-server-name", "tls_server_name", "`name` that the server's certificate must carry (VAULT_TLS_SERVER_NAME)")
-	on := func(name, key, usage string) {
+	stringFlag("address", "address", "`URL` of the server (VAULT_ADDR)")
+	stringFlag("namespace", "namespace", "`namespace` to use (VAULT_NAMESPACE)")
+	stringFlag("ns", "namespace", "short for -namespace")
+	stringFlag("ca-cert", "ca_cert", "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT)")
+	stringFlag("ca-path", "ca_path", "`directory` of PEM files with CA certificates (VAULT_CAPATH)")
+	stringFlag("client-cert", "client_cert", "PEM `file` with the client certificate for TLS (VAULT_CLIENT_CERT)")
+	stringFlag("client-key", "client_key", "PEM `file` with the private key of the client certificate (VAULT_CLIENT_KEY)")
+	stringFlag("tls-server-name", "tls_server_name", "host `name` to expect in the server's certificate (VAULT_TLS_SERVER_NAME)")
+	boolFlag := func(name, key, usage string) {
 		flags.BoolFunc(name, usage, func(s string) error { o.flags[key] = s; return nil })
 	}
-	on("tls-skip-verify", "tls_skip_verify", "accept any certificate (VAULT_SKIP_VERIFY)")
-	on("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
-	keep("wrap-ttl", "wrap_ttl", "wrap the token of the login for this `duration`, as wrap_ttl in the method block does")
-	on("exit-after-auth", "exit_after_auth", "end when every sink has a token and every template is rendered")
+	boolFlag("tls-skip-verify", "tls_skip_verify", "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
+	boolFlag("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
+	stringFlag("wrap-ttl", "wrap_ttl", "wrap the auto-auth token for this `duration`, like wrap_ttl in the method block")
+	boolFlag("exit-after-auth", "exit_after_auth", "exit when every sink has a token and every template is rendered")
 	o.requestFlags(flags)
 	o.log.Flags(flags)
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintf(out, help, p.name, p.purpose)
+		fmt.Fprintf(out, help, p.name, p.description)
 		flags.SetOutput(out)
 		flags.PrintDefaults()
 		return nil, err
 	}
 	if err == nil && flags.NArg() > 0 {
-		err = fmt.Errorf("unexpected argument %q: the configuration is named with -config=PATH", flags.Arg(0))
+		err = fmt.Errorf("unexpected argument %q: specify the configuration with -config=PATH", flags.Arg(0))
 	}
 	return o, err
 }
 
-// load reads the configuration that the command line names.
+// load reads the configuration files given on the command line.
 func (o *options) load() (*config.Config, []string, error) {
 	c, warnings, err := config.Load(o.paths, o.flags)
 	if err == nil && o.name == "proxy" {
 		switch {
 		case len(c.Files)+len(c.Env) > 0 || c.Exec != nil:
-			err = errors.New("the proxy has no templates: use vault agent for them")
+			err = errors.New("the proxy does not support templates: use vault agent instead")
 		case len(c.Listeners) == 0:
 			err = errors.New("no listener is configured: add listener \"tcp\" { address = \"127.0.0.1:8100\" tls_disable = true }")
 		}
@@ -120,7 +120,7 @@ func (o *options) load() (*config.Config, []string, error) {
 
 func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer) int {
 	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP) // first of all: until then SIGHUP ends the process
+	signal.Notify(hangup, syscall.SIGHUP) // do this first: until now, SIGHUP kills the process
 	defer signal.Stop(hangup)
 	// A closed log pipe must not kill the agent. Unlike signal.Ignore, Notify is not inherited by commands.
 	brokenPipe := make(chan os.Signal, 1)
@@ -141,20 +141,20 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	}
 	logger, closeLog, err := logs.New(c.Log, p.name+".log", bestEffort{stderr})
 	if err == nil {
-		defer closeLog() //nolint:errcheck // there is no log to say it in
+		defer closeLog() //nolint:errcheck // there is no log left to report the error to
 		for _, warning := range warnings {
 			logger.Warn(warning)
 		}
 		var remove func()
 		if remove, err = writePID(c.PIDFile); err == nil {
 			defer remove()
-			err = o.work(ctx, c, hangup, logger)
+			err = o.runWithReload(ctx, c, hangup, logger)
 		}
 	}
-	if err != nil && !errors.As(err, new(exit)) {
-		fmt.Fprintf(stderr, "The %s has ended: %v\n", p.name, err)
+	if err != nil && !errors.As(err, new(exitError)) {
+		fmt.Fprintf(stderr, "The %s stopped: %v\n", p.name, err)
 	}
-	return code(err)
+	return exitCode(err)
 }
 
 // bestEffort hides write errors, so that the log file still gets its lines when standard error is closed.
@@ -165,51 +165,53 @@ func (w bestEffort) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// work runs one configuration after the other: SIGHUP brings the next. Where a process gets secrets, that signal is for the process.
-func (o *options) work(ctx context.Context, c *config.Config, hangup <-chan os.Signal, logger hclog.Logger) error {
+// runWithReload runs the agent, and replaces it with a newly configured one on each SIGHUP. If the agent supervises a process,
+// SIGHUP is forwarded to that process instead.
+func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-chan os.Signal, logger hclog.Logger) error {
 	a := &Agent{}
 	for {
-		life, end := context.WithCancel(ctx)
-		next, err := newAgent(life, o.name, c, a, logger)
+		agentCtx, cancel := context.WithCancel(ctx)
+		next, err := newAgent(agentCtx, o.name, c, a, logger)
 		if err != nil {
-			end()
+			cancel()
 			if a.config == nil || c == a.config {
-				a.leave()
+				a.revokeLeases()
 				return err
 			}
-			// Some faults show only now, such as a port that is in use.
+			// Some errors only appear at this point, such as a port that is in use.
 			c = a.config
 			logger.SetLevel(hclog.LevelFromString(c.Log.Level))
-			logger.Error("the new configuration cannot be applied; the old one stays", "error", err)
+			logger.Error("failed to apply the new configuration: keeping the previous one", "error", err)
 			continue
 		}
 		a = next
-		work, stop := context.WithCancel(life)
+		runCtx, stop := context.WithCancel(agentCtx)
 		changed := make(chan *config.Config, 1)
 		go func() {
-			if c := o.reload(life, hangup, logger); c != nil {
+			if c := o.awaitReload(agentCtx, hangup, logger); c != nil {
 				changed <- c
 				stop()
 			}
 		}()
 		if err := notify("READY=1"); err != nil {
-			logger.Warn("systemd could not be told that all is ready", "error", err)
+			logger.Warn("failed to notify systemd of readiness", "error", err)
 		}
-		err = a.run(work)
-		end()
+		err = a.run(runCtx)
+		cancel()
 		if a.store != nil {
 			a.store.Close()
 		}
 		if len(changed) == 0 || err != nil || ctx.Err() != nil {
-			a.leave()
+			a.revokeLeases()
 			return err
 		}
 		c = <-changed // nothing is revoked: the next agent takes over the token and the leases
 	}
 }
 
-// reload waits for SIGHUP and reads the configuration again. What cannot be used changes nothing. It returns nil when ctx ends.
-func (o *options) reload(ctx context.Context, hangup <-chan os.Signal, logger hclog.Logger) *config.Config {
+// awaitReload waits for SIGHUP and returns the reloaded configuration. It logs and ignores an invalid one. It returns nil when
+// ctx is done.
+func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logger hclog.Logger) *config.Config {
 	for {
 		select {
 		case <-hangup:
@@ -221,14 +223,14 @@ func (o *options) reload(ctx context.Context, hangup <-chan os.Signal, logger hc
 			err = render.Check(c)
 		}
 		if err != nil {
-			logger.Error("the configuration was read again and cannot be used; the old one stays", "error", err)
+			logger.Error("the reloaded configuration is invalid: keeping the previous one", "error", err)
 			continue
 		}
 		for _, warning := range warnings {
 			logger.Warn(warning)
 		}
 		logger.SetLevel(hclog.LevelFromString(c.Log.Level))
-		logger.Info("the configuration was read again")
+		logger.Info("reloaded the configuration")
 		return c
 	}
 }

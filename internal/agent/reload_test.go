@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// launch runs an agent in the current directory, in place of before. method and rest continue its method block. stop ends
-// it as a reload does.
+// launch runs an agent in the current directory, replacing before. method is added to its method block, and rest follows that
+// block. stop stops the agent as a reload does.
 func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
 	t.Helper()
 	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest
@@ -68,7 +68,7 @@ command_timeout = "2m"
 	stopped := make(chan struct{})
 	go func() { stop(); close(stopped) }()
 	time.Sleep(200 * time.Millisecond) // a slow machine can only make the test pass
-	a.session.Doubt()
+	a.session.RecheckToken()
 	eventually(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
 	if err := os.WriteFile("go", nil, 0o600); err != nil {
 		t.Error(err)

@@ -1,4 +1,5 @@
-// Package injector owns the webhook of Kubernetes that gives pods an agent: its command line, its certificate, and its answers.
+// Package injector implements the Kubernetes admission webhook that adds an agent to pods. It covers the command line, the
+// serving certificate and the admission responses.
 package injector
 
 import (
@@ -25,29 +26,29 @@ import (
 )
 
 const (
-	lookEvery = time.Minute      // at the certificate, and the version of Kubernetes
-	retry     = 2 * time.Second  // after a look that failed
-	farewell  = 10 * time.Second // for requests under way
-	// Kubelets may be three versions older than the API server, and know init containers that stay since 1.29.
-	nativeSince = 32
+	refreshInterval = time.Minute      // how often to check the certificate and the Kubernetes version
+	retryInterval   = 2 * time.Second  // after a failed check
+	shutdownTimeout = 10 * time.Second // for requests in flight
+	// Kubelets support native sidecars since 1.29, and may be three minor versions older than the API server.
+	nativeSidecarMinor = 32
 )
 
-// Injector is the webhook at work.
+// Injector is the webhook server.
 type Injector struct {
 	options *options
 	client  *kube.Client
 	events  interface {
-		Warn(ctx context.Context, about kube.Object, component, reason, message string) error
+		Warn(ctx context.Context, object kube.Object, component, reason, message string) error
 	}
-	logger      hclog.Logger
-	metrics     *metrics
-	certificate certificate
-	cluster     atomic.Pointer[patch.Cluster] // nil: Kubernetes was not asked yet
-	distrusted  chan struct{}                 // the API server does not accept the certificate
-	running     sync.WaitGroup
+	logger       hclog.Logger
+	metrics      *metrics
+	certificate  certificate
+	cluster      atomic.Pointer[patch.Cluster] // nil until the first successful refresh
+	certRejected chan struct{}                 // receives when a client rejects the certificate
+	running      sync.WaitGroup
 }
 
-// Main runs the injector until ctx ends, and returns the exit code. lookup reads the environment, as os.LookupEnv does.
+// Main runs the injector until ctx is done, and returns the exit code. lookup reads the environment, like os.LookupEnv.
 func Main(ctx context.Context, args []string, lookup func(name string) (string, bool), stdout, stderr io.Writer) int {
 	o, err := parse(args, lookup, stdout)
 	if errors.Is(err, flag.ErrHelp) {
@@ -66,7 +67,7 @@ func Main(ctx context.Context, args []string, lookup func(name string) (string, 
 		return 1
 	}
 	if err := i.run(ctx); err != nil {
-		fmt.Fprintf(stderr, "The injector has ended: %v\n", err)
+		fmt.Fprintf(stderr, "The injector stopped: %v\n", err)
 		return 1
 	}
 	return 0
@@ -84,15 +85,15 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 		return nil, err
 	}
 	if client.Namespace() == "" && o.certFile == "" {
-		return nil, errors.New("the namespace for the certificate's Secret is not known: set one in the context of the kubeconfig")
+		return nil, errors.New("the namespace for the certificate's Secret is unknown: set one in the kubeconfig context")
 	}
 	return &Injector{
-		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), distrusted: make(chan struct{}, 1),
+		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), certRejected: make(chan struct{}, 1),
 		certificate: certificate{certFile: o.certFile, keyFile: o.keyFile},
 	}, nil
 }
 
-// run serves until ctx ends.
+// run serves requests until ctx is done.
 func (i *Injector) run(ctx context.Context) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", i.options.listen)
 	if err != nil {
@@ -100,7 +101,7 @@ func (i *Injector) run(ctx context.Context) error {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /mutate", i.mutate)
-	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // whoever gets here saw the certificate
+	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // a completed TLS handshake shows that the certificate is loaded
 	if i.options.metrics != "" {
 		mux.Handle("GET "+i.options.metrics, i.metrics)
 	}
@@ -112,12 +113,12 @@ func (i *Injector) run(ctx context.Context) error {
 	server.ErrorLog.SetOutput(io.MultiWriter(server.ErrorLog.Writer(), i))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	i.running.Go(func() { i.look(ctx) })
+	i.running.Go(func() { i.refreshLoop(ctx) })
 	i.running.Go(func() {
 		<-ctx.Done()
-		last, done := context.WithTimeout(context.WithoutCancel(ctx), farewell)
+		shutdownCtx, done := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer done()
-		_ = server.Shutdown(last) // what is left is cut off
+		_ = server.Shutdown(shutdownCtx) // remaining requests are cut off
 	})
 	i.logger.Info("listening", "address", listener.Addr())
 	err = server.ServeTLS(listener, "", "")
@@ -129,44 +130,45 @@ func (i *Injector) run(ctx context.Context) error {
 	return err
 }
 
-// whenReady answers nothing before it is known what the cluster can do.
+// whenReady responds with 503 until the cluster's capabilities are known.
 func (i *Injector) whenReady(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if i.cluster.Load() == nil {
-			http.Error(w, "the injector is starting: its log says what it waits for", http.StatusServiceUnavailable)
+			http.Error(w, "the injector is starting: see its log for details", http.StatusServiceUnavailable)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// Write hears the errors of connections. An API server that refuses the certificate has lost our authority: it gets it again at once.
+// Write receives the HTTP server's error log. If the API server rejects the certificate, it has lost our CA bundle, so Write
+// triggers a refresh that restores it.
 func (i *Injector) Write(line []byte) (int, error) {
 	if i.options.certFile == "" && strings.Contains(string(line), "remote error: tls:") {
 		select {
-		case i.distrusted <- struct{}{}:
+		case i.certRejected <- struct{}{}:
 		default:
 		}
 	}
 	return len(line), nil
 }
 
-// look keeps the certificate, and what is known of the cluster, until ctx ends.
-func (i *Injector) look(ctx context.Context) {
+// refreshLoop keeps the certificate and the cluster information up to date until ctx is done.
+func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
-		wait := lookEvery
+		wait := refreshInterval
 		if err := i.refresh(ctx); err != nil && ctx.Err() == nil {
-			i.logger.Error("Kubernetes does not let the injector do its work: trying again", "error", err)
-			wait = retry
+			i.logger.Error("failed to refresh the certificate or the cluster information: retrying", "error", err)
+			wait = retryInterval
 		}
-		select { // a stranger who refuses the certificate must not make us ask all the time
+		select { // rate limit: any client can trigger a refresh by rejecting the certificate
 		case <-ctx.Done():
-		case <-time.After(retry):
+		case <-time.After(retryInterval):
 		}
 		select {
 		case <-ctx.Done():
-		case <-i.distrusted:
-		case <-time.After(wait - retry):
+		case <-i.certRejected:
+		case <-time.After(wait - retryInterval):
 		}
 	}
 }
@@ -175,13 +177,13 @@ func (i *Injector) refresh(ctx context.Context) error {
 	o := i.options
 	if o.certFile == "" {
 		names := tlssecret.Names{DNS: o.hosts}
-		r := tlssecret.Request{Namespace: i.client.Namespace(), Name: o.secret, Names: names, Valid: certificateLife, RenewBefore: renewBefore}
-		changed, err := i.certificate.keep(ctx, i.client, r, o.webhook)
+		r := tlssecret.Request{Namespace: i.client.Namespace(), Name: o.secret, Names: names, Valid: certificateLifetime, RenewBefore: renewBefore}
+		changed, err := i.certificate.reconcile(ctx, i.client, r, o.webhook)
 		if err != nil {
 			return err
 		}
 		if changed {
-			i.logger.Info("the API server trusts the certificate of the webhook")
+			i.logger.Info("updated the webhook's certificate or CA bundle")
 		}
 	}
 	cluster, err := o.cluster()
@@ -193,7 +195,7 @@ func (i *Injector) refresh(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		cluster.Native = major > 1 || minor >= nativeSince
+		cluster.Native = major > 1 || minor >= nativeSidecarMinor
 	}
 	i.cluster.Store(&cluster)
 	return nil

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// events are those that were recorded.
+// events collects the recorded events.
 type events []string
 
 func (e *events) Warn(_ context.Context, about kube.Object, _, reason, message string) error {
@@ -32,16 +32,16 @@ func TestAnswers(t *testing.T) {
 		wrong = good + `, "vault.hashicorp.com/typo": "x"`
 	)
 	for _, test := range []struct {
-		name, namespace, notes string
-		dry                    bool
-		says, event            string // empty: the pod is taken
-		patched                bool
+		name, namespace, annotations string
+		dry                          bool
+		wantErr, event               string // wantErr is empty if the pod is admitted
+		patched                      bool
 	}{
 		{"an agent", "work", good, false, "", "", true},
 		{"none", "kube-system", ``, false, "", "", false},
-		{"a typo", "work", wrong, false, "vault.hashicorp.com/typo: there is no such annotation", "work ReplicaSet/app-1 FailedInjection: The pod cannot have an agent: vault.hashicorp.com/typo", false},
-		{"a dry run", "work", wrong, true, "there is no such annotation", "", false},
-		{"a system's pod", "kube-system", good, false, "the injector changes no pods in kube-system", "kube-system ReplicaSet/app-1 FailedInjection", false},
+		{"a typo", "work", wrong, false, "vault.hashicorp.com/typo: unknown annotation", "work ReplicaSet/app-1 FailedInjection: Cannot inject an agent into the pod: vault.hashicorp.com/typo", false},
+		{"a dry run", "work", wrong, true, "unknown annotation", "", false},
+		{"a system's pod", "kube-system", good, false, "the injector does not modify pods in kube-system", "kube-system ReplicaSet/app-1 FailedInjection", false},
 		{"beside a ConfigMap", "work", `"vault.hashicorp.com/agent-inject": "true", "vault.hashicorp.com/agent-configmap": "c", "vault.hashicorp.com/role": "x"`, false, "", "work ReplicaSet/app-1 IgnoredAnnotations: vault.hashicorp.com/role has no effect", true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestAnswers(t *testing.T) {
 			i := &Injector{logger: hclog.NewNullLogger(), metrics: newMetrics(), events: &recorded}
 			i.cluster.Store(&patch.Cluster{Defaults: map[string]string{"service": "http://vault:8200", "agent-image": "strongroom"}})
 			body, err := json.Marshal(review{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview", Request: &request{
-				UID: "42", Namespace: test.namespace, DryRun: test.dry, Object: json.RawMessage(strings.Replace(pod, "%s", test.notes, 1)),
+				UID: "42", Namespace: test.namespace, DryRun: test.dry, Object: json.RawMessage(strings.Replace(pod, "%s", test.annotations, 1)),
 			}})
 			if err != nil {
 				t.Fatal(err)
@@ -62,11 +62,11 @@ func TestAnswers(t *testing.T) {
 				t.Fatalf("%v: %s", err, w.Body)
 			}
 			r := got.Response
-			if r.Allowed != (test.says == "") || !r.Allowed && !strings.Contains(r.Status.Message, test.says) || (len(r.Patch) > 0) != test.patched {
+			if r.Allowed != (test.wantErr == "") || !r.Allowed && !strings.Contains(r.Status.Message, test.wantErr) || (len(r.Patch) > 0) != test.patched {
 				t.Errorf("the answer is %s", w.Body)
 			}
-			if said := strings.Join(recorded, "\n"); !strings.HasPrefix(said, test.event) || test.event == "" && said != "" {
-				t.Errorf("the event is %q", said)
+			if got := strings.Join(recorded, "\n"); !strings.HasPrefix(got, test.event) || test.event == "" && got != "" {
+				t.Errorf("the event is %q", got)
 			}
 		})
 	}
@@ -84,8 +84,8 @@ func TestOptions(t *testing.T) {
 		t.Errorf("%v, %+v, %v", err, o, cluster)
 	}
 	for want, args := range map[string][]string{
-		"no certificate: give -tls-cert-file":                      {"-vault-address=x"},
-		"-tls-cert-file and -tls-key-file belong":                  {"-tls-cert-file=x"},
+		"no certificate: set -tls-cert-file":                       {"-vault-address=x"},
+		"-tls-cert-file and -tls-key-file must be set together":    {"-tls-cert-file=x"},
 		"-tls-auto needs -tls-auto-hosts":                          {"-tls-auto=x"},
 		"-vault-address is missing":                                {"-tls-auto=x", "-tls-auto-hosts=y"},
 		"-vault-image: the agent in hashicorp/vault:1 cannot read": {"-tls-auto=x", "-tls-auto-hosts=y", "-vault-address=x", "-vault-image=hashicorp/vault:1"},

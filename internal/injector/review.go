@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-const maxReview = 8 << 20 // bytes: the API server takes no object of half of it
+const maxReview = 8 << 20 // in bytes; the API server's limit for an object is less than half of this
 
 // review is the part of admission.k8s.io/v1 AdmissionReview that is used.
 type review struct {
@@ -43,61 +43,62 @@ type status struct {
 	Message string `json:"message"`
 }
 
-// mutate answers the API server, which asks about every new pod.
+// mutate handles the admission review that the API server sends for every new pod.
 func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 	done := i.metrics.begin()
 	defer done()
-	asked := review{}
-	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReview)).Decode(&asked)
-	if err != nil || asked.Request == nil {
-		http.Error(w, "an AdmissionReview with a request is needed here", http.StatusBadRequest)
+	incoming := review{}
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReview)).Decode(&incoming)
+	if err != nil || incoming.Request == nil {
+		http.Error(w, "the body must be an AdmissionReview with a request", http.StatusBadRequest)
 		return
 	}
-	answer := i.answer(r.Context(), asked.Request)
+	resp := i.admit(r.Context(), incoming.Request)
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(review{APIVersion: asked.APIVersion, Kind: asked.Kind, Response: answer}); err != nil {
-		i.logger.Warn("the API server did not hear the answer", "error", err)
+	if err := json.NewEncoder(w).Encode(review{APIVersion: incoming.APIVersion, Kind: incoming.Kind, Response: resp}); err != nil {
+		i.logger.Warn("failed to send the response to the API server", "error", err)
 	}
 }
 
-func (i *Injector) answer(ctx context.Context, r *request) *response {
-	change, err := patch.Make(r.Object, *i.cluster.Load())
+func (i *Injector) admit(ctx context.Context, r *request) *response {
+	change, err := patch.Build(r.Object, *i.cluster.Load())
 	if system := r.Namespace == "kube-system" || r.Namespace == "kube-public"; system && (err != nil || change != nil) {
-		err = fmt.Errorf("the injector changes no pods in %s: remove the annotation %sagent-inject, or use another namespace", r.Namespace, patch.Prefix)
+		err = fmt.Errorf("the injector does not modify pods in %s: remove the annotation %sagent-inject, or use another namespace", r.Namespace, patch.Prefix)
 	}
-	about := owner(r)
+	object := owner(r)
 	switch {
 	case err != nil:
 		i.metrics.failed(r.Namespace)
-		i.logger.Warn("a pod was refused", "namespace", r.Namespace, "of", about.Kind+"/"+about.Name, "error", err)
+		i.logger.Warn("rejected a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "error", err)
 		if !r.DryRun {
-			i.warn(ctx, about, "FailedInjection", "The pod cannot have an agent: "+err.Error())
+			i.warn(ctx, object, "FailedInjection", "Cannot inject an agent into the pod: "+err.Error())
 		}
 		return &response{UID: r.UID, Status: &status{http.StatusBadRequest, err.Error()}}
 	case change == nil:
 		return &response{UID: r.UID, Allowed: true}
 	}
 	i.metrics.injected(r.Namespace, change.Kind)
-	i.logger.Debug("a pod gets an agent", "namespace", r.Namespace, "of", about.Kind+"/"+about.Name, "type", change.Kind)
+	i.logger.Debug("injecting an agent into a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "type", change.Kind)
 	if len(change.Warnings) > 0 && !r.DryRun {
-		i.warn(ctx, about, "IgnoredAnnotations", strings.Join(change.Warnings, "\n"))
+		i.warn(ctx, object, "IgnoredAnnotations", strings.Join(change.Warnings, "\n"))
 	}
 	return &response{UID: r.UID, Allowed: true, Patch: change.Patch, PatchType: "JSONPatch", Warnings: change.Warnings}
 }
 
-// warn records an event, for those who see no answer of the API server. Its failure must not hold the pod.
-func (i *Injector) warn(ctx context.Context, about kube.Object, reason, message string) {
+// warn records an event, for users who do not see the API server's response. It runs in the background, so a failure does not
+// delay the pod.
+func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message string) {
 	ctx = context.WithoutCancel(ctx)
 	i.running.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		if err := i.events.Warn(ctx, about, "vault-agent-injector", reason, message); err != nil {
+		if err := i.events.Warn(ctx, object, "vault-agent-injector", reason, message); err != nil {
 			i.logger.Warn("an event could not be recorded", "error", err)
 		}
 	})
 }
 
-// owner is what made the pod, or the pod itself: it has no UID yet.
+// owner returns the pod's controller. Without one it returns the pod itself, which has no UID yet.
 func owner(r *request) kube.Object {
 	var pod struct {
 		Metadata struct {
@@ -108,7 +109,7 @@ func owner(r *request) kube.Object {
 			}
 		}
 	}
-	_ = json.Unmarshal(r.Object, &pod) // what cannot be read has no owner
+	_ = json.Unmarshal(r.Object, &pod) // a malformed pod has no owner
 	for _, o := range pod.Metadata.OwnerReferences {
 		if o.Controller {
 			o.Namespace = r.Namespace

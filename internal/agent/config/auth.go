@@ -12,56 +12,58 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// Auth is how the agent logs in, and who gets the token.
+// Auth is the auto_auth block: how the agent logs in, and where it writes the token.
 type Auth struct {
-	Method Method
-	Sinks  []Sink
-	Follow bool // enable_reauth_on_new_credentials
+	Method         Method
+	Sinks          []Sink
+	ReauthOnChange bool // enable_reauth_on_new_credentials
 }
 
-// Method is a login. Its Way is a *JWT, *AppRole, *Cert, *Password or *TokenFile, or a *Given, which no configuration has.
+// Method is the method block of auto_auth. Way holds the settings for its type: a *JWT, *AppRole, *Cert, *Password or *TokenFile.
+// It can also be a *SuppliedJWT, which only code can set. The field names of all these types are part of
+// [Config.LoginFingerprint], so renaming one invalidates disk caches.
 type Method struct {
 	Type, Mount, Namespace string
-	WrapTTL                time.Duration // 0: the token itself
-	MinWait, MaxWait       time.Duration // between tries
+	WrapTTL                time.Duration // 0 disables response wrapping
+	MinWait, MaxWait       time.Duration // backoff between attempts
 	ExitOnErr              bool
 	Way                    any
 }
 
-// CredentialFile is a file that something else fills.
+// CredentialFile is a file with a credential that another process writes.
 type CredentialFile struct {
 	Path        string
-	Remove      bool          // once it is read
-	FollowLinks bool          // remove what a symbolic link points to, too
-	Every       time.Duration // between two looks whether it has changed
+	Remove      bool          // delete the file after a successful login
+	FollowLinks bool          // if the file is a symbolic link, delete its target
+	Every       time.Duration // how often to check for changes
 }
 
-// JWT logs in with a token that another authority signed: of Kubernetes, for one.
+// JWT logs in with a token signed by another issuer, such as Kubernetes.
 type JWT struct {
 	Role string
 	File CredentialFile
 }
 
-// Given logs in like JWT, with a token that this process is given.
-type Given struct {
+// SuppliedJWT logs in like JWT, but gets the token from a function instead of a file.
+type SuppliedJWT struct {
 	Role  string
 	Token func(ctx context.Context) (string, error)
 }
 
-// AppRole logs in with a role id and a secret id.
+// AppRole logs in with a role ID and a secret ID.
 type AppRole struct {
-	RoleID   string // file
+	RoleID   string // path of the file with the role ID
 	SecretID CredentialFile
-	Wrapped  string // the path whose wrapped answer the secret id file holds; empty: it holds the secret id
+	Wrapped  string // expected creation path of a wrapped secret ID; empty if it is not wrapped
 }
 
-// Password logs in with a name and a password.
+// Password logs in with a username and a password.
 type Password struct {
 	Username string
 	File     CredentialFile
 }
 
-// Cert logs in with a TLS certificate; files that are not named are those of the vault block.
+// Cert logs in with a TLS client certificate. Unset files default to those of the vault block.
 type Cert struct {
 	Role                          string
 	CACert, ClientCert, ClientKey string
@@ -69,61 +71,61 @@ type Cert struct {
 	Every                         time.Duration
 }
 
-// TokenFile uses a token that is there.
+// TokenFile uses an existing token from a file.
 type TokenFile struct{ Path string }
 
-// Sink is a file that gets the token.
+// Sink is a file that the token is written to.
 type Sink struct {
 	Path      string
 	File      files.Options
-	WrapTTL   time.Duration // 0: the token itself
-	KeyFile   string        // with the public key of the reader; empty: not encrypted
-	DeriveKey bool          // from the shared secret, with HKDF
+	WrapTTL   time.Duration // 0 disables response wrapping
+	KeyFile   string        // file with the reader's public key; empty disables encryption
+	DeriveKey bool          // derive the key from the shared secret with HKDF
 	AAD       string
 }
 
-// serviceAccount is where Kubernetes puts the token of a pod.
-const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+// serviceAccountTokenPath is where Kubernetes mounts a pod's service account token.
+const serviceAccountTokenPath = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
 func (d *decoder) autoAuth(f settings.Field) error {
-	if err := one(f, d.config.Auth != nil); err != nil {
+	if err := rejectDuplicate(f, d.config.Auth != nil); err != nil {
 		return err
 	}
 	a := &Auth{}
 	d.config.Auth = a
-	known := settings.Setters{
+	setters := settings.Setters{
 		"method":                           func(f settings.Field) error { return d.method(f, &a.Method) },
 		"sink":                             func(f settings.Field) error { return d.sink(f, a) },
-		"enable_reauth_on_new_credentials": settings.Boolean(&a.Follow),
+		"enable_reauth_on_new_credentials": settings.Boolean(&a.ReauthOnChange),
 	}
-	known["sinks"] = d.Nested(settings.Setters{"sink": known["sink"]})
-	err := d.Nested(known)(f)
+	setters["sinks"] = d.Nested(settings.Setters{"sink": setters["sink"]})
+	err := d.Nested(setters)(f)
 	if err == nil && a.Method.Type == "" {
-		return f.Errorf("a method block is missing: it says how to log in")
+		return f.Errorf("the method block is missing: add one to specify the auth method")
 	}
 	return err
 }
 
 func (d *decoder) method(f settings.Field, m *Method) error {
-	if err := one(f, m.Type != ""); err != nil {
+	if err := rejectDuplicate(f, m.Type != ""); err != nil {
 		return err
 	}
-	kind, body, err := typed(f, "config")
+	kind, body, err := typedBlock(f, "config")
 	if err != nil {
 		return err
 	}
 	*m = Method{Type: kind, Mount: "auth/" + kind, MinWait: time.Second, MaxWait: 5 * time.Minute}
-	way, check := d.way(m)
-	if way == nil {
-		return f.Errorf("auto-auth has no method %q: it has kubernetes, approle, jwt, cert, ldap and userpass, and token_file uses a token that is there", kind)
+	methodSetters, check := d.methodConfig(m)
+	if methodSetters == nil {
+		return f.Errorf("auto-auth does not support the method %q: use kubernetes, approle, jwt, cert, ldap or userpass, or token_file for an existing token", kind)
 	}
 	err = d.Decode(body, settings.Setters{
-		"config":      d.Nested(way),
+		"config":      d.Nested(methodSetters),
 		"mount_path":  settings.Text(&m.Mount),
 		"namespace":   settings.Text(&m.Namespace),
 		"wrap_ttl":    settings.Duration(&m.WrapTTL),
-		"min_backoff": positive(&m.MinWait),
-		"max_backoff": positive(&m.MaxWait),
+		"min_backoff": positiveDuration(&m.MinWait),
+		"max_backoff": positiveDuration(&m.MaxWait),
 		"exit_on_err": settings.Boolean(&m.ExitOnErr),
 	})
 	m.Mount = strings.Trim(m.Mount, "/")
@@ -139,62 +141,62 @@ func (d *decoder) method(f settings.Field, m *Method) error {
 	return nil
 }
 
-// way decodes the config block of m's type. check says what is missing.
-func (d *decoder) way(m *Method) (known settings.Setters, check func() error) {
+// methodConfig returns the setters for the config block of m's type. check reports missing settings.
+func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func() error) {
 	switch m.Type {
 	case "kubernetes":
-		w := &JWT{File: CredentialFile{Path: serviceAccount, Every: time.Minute}}
-		m.Way = w
-		return settings.Setters{"role": settings.Text(&w.Role), "token_path": settings.Text(&w.File.Path)}, needed("role", &w.Role)
+		cfg := &JWT{File: CredentialFile{Path: serviceAccountTokenPath, Every: time.Minute}}
+		m.Way = cfg
+		return settings.Setters{"role": settings.Text(&cfg.Role), "token_path": settings.Text(&cfg.File.Path)}, requireFields("role", &cfg.Role)
 	case "jwt":
-		w := &JWT{File: CredentialFile{Remove: true}}
-		m.Way = w
-		known = credentialFile(&w.File, "path", "remove_jwt_after_reading", "remove_jwt_follows_symlinks", "jwt_read_period")
-		known["role"] = settings.Text(&w.Role)
-		return known, needed("role", &w.Role, "path", &w.File.Path)
+		cfg := &JWT{File: CredentialFile{Remove: true}}
+		m.Way = cfg
+		setters = credentialFileSetters(&cfg.File, "path", "remove_jwt_after_reading", "remove_jwt_follows_symlinks", "jwt_read_period")
+		setters["role"] = settings.Text(&cfg.Role)
+		return setters, requireFields("role", &cfg.Role, "path", &cfg.File.Path)
 	case "ldap", "userpass":
-		w := &Password{File: CredentialFile{Remove: true}}
-		m.Way = w
-		known = credentialFile(&w.File, "password_file_path", "remove_password_after_reading", "remove_password_follows_symlinks", "password_read_period")
-		known["username"] = settings.Text(&w.Username)
-		return known, needed("username", &w.Username, "password_file_path", &w.File.Path)
+		cfg := &Password{File: CredentialFile{Remove: true}}
+		m.Way = cfg
+		setters = credentialFileSetters(&cfg.File, "password_file_path", "remove_password_after_reading", "remove_password_follows_symlinks", "password_read_period")
+		setters["username"] = settings.Text(&cfg.Username)
+		return setters, requireFields("username", &cfg.Username, "password_file_path", &cfg.File.Path)
 	case "approle":
-		w := &AppRole{SecretID: CredentialFile{Remove: true}}
-		m.Way = w
+		cfg := &AppRole{SecretID: CredentialFile{Remove: true}}
+		m.Way = cfg
 		return settings.Setters{
-			"role_id_file_path":                   settings.Text(&w.RoleID),
-			"secret_id_file_path":                 settings.Text(&w.SecretID.Path),
-			"remove_secret_id_file_after_reading": settings.Boolean(&w.SecretID.Remove),
-			"secret_id_response_wrapping_path":    settings.Text(&w.Wrapped),
-		}, needed("role_id_file_path", &w.RoleID)
+			"role_id_file_path":                   settings.Text(&cfg.RoleID),
+			"secret_id_file_path":                 settings.Text(&cfg.SecretID.Path),
+			"remove_secret_id_file_after_reading": settings.Boolean(&cfg.SecretID.Remove),
+			"secret_id_response_wrapping_path":    settings.Text(&cfg.Wrapped),
+		}, requireFields("role_id_file_path", &cfg.RoleID)
 	case "cert":
-		w := &Cert{Every: time.Minute}
-		m.Way = w
+		cfg := &Cert{Every: time.Minute}
+		m.Way = cfg
 		return settings.Setters{
-				"name": settings.Text(&w.Role), "ca_cert": settings.Text(&w.CACert), "client_cert": settings.Text(&w.ClientCert),
-				"client_key": settings.Text(&w.ClientKey), "reload": settings.Boolean(&w.Reload), "reload_period": positive(&w.Every),
+				"name": settings.Text(&cfg.Role), "ca_cert": settings.Text(&cfg.CACert), "client_cert": settings.Text(&cfg.ClientCert),
+				"client_key": settings.Text(&cfg.ClientKey), "reload": settings.Boolean(&cfg.Reload), "reload_period": positiveDuration(&cfg.Every),
 			}, func() error {
-				if (w.ClientCert == "") != (w.ClientKey == "") {
-					return errors.New("client_cert and client_key belong together")
+				if (cfg.ClientCert == "") != (cfg.ClientKey == "") {
+					return errors.New("client_cert and client_key must be set together")
 				}
 				return nil
 			}
 	case "token_file":
-		w := &TokenFile{}
-		m.Way = w
-		return settings.Setters{"token_file_path": settings.Text(&w.Path)}, needed("token_file_path", &w.Path)
+		cfg := &TokenFile{}
+		m.Way = cfg
+		return settings.Setters{"token_file_path": settings.Text(&cfg.Path)}, requireFields("token_file_path", &cfg.Path)
 	}
 	return nil, nil
 }
 
-// credentialFile are the settings of a file, by the names that a method has for them.
-func credentialFile(c *CredentialFile, path, remove, links, period string) settings.Setters {
+// credentialFileSetters returns the setters for c, under the key names that the auth method uses.
+func credentialFileSetters(c *CredentialFile, path, remove, links, period string) settings.Setters {
 	return settings.Setters{
-		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positive(&c.Every),
+		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positiveDuration(&c.Every),
 	}
 }
 
-// Period is how often the file is looked at.
+// Period returns how often to check the file for changes.
 func (c CredentialFile) Period() time.Duration {
 	switch {
 	case c.Every > 0:
@@ -205,12 +207,12 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// needed says which of the named texts is empty.
-func needed(pairs ...any) func() error {
+// requireFields takes pairs of a name and a *string. It returns a function that reports the first empty string.
+func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {
 			if *pair[1].(*string) == "" {
-				return errors.New(pair[0].(string) + " is missing in its config block")
+				return errors.New(pair[0].(string) + " is missing from the config block")
 			}
 		}
 		return nil
@@ -218,12 +220,12 @@ func needed(pairs ...any) func() error {
 }
 
 func (d *decoder) sink(f settings.Field, a *Auth) error {
-	kind, body, err := typed(f, "config")
+	kind, body, err := typedBlock(f, "config")
 	if err != nil {
 		return err
 	}
 	if kind != "file" {
-		return f.Errorf("%q is no type of sink: it is \"file\"", kind)
+		return f.Errorf("unknown sink type %q: use \"file\"", kind)
 	}
 	s := Sink{File: files.Options{Mode: 0o640, Owner: -1, Group: -1}}
 	var dh, variable string
@@ -246,13 +248,13 @@ func (d *decoder) sink(f settings.Field, a *Auth) error {
 	case err != nil:
 		return err
 	case s.Path == "":
-		return f.Errorf("path is missing in its config block")
+		return f.Errorf("path is missing from the config block")
 	case (dh == "") != (s.KeyFile == ""):
-		return f.Errorf("dh_type and dh_path belong together")
+		return f.Errorf("dh_type and dh_path must be set together")
 	case variable != "" && s.AAD == "":
-		return f.Errorf("aad_env_var: the environment has no variable %s", variable)
+		return f.Errorf("aad_env_var: the environment variable %s is empty or not set", variable)
 	case s.AAD != "" && s.KeyFile == "":
-		return f.Errorf("aad is for encrypted tokens: add dh_type and dh_path")
+		return f.Errorf("aad applies only to encrypted tokens: add dh_type and dh_path")
 	}
 	a.Sinks = append(a.Sinks, s)
 	return nil

@@ -30,16 +30,16 @@ func load(t *testing.T, text string, flags map[string]string) (*Config, []string
 	return Load([]string{path}, flags)
 }
 
-// Configurations in all the shapes that Vault's documentation shows.
+// Load accepts every syntax that Vault's documentation shows.
 func TestDocumented(t *testing.T) {
 	approle := &AppRole{RoleID: "/etc/role", SecretID: CredentialFile{Path: "/etc/secret", Remove: true}}
 	sink := func(path string) Sink {
 		return Sink{Path: path, File: files.Options{Mode: 0o640, Owner: -1, Group: -1}}
 	}
 	tests := []struct {
-		name, text string
-		way        any
-		sinks      []Sink
+		name, text   string
+		methodConfig any
+		sinks        []Sink
 	}{
 		{"sinks in a block of their own", `
 auto_auth {
@@ -89,7 +89,7 @@ auto_auth {
       mode = 0600
     }
   }
-}`, &JWT{Role: "app", File: CredentialFile{Path: serviceAccount, Every: time.Minute}}, []Sink{{
+}`, &JWT{Role: "app", File: CredentialFile{Path: serviceAccountTokenPath, Every: time.Minute}}, []Sink{{
 			Path: "/tmp/a", File: files.Options{Mode: 0o600, Owner: -1, Group: -1}, WrapTTL: 5 * time.Minute, KeyFile: "/tmp/key", AAD: "x",
 		}}},
 	}
@@ -99,13 +99,13 @@ auto_auth {
 			t.Errorf("%s: %v, %v", test.name, warnings, err)
 			continue
 		}
-		if !reflect.DeepEqual(c.Auth.Method.Way, test.way) || !reflect.DeepEqual(c.Auth.Sinks, test.sinks) {
+		if !reflect.DeepEqual(c.Auth.Method.Way, test.methodConfig) || !reflect.DeepEqual(c.Auth.Sinks, test.sinks) {
 			t.Errorf("%s: %+v, %+v", test.name, c.Auth.Method.Way, c.Auth.Sinks)
 		}
 	}
 }
 
-// What `agent generate-config` writes, and the settings of templates.
+// Load accepts the output of `agent generate-config`, and all template settings.
 func TestTemplates(t *testing.T) {
 	const login = `auto_auth {
   method {
@@ -142,7 +142,7 @@ exec {
 	if want := (Exec{Command: []string{"./my-app", "arg1"}, KeepRunning: true, RestartSignal: "SIGINT"}); !reflect.DeepEqual(*c.Exec, want) {
 		t.Errorf("exec: %+v", *c.Exec)
 	}
-	if e := c.Env[0]; e.Variable != "FOO_PASSWORD" || !e.MissingKey {
+	if e := c.Env[0]; e.Variable != "FOO_PASSWORD" || !e.ErrorOnMissingKey {
 		t.Errorf("env_template: %+v", e)
 	}
 
@@ -165,14 +165,14 @@ template {
 	}
 	want := Template{
 		At: c.Files[1].At, Source: "a", Destination: "b", File: files.Options{Mode: 0o600, Owner: 33, Group: -1}, Command: []string{"nginx", "-s", "reload"},
-		CommandLimit: 30 * time.Second, Quiet: 2 * time.Second, Late: 10 * time.Second,
+		CommandTimeout: 30 * time.Second, MinWait: 2 * time.Second, MaxWait: 10 * time.Second,
 	}
 	if !reflect.DeepEqual(c.Files[1], want) || c.Files[1].At == (settings.Position{}) {
 		t.Errorf("template: %+v", c.Files[1])
 	}
 }
 
-// A namespace in the method alone counts for templates too; one on the command line for all.
+// A namespace that is set only in the method also applies to templates. One on the command line overrides all others.
 func TestNamespaces(t *testing.T) {
 	for _, test := range []struct{ vault, method, flag, login, rest string }{
 		{"", "m", "", "m", "m"}, {"v", "", "", "v", "v"}, {"v", "m", "", "m", "v"}, {"v", "m", "f", "f", "f"},
@@ -189,7 +189,7 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// A cache on disk is for one login.
+// Different logins have different fingerprints, so they do not share a disk cache.
 func TestLogin(t *testing.T) {
 	seen := map[string]string{}
 	for _, text := range []string{"role = \"a\"", "role = \"b\"", "role = \"a\"\ntoken_path = \"p\""} {
@@ -197,13 +197,13 @@ func TestLogin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if *c.Persist != (Persist{Path: "/cache", ExitOnErr: true, TokenFile: serviceAccount}) {
+		if *c.Persist != (Persist{Path: "/cache", ExitOnErr: true, TokenFile: serviceAccountTokenPath}) {
 			t.Errorf("%+v", c.Persist)
 		}
-		if other, ok := seen[c.Login()]; ok {
+		if other, ok := seen[c.LoginFingerprint()]; ok {
 			t.Errorf("%q and %q are one login", text, other)
 		}
-		seen[c.Login()] = text
+		seen[c.LoginFingerprint()] = text
 	}
 }
 
@@ -214,18 +214,18 @@ func TestErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      "is empty (of a folder, *.hcl and *.json files are read)",
 		auth:                                    "nothing to do: add a sink to auto_auth, or a template or listener block",
-		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: auto-auth has no method "aws"`,
-		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing in its config block",
-		"auto_auth {\n" + method + method + "}": "a second method block: keep one",
-		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: "disk" is no type of a cache on disk: it is "kubernetes"`,
-		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                          "path is missing: the folder for the cache",
+		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: auto-auth does not support the method "aws"`,
+		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing from the config block",
+		"auto_auth {\n" + method + method + "}": "only one method block is allowed",
+		auth + file + "cache {\npersist \"disk\" {\npath = \"p\"\n}\n}":                                `agent.hcl:12:1: persist: unknown persistent cache type "disk": use "kubernetes"`,
+		auth + file + "cache {\npersist \"kubernetes\" {}\n}":                                          "path is missing: set it to the cache directory",
 		"listener \"unix\" { address = \"a\" }\ncache {\npersist \"kubernetes\" {\npath = \"p\"\n}\n}": "persist needs an auto_auth block",
 		auth + "telemetry { circonus_api_token = \"x\" }":                                              "agent.hcl:7:13: circonus_api_token: this service is not supported",
-		auth + "template {\ndestination = \"d\"\n}":                                                    "either source or contents is needed",
+		auth + "template {\ndestination = \"d\"\n}":                                                    "set exactly one of source (a template file) and contents",
 		auth + "template {\ncontents = \"x\"\n}":                                                       "destination is missing",
 		auth + file + file:                                                                             "two templates write to d",
 		auth + "env_template \"A\" { contents=\"x\"}":                                                  "env_template needs an exec block",
-		"auto_auth {\n" + method + "sink \"file\" {\naad = \"x\"\nconfig = { path = \"p\" }\n}\n}":     "aad is for encrypted tokens",
+		"auto_auth {\n" + method + "sink \"file\" {\naad = \"x\"\nconfig = { path = \"p\" }\n}\n}":     "aad applies only to encrypted tokens",
 	} {
 		if _, _, err := load(t, text, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

@@ -13,65 +13,65 @@ import (
 	"github.com/strongroom/strongroom/settings/socket"
 )
 
-// Listener is an address at which the agent passes requests on to the server.
+// Listener is an address on which the agent accepts requests to forward to the server.
 type Listener struct {
 	Network, Address       string // tcp with host:port, or unix with a path
-	CertFile, KeyFile      string // both empty: no TLS
+	CertFile, KeyFile      string // both are empty if TLS is disabled
 	MinVersion, MaxVersion uint16
 	CipherSuites           []uint16
-	ClientCAFile           string // empty: the CAs of the system
+	ClientCAFile           string // if empty, the system's CAs are used
 	RequireClientCert      bool
-	Socket                 socket.Access // of a unix listener
-	NeedHeader             bool          // require_request_header
-	Quit                   bool          // whoever reaches it may end the agent
+	Socket                 socket.Access // permissions of a unix listener
+	RequireHeader          bool          // require_request_header
+	EnableQuit             bool          // any client of the listener can stop the agent
 	OnlyMetrics            bool          // role = "metrics_only"
 }
 
-// Whose token a request has that is passed on.
+// Values of use_auto_auth_token, which selects the token for a forwarded request.
 const (
-	OwnToken    = "false" // that of the client
-	LentToken   = "true"  // the agent's, if the client has none
-	ForcedToken = "force" // always the agent's
+	ClientToken   = "false" // always the client's
+	FallbackToken = "true"  // the agent's, if the client has none
+	ForcedToken   = "force" // always the agent's
 )
 
 func (d *decoder) listener(f settings.Field) error {
-	kind, body, err := typed(f, "agent_api", "proxy_api")
+	kind, body, err := typedBlock(f, "agent_api", "proxy_api")
 	if err != nil {
 		return err
 	}
 	l := Listener{Network: kind, MinVersion: tls.VersionTLS12, Socket: socket.OwnerOnly()}
-	plain, role := kind == "unix", "default"
-	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.Quit)})
-	known := settings.Setters{
-		"address": settings.Text(&l.Address), "tls_disable": settings.Boolean(&plain), "tls_cert_file": settings.Text(&l.CertFile),
-		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.NeedHeader),
+	tlsDisabled, role := kind == "unix", "default"
+	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.EnableQuit)})
+	setters := settings.Setters{
+		"address": settings.Text(&l.Address), "tls_disable": settings.Boolean(&tlsDisabled), "tls_cert_file": settings.Text(&l.CertFile),
+		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.RequireHeader),
 		"role": settings.OneOf(&role, "default", "metrics_only"), "agent_api": api, "proxy_api": api,
 	}
-	known["tls_max_version"], known["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
-	known["tls_client_ca_file"], known["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
-	maps.Copy(known, l.Socket.Settings(&d.Decoder))
-	if err := d.Decode(body, known); err != nil {
+	setters["tls_max_version"], setters["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
+	setters["tls_client_ca_file"], setters["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
+	maps.Copy(setters, l.Socket.Settings(&d.Decoder))
+	if err := d.Decode(body, setters); err != nil {
 		return err
 	}
 	l.OnlyMetrics = role == "metrics_only"
 	switch {
 	case kind != "tcp" && kind != "unix":
-		return f.Errorf("%q is no type of listener: it is \"tcp\" or \"unix\"", kind)
+		return f.Errorf("unknown listener type %q: use \"tcp\" or \"unix\"", kind)
 	case kind == "unix" && l.Address == "":
-		return f.Errorf("address is missing: the path of the socket")
-	case l.RequireClientCert && plain:
+		return f.Errorf("address is missing: set it to the path of the socket")
+	case l.RequireClientCert && tlsDisabled:
 		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_disable = false, tls_cert_file and tls_key_file")
 	case l.ClientCAFile != "" && !l.RequireClientCert:
-		return f.Errorf("tls_client_ca_file alone would keep no client out: add tls_require_and_verify_client_cert = true, or remove it")
+		return f.Errorf("tls_client_ca_file alone does not require client certificates: add tls_require_and_verify_client_cert = true, or remove it")
 	case l.MaxVersion != 0 && l.MaxVersion < l.MinVersion:
 		return f.Errorf("tls_max_version is below tls_min_version")
 	case kind == "tcp" && l.Address == "":
 		l.Address = "127.0.0.1:8200"
 	}
-	if plain {
+	if tlsDisabled {
 		l.CertFile, l.KeyFile = "", ""
 	} else if l.CertFile == "" || l.KeyFile == "" {
-		return f.Errorf("tls_cert_file and tls_key_file are needed; for plain HTTP, on this machine alone, say tls_disable = true")
+		return f.Errorf("tls_cert_file and tls_key_file are required; for plain HTTP, which is safe only on localhost, set tls_disable = true")
 	}
 	if kind == "tcp" {
 		if l.Address, err = settings.ParseHostPort(l.Address); err != nil {
@@ -82,17 +82,17 @@ func (d *decoder) listener(f settings.Field) error {
 	return nil
 }
 
-// proxy are the settings of api_proxy, which stood in cache before.
+// proxy returns the setters of the api_proxy block. The cache block accepts them too, for older configurations.
 func (d *decoder) proxy() settings.Setters {
-	consistent := d.Ignored("reads are always current")
+	consistent := d.Ignored("reads are always consistent")
 	return settings.Setters{
-		"use_auto_auth_token": settings.Parsed(&d.config.Token, func(text string) (string, error) {
+		"use_auto_auth_token": settings.Parsed(&d.config.UseAutoAuthToken, func(text string) (string, error) {
 			if text == ForcedToken {
 				return text, nil
 			}
 			on, err := strconv.ParseBool(text)
 			if err != nil {
-				return "", errors.New("true, false or \"force\" is needed here")
+				return "", errors.New("must be true, false or \"force\"")
 			}
 			return strconv.FormatBool(on), nil
 		}),
@@ -103,23 +103,23 @@ func (d *decoder) proxy() settings.Setters {
 
 func (d *decoder) cache(f settings.Field) error {
 	d.config.Cache = true
-	known := d.proxy()
-	known["persist"] = d.persist
-	known["disable_caching_dynamic_secrets"] = settings.Not(&d.config.Cache)
-	d.Ignore(known, "key-value secrets are always read from the server", "cache_static_secrets",
+	setters := d.proxy()
+	setters["persist"] = d.persist
+	setters["disable_caching_dynamic_secrets"] = settings.Not(&d.config.Cache)
+	d.Ignore(setters, "key-value secrets are always read from the server", "cache_static_secrets",
 		"static_secret_token_capability_refresh_interval", "static_secret_token_capability_refresh_behavior")
-	return d.Nested(known)(f)
+	return d.Nested(setters)(f)
 }
 
 func (d *decoder) persist(f settings.Field) error {
-	if err := one(f, d.config.Persist != nil); err != nil {
+	if err := rejectDuplicate(f, d.config.Persist != nil); err != nil {
 		return err
 	}
-	p := &Persist{ExitOnErr: true, TokenFile: serviceAccount}
-	kind, body, err := typed(f)
+	p := &Persist{ExitOnErr: true, TokenFile: serviceAccountTokenPath}
+	kind, body, err := typedBlock(f)
 	if err == nil {
 		err = d.Decode(body, settings.Setters{
-			"path": settings.Text(&p.Path), "keep_after_import": settings.Boolean(&p.Keep), "exit_on_err": settings.Boolean(&p.ExitOnErr),
+			"path": settings.Text(&p.Path), "keep_after_import": settings.Boolean(&p.KeepAfterImport), "exit_on_err": settings.Boolean(&p.ExitOnErr),
 			"service_account_token_file": settings.Text(&p.TokenFile),
 		})
 	}
@@ -127,27 +127,27 @@ func (d *decoder) persist(f settings.Field) error {
 	case err != nil:
 		return err
 	case kind != "kubernetes":
-		return f.Errorf("%q is no type of a cache on disk: it is \"kubernetes\"", kind)
+		return f.Errorf("unknown persistent cache type %q: use \"kubernetes\"", kind)
 	case p.Path == "":
-		return f.Errorf("path is missing: the folder for the cache, such as /vault/agent-cache")
+		return f.Errorf("path is missing: set it to the cache directory, such as /vault/agent-cache")
 	}
 	d.config.Persist = p
 	return nil
 }
 
-// checkListeners finds what would pass requests to itself, or has no token to lend.
+// checkListeners rejects a listener that would forward requests to itself, and use_auto_auth_token without auto_auth.
 func (c *Config) checkListeners() error {
-	if c.Auth == nil && c.Token != "" && c.Token != OwnToken {
-		return errors.New("use_auto_auth_token needs an auto_auth block: there is no token to lend")
+	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
+		return errors.New("use_auto_auth_token needs an auto_auth block: without one, there is no token to add to requests")
 	}
 	_, server, _ := strings.Cut(c.Server.Address, "://")
 	for _, l := range c.Listeners {
 		host, port, _ := net.SplitHostPort(l.Address)
 		if l.Network == "tcp" && (l.Address == server || (host == "" || host == "0.0.0.0") && server == "127.0.0.1:"+port) {
 			if os.Getenv("VAULT_ADDR") != "" {
-				return errors.New("the listener has the address of the server, which VAULT_ADDR names: that would pass requests to itself; unset VAULT_ADDR")
+				return errors.New("the listener would forward requests to itself, because VAULT_ADDR points to it: unset VAULT_ADDR")
 			}
-			return errors.New("the listener has the address of the server: set address in the vault block")
+			return errors.New("the listener has the same address as the server: set address in the vault block")
 		}
 	}
 	return nil

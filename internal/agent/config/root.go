@@ -15,7 +15,7 @@ import (
 
 func (d *decoder) root() settings.Setters {
 	c := d.config
-	known := settings.Setters{
+	setters := settings.Setters{
 		"vault":           d.Nested(d.vault()),
 		"auto_auth":       d.autoAuth,
 		"template_config": d.Nested(d.render()),
@@ -23,21 +23,21 @@ func (d *decoder) root() settings.Setters {
 		"env_template":    d.envTemplate,
 		"exec":            d.exec,
 		"pid_file":        settings.Text(&c.PIDFile),
-		"exit_after_auth": settings.Boolean(&c.ExitOnce),
+		"exit_after_auth": settings.Boolean(&c.ExitAfterAuth),
 		"cache":           d.cache,
 		"api_proxy":       d.Nested(d.proxy()),
 		"listener":        d.listener,
 		"telemetry":       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/agent/v1/metrics")),
 	}
-	maps.Copy(known, d.log())
-	d.connections(known)
-	return known
+	maps.Copy(setters, d.log())
+	d.addConnectionSetters(setters)
+	return setters
 }
 
 func (d *decoder) vault() settings.Setters {
-	known := d.server()
-	known["retry"] = d.Nested(settings.Setters{"num_retries": retries(&d.config.Server.Retries)})
-	return known
+	setters := d.server()
+	setters["retry"] = d.Nested(settings.Setters{"num_retries": retries(&d.config.Server.Retries)})
+	return setters
 }
 
 func (d *decoder) server() settings.Setters {
@@ -62,7 +62,7 @@ func parseAddress(address string) (string, error) {
 	return settings.ParseBaseURL(address)
 }
 
-// retries are documented so: nought is the default, and less is none.
+// retries parses num_retries as documented: 0 selects the default, and -1 disables retries.
 func retries(to *int) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Count(to, -1, math.MaxInt32)(f)
@@ -75,33 +75,34 @@ func retries(to *int) settings.Setter {
 
 func (d *decoder) log() settings.Setters { return d.config.Log.Settings() }
 
-// connections are the settings by which features open a new connection for each request. The two differ in which side closes it, and come to the same.
-func (d *decoder) connections(known settings.Setters) {
+// addConnectionSetters adds the two settings that make a feature open a new connection for each request. They differ only in
+// which side closes the connection, so they are treated alike.
+func (d *decoder) addConnectionSetters(setters settings.Setters) {
 	set := func(f settings.Field) error {
 		var names []string
 		err := settings.Texts(&names)(f)
 		for _, name := range names {
 			if !slices.Contains([]string{"auto-auth", "caching", "proxying", "templating"}, name) {
-				err = errors.Join(err, f.Errorf("%q is none of auto-auth, caching, proxying and templating", name))
+				err = errors.Join(err, f.Errorf("unknown feature %q: use auto-auth, caching, proxying or templating", name))
 			}
 		}
-		d.config.Server.Fresh = append(d.config.Server.Fresh, names...)
+		d.config.Server.NoKeepAlive = append(d.config.Server.NoKeepAlive, names...)
 		return err
 	}
-	known["disable_idle_connections"], known["disable_keep_alives"] = set, set
+	setters["disable_idle_connections"], setters["disable_keep_alives"] = set, set
 }
 
 func (d *decoder) render() settings.Setters {
 	r := &d.config.Render
 	return settings.Setters{
 		"exit_on_retry_failure":         settings.Boolean(&r.ExitOnFailure),
-		"static_secret_render_interval": positive(&r.Interval),
+		"static_secret_render_interval": positiveDuration(&r.Interval),
 		"max_connections_per_host":      settings.Count(&r.Connections, 1, math.MaxInt32),
 		"revoke_on_exit":                settings.Not(&r.KeepLeases),
 		"lease_renewal_threshold": settings.Parsed(&r.Threshold, func(text string) (float64, error) {
 			n, err := strconv.ParseFloat(text, 64)
 			if err != nil || !(n > 0 && n < 1) {
-				return 0, errors.New("a number between 0 and 1 is needed here, such as 0.9")
+				return 0, errors.New("must be a number between 0 and 1, such as 0.9")
 			}
 			return n, nil
 		}),
@@ -110,7 +111,7 @@ func (d *decoder) render() settings.Setters {
 
 func (d *decoder) exec(f settings.Field) error {
 	if d.config.Exec != nil {
-		return f.Errorf("a second exec block: an agent runs one process")
+		return f.Errorf("only one exec block is allowed: an agent runs one process")
 	}
 	e := &Exec{RestartSignal: "SIGTERM"}
 	restart := "always"
@@ -127,12 +128,12 @@ func (d *decoder) exec(f settings.Field) error {
 	})(f)
 	e.KeepRunning = restart == "never"
 	if err == nil && len(e.Command) == 0 {
-		return f.Errorf("command is missing: name the program and its arguments, as a list")
+		return f.Errorf("command is missing: set it to a list of the binary and its arguments")
 	}
 	return err
 }
 
-// command is a list of the program and its arguments, or a string for the shell. child.Args interprets a list of one string.
+// command parses a list of a binary and its arguments, or a string for the shell. child.Args interprets a list of one string.
 func command(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		switch value := f.Value.(type) {
@@ -147,25 +148,26 @@ func command(to *[]string) settings.Setter {
 				*to = nil
 			}
 		default:
-			return f.Errorf("a list is needed here: the program and its arguments")
+			return f.Errorf("must be a list of the binary and its arguments")
 		}
 		return nil
 	}
 }
 
-// one is a block that stands there once, such as method.
-func one(f settings.Field, set bool) error {
+// rejectDuplicate returns an error if a block that may appear only once, such as method, is already set.
+func rejectDuplicate(f settings.Field, set bool) error {
 	if set {
-		return f.Errorf("a second %s block: keep one", f.Name)
+		return f.Errorf("only one %s block is allowed", f.Name)
 	}
 	return nil
 }
 
-// typed is a block with its type: as its label, method "approle" { … }, or as a key, method { type = "approle" }.
-func typed(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
+// typedBlock returns the type and body of a block. The type is either a label, method "approle" { … }, or a key, method { type =
+// "approle" }.
+func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)
 	if !ok {
-		return "", nil, f.Errorf("a block is needed here: %s { … }", f.Name)
+		return "", nil, f.Errorf("must be a block: %s { … }", f.Name)
 	}
 	if len(b.Fields) == 1 && !slices.Contains(keys, b.Fields[0].Name) {
 		if inner, ok := b.Fields[0].Value.(*settings.Block); ok {

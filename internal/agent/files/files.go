@@ -1,4 +1,5 @@
-// Package files writes the files that an agent hands to others: each is replaced in one step, so that whoever reads it sees the old or the new one whole.
+// Package files writes the agent's output files. Each file is replaced atomically, so a reader sees either the old or the new
+// content in full.
 package files
 
 import (
@@ -13,18 +14,18 @@ import (
 	"syscall"
 )
 
-// Options say how a file is written.
+// Options configures how a file is written.
 type Options struct {
-	Mode         os.FileMode // 0: that of the file that is there, or 0644
+	Mode         os.FileMode // 0 keeps the existing file's mode, or uses 0644
 	NoAccess     bool        // Mode 0 means no permissions, not the default
-	Owner, Group int         // -1: those of the file that is there, or of this process
-	Folders      bool        // make the folders that are missing
-	Backup       bool        // keep the former file as PATH.bak
+	Owner, Group int         // -1 keeps the existing file's ID, or uses this process's
+	CreateDirs   bool        // create missing directories
+	Backup       bool        // keep the previous file as PATH.bak
 }
 
-// User is the id of a user, by name or number. An empty name is -1.
+// User returns the ID of a user given by name or number. It returns -1 for an empty name.
 func User(name string) (int, error) {
-	return id(name, func() (string, error) {
+	return lookupID(name, func() (string, error) {
 		u, err := user.Lookup(name)
 		if err != nil {
 			return "", err
@@ -33,9 +34,9 @@ func User(name string) (int, error) {
 	})
 }
 
-// Group is the id of a group, by name or number. An empty name is -1.
+// Group returns the ID of a group given by name or number. It returns -1 for an empty name.
 func Group(name string) (int, error) {
-	return id(name, func() (string, error) {
+	return lookupID(name, func() (string, error) {
 		g, err := user.LookupGroup(name)
 		if err != nil {
 			return "", err
@@ -44,31 +45,32 @@ func Group(name string) (int, error) {
 	})
 }
 
-func id(name string, look func() (string, error)) (int, error) {
+func lookupID(name string, lookup func() (string, error)) (int, error) {
 	if name == "" {
 		return -1, nil
 	}
 	if n, err := strconv.ParseUint(name, 10, 31); err == nil {
 		return int(n), nil
 	}
-	text, err := look()
+	text, err := lookup()
 	if err != nil {
 		return -1, fmt.Errorf("unknown user or group %q: %w", name, err)
 	}
 	return strconv.Atoi(text)
 }
 
-// Replace puts content at path, unless that has it already, and says whether it did. A file that is there keeps its mode and owner where o names none.
+// Replace writes content to path, unless the file is already up to date, and reports whether it wrote. An existing file keeps its
+// mode and owner unless o sets them.
 func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	mode, owner, group := o.Mode, o.Owner, o.Group
-	keep := mode == 0 && !o.NoAccess
+	keepMode := mode == 0 && !o.NoAccess
 	info, err := os.Stat(path)
-	there := err == nil
-	if there {
+	exists := err == nil
+	if exists {
 		if info.IsDir() {
-			return false, fmt.Errorf("%s is a folder: name a file in it", path)
+			return false, fmt.Errorf("%s is a directory: specify a file in it", path)
 		}
-		if keep {
+		if keepMode {
 			mode = info.Mode().Perm()
 		}
 		uid, gid := owners(info)
@@ -85,19 +87,19 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
-	if keep && !there {
+	if keepMode && !exists {
 		mode = 0o644
 	}
-	if o.Folders {
+	if o.CreateDirs {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return false, err
 		}
 	}
-	temp, err := write(path, content, mode, owner, group)
+	temp, err := writeTemp(path, content, mode, owner, group)
 	if err != nil {
 		return false, fmt.Errorf("%s cannot be written: %w", path, err)
 	}
-	if there && o.Backup {
+	if exists && o.Backup {
 		err = backup(path)
 	}
 	if err == nil {
@@ -106,7 +108,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	if err != nil {
 		_ = os.Remove(temp)
 		if errors.Is(err, syscall.EBUSY) {
-			return false, fmt.Errorf("%s cannot be replaced, as it is a mount of its own: mount its folder instead", path)
+			return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its directory instead", path)
 		}
 		return false, fmt.Errorf("%s cannot be replaced: %w", path, err)
 	}
@@ -116,17 +118,17 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 // Writable returns an error if Replace could not create a file at path.
 func Writable(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return fmt.Errorf("%s is a directory: name a file in it", path)
+		return fmt.Errorf("%s is a directory: specify a file in it", path)
 	}
-	temp, err := write(path, nil, 0o600, -1, -1)
+	temp, err := writeTemp(path, nil, 0o600, -1, -1)
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: check that its directory exists and is writable: %w", path, err)
 	}
 	return os.Remove(temp)
 }
 
-// write makes the new file beside path. Nobody else may read it before it has its owner and mode.
-func write(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
+// writeTemp creates a temporary file in the directory of path. Other users cannot read it until its owner and mode are set.
+func writeTemp(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // CreateTemp's mode is 0600
 	if err != nil {
 		return "", err
@@ -150,7 +152,7 @@ func write(path string, content []byte, mode os.FileMode, owner, group int) (tem
 	return f.Name(), f.Sync()
 }
 
-// backup gives the file at path a second name, in place of the former backup.
+// backup hard-links path to PATH.bak, replacing the previous backup.
 func backup(path string) error {
 	temp := path + ".bak.new"
 	_ = os.Remove(temp)
@@ -160,7 +162,7 @@ func backup(path string) error {
 	return os.Rename(temp, path+".bak")
 }
 
-// owners are the ids of a file's user and group.
+// owners returns the user and group IDs of a file.
 func owners(info fs.FileInfo) (uid, gid int) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return int(stat.Uid), int(stat.Gid)

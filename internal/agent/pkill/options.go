@@ -17,17 +17,17 @@ const usage = `Usage: pkill [-SIGNAL] [-efnovx] [-P PARENT] [-u USER] [PATTERN]
 
   PATTERN is a regular expression for the name of a process, or for its first argument.
 
-  -f  match the whole command line       -x  match all of it, not a part
+  -f  match the whole command line       -x  require an exact match
   -n  only the newest                    -o  only the oldest
-  -v  those that do not match            -e  print what was signalled
+  -v  invert the match                   -e  print what was signalled
   -l  print names                        -a  print command lines
 `
 
 type options struct {
 	signal       syscall.Signal
 	switches     string         // the letters of options without a value
-	parent, user int            // -1: any
-	pattern      *regexp.Regexp // nil: any
+	parent, user int            // -1 matches any
+	pattern      *regexp.Regexp // nil matches any
 }
 
 func (o *options) has(letter rune) bool { return strings.ContainsRune(o.switches, letter) }
@@ -68,16 +68,16 @@ func (o *options) parseLetters(kill bool, letters string, args []string) (rest [
 	if kill {
 		known = "efnovx"
 	}
-	valued := strings.TrimLeft(letters, known)
-	o.switches += strings.TrimSuffix(letters, valued)
-	if valued == "" {
+	withValue := strings.TrimLeft(letters, known)
+	o.switches += strings.TrimSuffix(letters, withValue)
+	if withValue == "" {
 		return args, nil
 	}
-	value := valued[1:]
+	value := withValue[1:]
 	if value == "" && len(args) > 0 {
 		value, args = args[0], args[1:]
 	}
-	switch valued[0] {
+	switch withValue[0] {
 	case 'P':
 		if o.parent, err = strconv.Atoi(value); err != nil || o.parent < 0 {
 			err = fmt.Errorf("%q is not a process ID", value)
@@ -98,7 +98,7 @@ func (o *options) compile(patterns []string) error {
 	case len(patterns) == 0 && (o.parent >= 0 || o.user >= 0):
 		return nil
 	case len(patterns) != 1 || patterns[0] == "":
-		return errors.New("give one pattern")
+		return errors.New("specify exactly one pattern")
 	}
 	var err error
 	if o.pattern, err = regexp.Compile(patterns[0]); err == nil && o.has('x') {

@@ -7,14 +7,14 @@ import (
 	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
 )
 
-// Agents, also injected ones, have connections of their own. The volumes of a node share theirs.
+// Each agent, injected or not, has its own connections. The volumes of a node share theirs.
 func TestClientsLeaveASealedPod(t *testing.T) {
 	for _, shared := range []bool{false, true} {
 		reconnecttest.Run(t, 2, reconnecttest.Respond(`{"data":{}}`), func(t *testing.T, service *reconnecttest.Service) {
 			server := config.Server{Address: service.URL, CACert: service.CAFile}
 			if shared {
 				var err error
-				if server.Connections, err = Connections(server); err != nil {
+				if server.Connections, err = NewSharedTransport(server); err != nil {
 					t.Fatal(err)
 				}
 			}

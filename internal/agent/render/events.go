@@ -13,97 +13,97 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// noEvents lies between two tries to follow a server that has no events, or none for this login.
-const noEvents = 10 * time.Minute
+// eventsRetryInterval is the delay before subscribing again if the server does not support events, or denies them to this token.
+const eventsRetryInterval = 10 * time.Minute
 
-// Follow has secrets read again the moment they change, where the server tells. Secrets without a lease are also read at their interval, so that
-// nothing depends on it.
-func (s *Store) Follow(ctx context.Context) {
-	pause := remote.Pause{Least: 200 * time.Millisecond, Most: longestOutage}
-	said, away := false, false
-	begun := func() {
-		if away {
-			s.logger.Info("the server is back")
+// WatchEvents rereads secrets as soon as the server reports a change. Secrets without a lease are also reread at their interval,
+// so correctness does not depend on events.
+func (s *Store) WatchEvents(ctx context.Context) {
+	backoff := remote.Backoff{Min: 200 * time.Millisecond, Max: maxRetryDelay}
+	loggedUnsupported, unreachable := false, false
+	onConnect := func() {
+		if unreachable {
+			s.logger.Info("the server is reachable again")
 		}
-		away = false
+		unreachable = false
 	}
 	for ctx.Err() == nil {
-		token, next := s.login.Token()
+		token, tokenChanged := s.login.Token()
 		if token == "" {
 			select {
-			case <-next:
+			case <-tokenChanged:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		began := time.Now()
-		err := s.stream(ctx, token, next, begun)
+		start := time.Now()
+		err := s.stream(ctx, token, tokenChanged, onConnect)
 		if ctx.Err() != nil {
 			return
 		}
-		wait := time.After(pause.Next())
-		if time.Since(began) > time.Minute {
-			pause.Reset()
+		wait := time.After(backoff.Next())
+		if time.Since(start) > time.Minute {
+			backoff.Reset()
 		}
 		if errors.Is(err, eventstream.ErrNone) {
-			if !said {
-				s.logger.Info("the server tells of no changes: secrets are read again at their interval", "interval", s.config.Interval, "reason", err)
+			if !loggedUnsupported {
+				s.logger.Info("events are not available from the server: polling secrets instead", "interval", s.config.Interval, "reason", err)
 			}
-			said = true
-			wait = time.After(noEvents)
+			loggedUnsupported = true
+			wait = time.After(eventsRetryInterval)
 		}
-		if errors.As(err, new(*eventstream.Away)) && !away {
-			away = true
-			s.logger.Warn("the server is away: what was rendered stays", "error", err)
+		if errors.As(err, new(*eventstream.Away)) && !unreachable {
+			unreachable = true
+			s.logger.Warn("the server is unreachable: keeping the rendered output", "error", err)
 		}
-		s.logger.Debug("changes are not followed", "error", err)
+		s.logger.Debug("not subscribed to events", "error", err)
 		select {
 		case <-wait:
-		case <-next:
+		case <-tokenChanged:
 		case <-ctx.Done():
 		}
 	}
 }
 
-// stream follows events with one token until that is replaced, or the stream ends. It calls begun once they flow.
-func (s *Store) stream(ctx context.Context, token string, next <-chan struct{}, begun func()) error {
+// stream receives events until the token is replaced or the stream closes. It calls onConnect once it has subscribed.
+func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan struct{}, onConnect func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	client, err := upgrading(s.client)
+	client, err := webSocketClient(s.client)
 	if err != nil {
 		return err
 	}
 	header := s.client.Headers() // a copy, with the namespace
 	header.Set("X-Vault-Token", token)
-	opening, opened := context.WithTimeout(ctx, longestOutage)
-	stream, err := eventstream.Open(opening, client, s.client.Address(), header)
-	opened()
+	openCtx, cancelOpen := context.WithTimeout(ctx, maxRetryDelay)
+	stream, err := eventstream.Open(openCtx, client, s.client.Address(), header)
+	cancelOpen()
 	if err != nil {
 		return err
 	}
 	defer stream.Close()
 	go func() {
 		select {
-		case <-next:
+		case <-tokenChanged:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	begun()
-	s.logger.Debug("following changes")
-	s.Wake("") // something may have changed before
-	ended, err := stream.Run(ctx, func(event eventstream.Event) { s.Wake(event.Path) })
-	if ended {
-		s.login.Doubt()
+	onConnect()
+	s.logger.Debug("subscribed to events")
+	s.Wake("") // secrets may have changed before the subscription
+	tokenExpired, err := stream.Run(ctx, func(event eventstream.Event) { s.Wake(event.Path) })
+	if tokenExpired {
+		s.login.RecheckToken()
 	}
 	return err
 }
 
-// upgrading is an HTTP client like that of the API, for WebSockets: one that lasts.
-func upgrading(client *api.Client) (*http.Client, error) {
+// webSocketClient returns an HTTP client for WebSockets. It has the API client's transport settings, but no timeout.
+func webSocketClient(client *api.Client) (*http.Client, error) {
 	transport, ok := reconnect.Base(client.CloneConfig().HttpClient.Transport)
 	if !ok {
-		return nil, errors.New("the client's transport cannot carry a WebSocket")
+		return nil, errors.New("the client's transport does not support WebSockets")
 	}
 	return &http.Client{
 		Transport:     eventstream.HTTP1(transport),

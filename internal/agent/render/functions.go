@@ -14,17 +14,18 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// errFault makes the library stop; the page's fault says why.
-var errFault = errors.New("see the cause")
+// errAbort makes the template library stop. The real error is in the execution's err field.
+var errAbort = errors.New("template execution aborted")
 
-func (p *page) fail(err error) error {
-	p.last.fault = err
-	return errFault
+func (p *templateState) fail(err error) error {
+	p.last.err = err
+	return errAbort
 }
 
-// functions replace those of the library that read something: ours read it from the store. All others are the library's.
-func (p *page) functions() template.FuncMap {
-	secret := func(args []string, as func(*query)) (any, error) {
+// functions returns replacements for the template library's functions that read data. Ours read from the store. All other
+// functions come from the library.
+func (p *templateState) functions() template.FuncMap {
+	secret := func(args []string, adjust func(*query)) (any, error) {
 		if len(args) == 0 {
 			return nil, p.fail(errors.New("the path of a secret is missing"))
 		}
@@ -32,13 +33,13 @@ func (p *page) functions() template.FuncMap {
 		if err != nil {
 			return nil, p.fail(err)
 		}
-		as(&q)
+		adjust(&q)
 		return p.get(q), nil
 	}
-	known := template.FuncMap{
+	funcs := template.FuncMap{
 		"secret": func(args ...string) (any, error) { return secret(args, func(*query) {}) },
 		"pkiCert": func(args ...string) (any, error) {
-			return secret(args, func(q *query) { q.kind, q.at = certificate, p.Destination })
+			return secret(args, func(q *query) { q.kind, q.destination = certificate, p.Destination })
 		},
 		"secrets": func(path string) ([]string, error) {
 			found, err := secret([]string{path}, func(q *query) { q.kind = list })
@@ -52,24 +53,24 @@ func (p *page) functions() template.FuncMap {
 		"datacenters", "exportedServices", "key", "keyExists", "keyOrDefault", "ls", "safeLs", "node", "nodes", "partitions", "peerings", "service", "connect",
 		"services", "tree", "safeTree", "caRoots", "caLeaf", "nomadServices", "nomadService", "nomadVarList", "nomadVarListSafe", "nomadVar", "nomadVarExists",
 	} {
-		known[name] = func(...any) (any, error) {
-			return nil, p.fail(fmt.Errorf("the function %s asks Consul or Nomad, and this agent speaks to neither", name))
+		funcs[name] = func(...any) (any, error) {
+			return nil, p.fail(fmt.Errorf("the function %s needs Consul or Nomad, which this agent does not support", name))
 		}
 	}
-	return known
+	return funcs
 }
 
-func (p *page) get(q query) any {
+func (p *templateState) get(q query) any {
 	value := p.store.get(q, p.reader)
 	p.last.used[q.key()] = true
 	p.last.missing = p.last.missing || value == nil
 	return templateValue(value)
 }
 
-// file is the content of a file of this machine, which is followed.
-func (p *page) file(path string) (string, error) {
+// file returns the content of a local file, which is then watched for changes.
+func (p *templateState) file(path string) (string, error) {
 	if p.Sandbox != "" {
-		if err := within(p.Sandbox, path); err != nil {
+		if err := checkSandbox(p.Sandbox, path); err != nil {
 			return "", p.fail(err)
 		}
 	}
@@ -77,33 +78,33 @@ func (p *page) file(path string) (string, error) {
 	return content, nil
 }
 
-// within refuses a path that leads out of a folder, by symbolic links too.
-func within(folder, path string) error {
+// checkSandbox returns an error if path is outside dir, after resolving symbolic links.
+func checkSandbox(dir, path string) error {
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return err
 	}
-	if folder, err = filepath.EvalSymlinks(folder); err != nil {
+	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return err
 	}
-	relative, err := filepath.Rel(folder, real)
+	relative, err := filepath.Rel(dir, real)
 	if err != nil || !filepath.IsLocal(relative) {
 		return fmt.Errorf("%s is outside sandbox_path", path)
 	}
 	return nil
 }
 
-// writeToFile notes what is to be written: that happens when the template has all that it reads, so that no file is ever written with half of it.
-// Its arguments are the path, user, group, mode, maybe "append,newline", and the content.
-func (p *page) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
+// writeToFile records a file to write. The file is written only once the template has all its values, so it never has partial
+// content. The arguments are the path, user, group, mode, an optional "append,newline", and the content.
+func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
-		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, maybe \"append\" or \"newline\", and the content"))
+		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))
 	}
 	perms, _, err := settings.ParseMode(mode, false)
 	if err != nil {
 		return "", p.fail(fmt.Errorf("writeToFile: %q is not a mode such as 0640", mode))
 	}
-	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, Folders: true}}
+	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, CreateDirs: true}}
 	if o.Owner, err = files.User(user); err == nil {
 		o.Group, err = files.Group(group)
 	}
@@ -119,13 +120,13 @@ func (p *page) writeToFile(path, user, group, mode string, rest ...string) (stri
 		p.last.extra = append(p.last.extra, output{})
 	}
 	if len(rest) == 2 && strings.Contains(rest[0], "append") {
-		before := p.last.extra[i].content
+		existing := p.last.extra[i].content
 		if p.last.extra[i].path == "" {
-			if before, err = os.ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if existing, err = os.ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return "", p.fail(fmt.Errorf("writeToFile cannot append: %w", err))
 			}
 		}
-		o.content = append(before, o.content...)
+		o.content = append(existing, o.content...)
 	}
 	p.last.extra[i] = o
 	return "", nil

@@ -2,54 +2,55 @@ package render
 
 import "maps"
 
-// snapshot fixes the values that templates see until the next call, and returns the readers of those that have changed.
+// snapshot freezes the values that templates see until the next call. It returns the readers of the values that have changed.
 func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	changed := map[*reader]bool{}
-	for _, from := range s.sources {
-		if from.changed {
-			from.visible, from.changed = from.value, false
-			maps.Copy(changed, from.readers)
+	for _, src := range s.sources {
+		if src.changed {
+			src.visible, src.changed = src.value, false
+			maps.Copy(changed, src.readers)
 		}
 	}
 	return changed
 }
 
-// unsettled reports whether a read is in flight, or has brought a value that is newer than the snapshot.
+// unsettled reports whether a read is in flight, or has returned a value that is newer than the snapshot.
 func (s *sourceSet) unsettled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, from := range s.sources {
-		if from.fetching || from.changed {
+	for _, src := range s.sources {
+		if src.fetching || src.changed {
 			return true
 		}
 	}
 	return false
 }
 
-// release unsubscribes r from the sources that it has not used. After an incomplete execution it only leaves those that
-// fail: the template may still need the others, and giving one up would issue its secret again.
+// release unsubscribes r from the sources that it has not used. After an incomplete execution, it unsubscribes only from failing
+// sources. The template may still need the others, and dropping one would issue its secret again.
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, from := range s.sources {
-		if !used[key] && (complete || from.fault != nil && from.lease == "") {
-			delete(from.readers, r)
+	for key, src := range s.sources {
+		if !used[key] && (complete || src.lastErr != nil && src.leaseID == "") {
+			delete(src.readers, r)
 		}
 	}
 }
 
-// stopUnused stops reading and renewing what no template uses. A lease is left to expire: a process may still be using it.
+// stopUnused stops reading and renewing sources that no template uses. Their leases are left to expire, because a process may
+// still be using them.
 func (s *Store) stopUnused() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, from := range s.sources {
-		if len(from.readers) == 0 {
-			from.stop()
+	for key, src := range s.sources {
+		if len(src.readers) == 0 {
+			src.stop()
 			delete(s.sources, key)
-			if from.lease != "" {
-				s.kept.Drop(record(from))
+			if src.leaseID != "" {
+				s.diskCache.Delete(recordName(src))
 			}
 		}
 	}

@@ -25,15 +25,16 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// fill writes a login to every sink, and retries where it cannot: the key of a reader may come later. It reports whether all have it.
-func (s *Session) fill(ctx context.Context, secret *api.Secret) bool {
-	pause := remote.Pause{Least: time.Second, Most: lease.LongestOutage}
+// writeSinks writes a login to every sink. It retries failed writes, because a reader's public key may appear later. It reports
+// whether all sinks were written.
+func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
+	backoff := remote.Backoff{Min: time.Second, Max: lease.MaxRetryDelay}
 	waiting := s.auth.Sinks
 	for {
 		var failed []config.Sink
 		for _, sink := range waiting {
-			if err := s.write(ctx, sink, secret); err != nil && ctx.Err() == nil {
-				s.logger.Error("a sink did not get the token", "path", sink.Path, "error", err)
+			if err := s.writeSink(ctx, sink, secret); err != nil && ctx.Err() == nil {
+				s.logger.Error("failed to write the token to a sink", "path", sink.Path, "error", err)
 				failed = append(failed, sink)
 			}
 		}
@@ -43,19 +44,19 @@ func (s *Session) fill(ctx context.Context, secret *api.Secret) bool {
 		if waiting = failed; len(waiting) == 0 {
 			return true
 		}
-		if !remote.Sleep(ctx, pause.Next()) {
+		if !remote.Sleep(ctx, backoff.Next()) {
 			return false
 		}
 	}
 }
 
-// CheckSinks returns an error if a sink cannot be written. An agent that runs once asks before it uses up its secret ID.
-// A missing directory is accepted if one of the templates creates it.
+// CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls it before consuming its secret
+// ID. A missing directory is accepted if one of the templates creates it.
 func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
 		created := slices.ContainsFunc(templates, func(t config.Template) bool {
 			below, err := filepath.Rel(filepath.Dir(sink.Path), t.Destination)
-			return t.File.Folders && err == nil && filepath.IsLocal(below)
+			return t.File.CreateDirs && err == nil && filepath.IsLocal(below)
 		})
 		if err := files.Writable(sink.Path); err != nil && (!created || !errors.Is(err, os.ErrNotExist)) {
 			return fmt.Errorf("sink: %w", err)
@@ -64,8 +65,8 @@ func (s *Session) CheckSinks(templates []config.Template) error {
 	return nil
 }
 
-// write puts the token into a file: as it is, wrapped, encrypted, or both, in this order.
-func (s *Session) write(ctx context.Context, sink config.Sink, secret *api.Secret) error {
+// writeSink writes the token to a sink. If configured, the token is first wrapped and then encrypted.
+func (s *Session) writeSink(ctx context.Context, sink config.Sink, secret *api.Secret) error {
 	var content []byte
 	var err error
 	switch {
@@ -86,9 +87,9 @@ func (s *Session) write(ctx context.Context, sink config.Sink, secret *api.Secre
 	return err
 }
 
-// wrap puts the token into a cubbyhole that opens once.
+// wrap returns the token in a single-use wrapped response.
 func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]byte, error) {
-	client, err := remote.As(s.client, s.auth.Method.Namespace, token)
+	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, token)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +104,8 @@ func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]
 	return json.Marshal(secret.WrapInfo)
 }
 
-// publicKey is what the reader of an encrypted sink writes, and envelope what it gets: Vault's documented forms.
+// publicKey is what the reader of an encrypted sink writes, and envelope is what it receives. Both use Vault's documented
+// formats.
 type publicKey struct {
 	Key []byte `json:"curve25519_public_key"`
 }
@@ -114,35 +116,35 @@ type envelope struct {
 	Payload []byte `json:"encrypted_payload"`
 }
 
-// encrypt seals content for the reader whose key is in the sink's file, by AES-256-GCM.
+// encrypt encrypts content with AES-256-GCM for the reader whose public key is in sink.KeyFile.
 func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	text, err := os.ReadFile(sink.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: the reader has not written its public key: %w", err)
 	}
-	var theirs publicKey
+	var readerKey publicKey
 	decoded, err := usertext.Decode(text)
 	if err == nil {
-		err = json.Unmarshal([]byte(decoded), &theirs)
+		err = json.Unmarshal([]byte(decoded), &readerKey)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dh_path: %s holds no public key: {\"curve25519_public_key\": \"BASE64\"} is needed", sink.KeyFile)
+		return nil, fmt.Errorf("dh_path: %s does not contain a public key: expected {\"curve25519_public_key\": \"BASE64\"}", sink.KeyFile)
 	}
-	public, err := ecdh.X25519().NewPublicKey(theirs.Key)
+	public, err := ecdh.X25519().NewPublicKey(readerKey.Key)
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: %s: %w", sink.KeyFile, err)
 	}
-	own, err := ecdh.X25519().GenerateKey(rand.Reader)
+	private, err := ecdh.X25519().GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	shared, err := own.ECDH(public)
+	shared, err := private.ECDH(public)
 	if err != nil {
 		return nil, err
 	}
 	defer clear(shared)
 	if sink.DeriveKey { // the lower public key is the salt, and the higher one the context
-		keys := []string{string(public.Bytes()), string(own.PublicKey().Bytes())}
+		keys := []string{string(public.Bytes()), string(private.PublicKey().Bytes())}
 		slices.Sort(keys)
 		if shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared)); err != nil {
 			return nil, err
@@ -161,5 +163,5 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	if _, err := rand.Read(nonce); err != nil {
 		return nil, err
 	}
-	return json.Marshal(envelope{publicKey{own.PublicKey().Bytes()}, nonce, gcm.Seal(nil, nonce, content, []byte(sink.AAD))})
+	return json.Marshal(envelope{publicKey{private.PublicKey().Bytes()}, nonce, gcm.Seal(nil, nonce, content, []byte(sink.AAD))})
 }

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A connection to a machine that lost its power ends before the client's patience does.
+// A connection to a machine that lost power is closed before the client times out.
 func TestSilentConnectionsEnd(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
@@ -24,7 +24,7 @@ func TestSilentConnectionsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	var limit int
-	if err := raw.Control(func(fd uintptr) { limit, err = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT) }); err != nil || limit != int(silence.Milliseconds()) {
+	if err := raw.Control(func(fd uintptr) { limit, err = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT) }); err != nil || limit != int(deadPeerTimeout.Milliseconds()) {
 		t.Errorf("data that nobody acknowledges ends the connection after %d ms: %v", limit, err)
 	}
 }

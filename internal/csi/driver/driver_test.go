@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// names are those in a folder that a program sees, with what they hold.
-func names(t *testing.T, dir string) (all []string) {
+// listFiles returns the name, content and mode of each file that an application sees in dir.
+func listFiles(t *testing.T, dir string) (all []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -48,7 +48,7 @@ func names(t *testing.T, dir string) (all []string) {
 	return all
 }
 
-// All files change in one step, through one link, and nothing old stays.
+// All files change atomically through one link, and no old file remains.
 func TestReplace(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string, mode os.FileMode) volume.File {
@@ -65,17 +65,17 @@ func TestReplace(t *testing.T) {
 		if err := replace(dir, step.files, os.Getgid()); err != nil {
 			t.Fatal(err)
 		}
-		if got := names(t, dir); !slices.Equal(got, step.want) {
+		if got := listFiles(t, dir); !slices.Equal(got, step.want) {
 			t.Errorf("the folder has %q, want %q", got, step.want)
 		}
-		if entries, _ := os.ReadDir(dir); len(entries) != 2+len(entriesOf(step.files)) {
+		if entries, _ := os.ReadDir(dir); len(entries) != 2+len(topLevelNames(step.files)) {
 			t.Errorf("something old is left: %v", entries)
 		}
 	}
 }
 
-// entriesOf are the names at the top of a volume.
-func entriesOf(files []volume.File) map[string]bool {
+// topLevelNames returns the names in the root of a volume.
+func topLevelNames(files []volume.File) map[string]bool {
 	top := map[string]bool{}
 	for _, f := range files {
 		first, _, _ := strings.Cut(f.Name, "/")
@@ -84,7 +84,7 @@ func entriesOf(files []volume.File) map[string]bool {
 	return top
 }
 
-// A pod that asks for what the driver cannot do learns what to change, and nothing is mounted.
+// An unsupported request gets an error that explains what to change, and nothing is mounted.
 func TestPublishRefuses(t *testing.T) {
 	d := New(Options{Logger: hclog.NewNullLogger()})
 	path := filepath.Join(t.TempDir(), "mount")
@@ -103,14 +103,14 @@ func TestPublishRefuses(t *testing.T) {
 		change func(r *csi.NodePublishVolumeRequest)
 		want   string
 	}{
-		{func(r *csi.NodePublishVolumeRequest) { r.Readonly = false }, "add readOnly: true to csi"},
-		{func(r *csi.NodePublishVolumeRequest) { delete(r.VolumeContext, "csi.storage.k8s.io/ephemeral") }, "no persistent volumes"},
+		{func(r *csi.NodePublishVolumeRequest) { r.Readonly = false }, "add readOnly: true to the pod's csi volume"},
+		{func(r *csi.NodePublishVolumeRequest) { delete(r.VolumeContext, "csi.storage.k8s.io/ephemeral") }, "does not support persistent volumes"},
 		{func(r *csi.NodePublishVolumeRequest) { delete(r.VolumeContext, "csi.storage.k8s.io/pod.name") }, "set podInfoOnMount: true"},
 		{func(r *csi.NodePublishVolumeRequest) { r.VolumeContext["vaultAddress"] = "http://elsewhere" }, "vaultAddress cannot be set in a pod"},
 		{func(r *csi.NodePublishVolumeRequest) {
 			r.VolumeContext["csi.storage.k8s.io/serviceAccount.tokens"] = "x"
-		}, "are not the JSON that Kubernetes sends"},
-		{func(r *csi.NodePublishVolumeRequest) { r.TargetPath = "mount" }, "a request needs a volume, its path"},
+		}, "are not in the JSON format that Kubernetes uses"},
+		{func(r *csi.NodePublishVolumeRequest) { r.TargetPath = "mount" }, "the request needs a volume ID, an absolute target path"},
 	} {
 		_, err := d.NodePublishVolume(context.Background(), request(test.change))
 		if err == nil || !strings.Contains(err.Error(), test.want) {

@@ -20,75 +20,75 @@ import (
 )
 
 const (
-	// patience bounds how long a new pod waits for its files. The kubelet asks again.
-	patience = 20 * time.Second
-	// interval lies between two reads of what has no lease, where the server tells of no changes.
-	interval = 5 * time.Minute
-	// groupMode is that of files which belong to the pod's fsGroup.
+	// mountTimeout limits how long a new pod waits for its files. The kubelet then retries.
+	mountTimeout = 20 * time.Second
+	// refreshInterval is how often secrets without a lease are reread, in case the server sends no events.
+	refreshInterval = 5 * time.Minute
+	// groupMode is the default mode of files that belong to the pod's fsGroup.
 	groupMode = 0o640
 )
 
-// published is a volume of a pod.
-type published struct {
+// publishedVolume is a volume that is mounted for a pod.
+type publishedVolume struct {
 	*volume.Volume
-	path   string
-	group  int    // -1: none
-	stamp  string // of the certificates that it was opened with
-	wallet pod.Wallet
-	logger hclog.Logger
-	last   [sha256.Size]byte // of the files that are written
+	path      string
+	group     int    // the pod's fsGroup, or -1
+	certStamp string // identifies the certificate files that it was opened with
+	tokens    pod.TokenStore
+	logger    hclog.Logger
+	lastSum   [sha256.Size]byte // hash of the files last written
 
 	stop    chan struct{}
 	running sync.WaitGroup
 }
 
-// NodePublishVolume implements csi.NodeServer. The kubelet repeats the request all the time, with new tokens.
+// NodePublishVolume implements csi.NodeServer. The kubelet repeats the request regularly, with new tokens.
 func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolumeRequest) (*csi.NodePublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" || r.GetVolumeCapability() == nil {
-		return nil, status.Error(codes.InvalidArgument, "a request needs a volume, its path and its capability")
+		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID, an absolute target path and a volume capability")
 	}
-	done, err := d.claim(path)
+	done, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	tokens := r.GetVolumeContext()[pod.Tokens]
-	if sent := r.GetSecrets()[pod.Tokens]; sent != "" {
-		tokens = sent // where the CSIDriver object has serviceAccountTokenInSecrets
+	tokens := r.GetVolumeContext()[pod.TokensAttribute]
+	if sent := r.GetSecrets()[pod.TokensAttribute]; sent != "" {
+		tokens = sent // the CSIDriver object sets serviceAccountTokenInSecrets
 	}
 	d.mu.Lock()
 	v := d.volumes[path]
 	d.mu.Unlock()
-	fresh, spec, err := d.prepare(r)
+	candidate, spec, err := d.prepare(r)
 	if err == nil {
-		err = fresh.wallet.Put(tokens)
+		err = candidate.tokens.Put(tokens)
 	}
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if v != nil && v.stamp == spec.Stamp {
-		_ = v.wallet.Put(tokens) // fresh took them
+	if v != nil && v.certStamp == spec.CertStamp {
+		_ = v.tokens.Put(tokens) // cannot fail: candidate has parsed the same tokens
 		return &csi.NodePublishVolumeResponse{}, nil
 	}
 	if v != nil {
-		v.logger.Info("there are other certificates: logging in again")
-		d.forget(v, false)
+		v.logger.Info("the TLS certificates have changed: logging in again")
+		d.removeVolume(v, false)
 	}
-	v = fresh
+	v = candidate
 	if err := d.publish(ctx, v, spec); err != nil {
-		v.logger.Error("a volume cannot be mounted", "role", spec.Role, "error", err)
+		v.logger.Error("failed to mount a volume", "role", spec.Role, "error", err)
 		return nil, status.Errorf(codes.FailedPrecondition, "role %s: %v", spec.Role, err)
 	}
 	return &csi.NodePublishVolumeResponse{}, nil
 }
 
-// claim keeps a second request for a path away.
-func (d *Driver) claim(path string) (done func(), err error) {
+// lockPath rejects concurrent requests for path until done is called.
+func (d *Driver) lockPath(path string) (done func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.busy[path] {
-		return nil, status.Error(codes.Aborted, "a request for this volume is under way")
+		return nil, status.Error(codes.Aborted, "another request for this volume is in progress")
 	}
 	d.busy[path] = true
 	return func() {
@@ -98,11 +98,11 @@ func (d *Driver) claim(path string) (done func(), err error) {
 	}, nil
 }
 
-// prepare reads what the pod asks for.
-func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*published, volume.Spec, error) {
+// prepare parses and validates the request.
+func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, volume.Spec, error) {
 	attributes := r.GetVolumeContext()
-	who, err := pod.Of(attributes)
-	v := &published{path: r.GetTargetPath(), group: -1, logger: d.Logger.With("pod", who.Namespace+"/"+who.Name), stop: make(chan struct{})}
+	boundPod, err := pod.FromAttributes(attributes)
+	v := &publishedVolume{path: r.GetTargetPath(), group: -1, logger: d.Logger.With("pod", boundPod.Namespace+"/"+boundPod.Name), stop: make(chan struct{})}
 	defaults := d.Defaults
 	if group := r.GetVolumeCapability().GetMount().GetVolumeMountGroup(); group != "" && err == nil {
 		v.group, err = strconv.Atoi(group)
@@ -112,57 +112,58 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*published, volume.Sp
 	case err != nil:
 		return v, defaults, err
 	case attributes["csi.storage.k8s.io/ephemeral"] != "true":
-		return v, defaults, errors.New("this driver has no persistent volumes: use csi in the pod's list of volumes")
+		return v, defaults, errors.New("this driver does not support persistent volumes: use an inline csi volume in the pod")
 	case !r.GetReadonly():
-		return v, defaults, errors.New("add readOnly: true to csi in the pod's list of volumes: its files come from the server")
+		return v, defaults, errors.New("add readOnly: true to the pod's csi volume: its files are managed by the driver")
 	}
-	spec, err := volume.Inline(attributes, defaults)
+	spec, err := volume.ParseInline(attributes, defaults)
 	if err == nil {
 		err = d.pool.Join(&spec)
 	}
-	v.stamp = spec.Stamp
+	v.certStamp = spec.CertStamp
 	return v, spec, err
 }
 
-// publish mounts a volume and fills it. If it is there, a former driver has filled it: its files stay until there are newer ones.
-func (d *Driver) publish(ctx context.Context, v *published, spec volume.Spec) (err error) {
+// publish mounts a volume and writes its files. If a previous driver process has already mounted it, the existing files stay
+// until newer ones are available.
+func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Spec) (err error) {
 	token := func(context.Context) (string, error) {
-		if token, _ := v.wallet.Get(spec.Audience); token != "" {
+		if token, _ := v.tokens.Get(spec.Audience); token != "" {
 			return token, nil
 		}
 		return "", errors.New("the kubelet sends no token for the audience " + strconv.Quote(spec.Audience) + ": add it to tokenRequests in the CSIDriver object")
 	}
-	done, err := spec.Turn(ctx)
+	done, err := spec.AcquireSlot(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	there, err := mount(v.path)
+	wasMounted, err := mount(v.path)
 	if err != nil {
 		return err
 	}
-	if v.Volume, err = volume.Open(spec, token, volume.Options{Follow: true, Interval: interval}, v.logger); err == nil && !there {
-		err = v.fill(ctx)
+	if v.Volume, err = volume.Open(spec, token, volume.Options{WatchEvents: true, Interval: refreshInterval}, v.logger); err == nil && !wasMounted {
+		err = v.writeInitialFiles(ctx)
 		if err != nil {
 			err = errors.Join(err, v.Close(true))
 		}
 	}
 	if err != nil {
-		if !there {
+		if !wasMounted {
 			err = errors.Join(err, unmount(v.path))
 		}
 		return err
 	}
-	v.running.Go(v.follow)
+	v.running.Go(v.watch)
 	d.mu.Lock()
 	d.volumes[v.path] = v
 	d.mu.Unlock()
 	return nil
 }
 
-// fill writes the first files.
-func (v *published) fill(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// writeInitialFiles waits for the secrets and writes the files for the first time.
+func (v *publishedVolume) writeInitialFiles(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
 	files, err := v.Files(ctx)
 	if err != nil {
@@ -171,27 +172,27 @@ func (v *published) fill(ctx context.Context) error {
 	return v.write(files)
 }
 
-// write replaces the files, if they are others.
-func (v *published) write(files []volume.File) error {
+// write replaces the files if they have changed.
+func (v *publishedVolume) write(files []volume.File) error {
 	text, err := json.Marshal(files)
 	if err != nil {
 		return err
 	}
 	sum := sha256.Sum256(text)
 	clear(text)
-	if sum == v.last {
+	if sum == v.lastSum {
 		return nil
 	}
 	if err := replace(v.path, files, v.group); err != nil {
 		return err
 	}
-	v.last = sum
+	v.lastSum = sum
 	return nil
 }
 
-// follow keeps the files current. If a secret cannot be read, the files stay as they are.
-func (v *published) follow() {
-	said := ""
+// watch keeps the files up to date. If a secret cannot be read, the existing files are kept.
+func (v *publishedVolume) watch() {
+	lastLogged := ""
 	for {
 		select {
 		case <-v.Changed():
@@ -202,45 +203,45 @@ func (v *published) follow() {
 		if err == nil {
 			err = v.write(files)
 		}
-		if err != nil && err.Error() != said {
-			v.logger.Warn("the files of a volume stay as they are", "error", err)
+		if err != nil && err.Error() != lastLogged {
+			v.logger.Warn("failed to update a volume: keeping its current files", "error", err)
 		}
-		said = ""
+		lastLogged = ""
 		if err != nil {
-			said = err.Error()
+			lastLogged = err.Error()
 		}
 	}
 }
 
-// halt ends the writing of files.
-func (v *published) halt() {
+// stopWatching stops updating the files.
+func (v *publishedVolume) stopWatching() {
 	close(v.stop)
 	v.running.Wait()
 }
 
-// release ends the login.
-func (v *published) release(revoke bool) {
+// release closes the volume's session, and optionally revokes its token.
+func (v *publishedVolume) release(revoke bool) {
 	if err := v.Close(revoke); err != nil {
-		v.logger.Warn("a login could not be revoked: it ends by itself", "error", err)
+		v.logger.Warn("failed to revoke a token: it stays valid until it expires", "error", err)
 	}
 }
 
-// forget ends the work on a volume.
-func (d *Driver) forget(v *published, revoke bool) {
+// removeVolume stops updating a volume and releases it in the background.
+func (d *Driver) removeVolume(v *publishedVolume, revoke bool) {
 	d.mu.Lock()
 	delete(d.volumes, v.path)
 	d.mu.Unlock()
-	v.halt()
-	d.running.Go(func() { v.release(revoke) }) // the server may be away
+	v.stopWatching()
+	d.running.Go(func() { v.release(revoke) }) // do not block: the server may be unreachable
 }
 
-// NodeUnpublishVolume implements csi.NodeServer. It revokes what the pod was lent.
+// NodeUnpublishVolume implements csi.NodeServer. It revokes the pod's token and leases.
 func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolumeRequest) (*csi.NodeUnpublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" {
-		return nil, status.Error(codes.InvalidArgument, "a request needs a volume and its path")
+		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID and an absolute target path")
 	}
-	done, err := d.claim(path)
+	done, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +250,7 @@ func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolu
 	v := d.volumes[path]
 	d.mu.Unlock()
 	if v != nil {
-		d.forget(v, true)
+		d.removeVolume(v, true)
 	}
 	if err := unmount(path); err != nil {
 		return nil, status.Error(codes.Internal, err.Error())

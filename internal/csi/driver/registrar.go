@@ -8,10 +8,10 @@ import (
 	registration "k8s.io/kubelet/pkg/apis/pluginregistration/v1"
 )
 
-// Registrar tells the kubelet of a driver: it looks for sockets in its folder plugins_registry.
+// Registrar registers a driver with the kubelet, which watches its plugins_registry directory for sockets.
 type Registrar struct {
 	registration.UnimplementedRegistrationServer
-	Name, Endpoint string // of the driver; its socket, as the kubelet sees it
+	Name, Endpoint string // the driver's name, and its socket path as the kubelet sees it
 	Logger         hclog.Logger
 	Failed         func(error)
 }
@@ -24,9 +24,9 @@ func (r *Registrar) GetInfo(context.Context, *registration.InfoRequest) (*regist
 // NotifyRegistrationStatus implements the kubelet's service.
 func (r *Registrar) NotifyRegistrationStatus(_ context.Context, status *registration.RegistrationStatus) (*registration.RegistrationStatusResponse, error) {
 	if status.GetPluginRegistered() {
-		r.Logger.Info("the kubelet knows the driver", "name", r.Name)
+		r.Logger.Info("registered the driver with the kubelet", "name", r.Name)
 	} else {
-		r.Failed(fmt.Errorf("the kubelet refuses the driver %s: %s", r.Name, status.GetError()))
+		r.Failed(fmt.Errorf("the kubelet rejected the driver %s: %s", r.Name, status.GetError()))
 	}
 	return &registration.RegistrationStatusResponse{}, nil
 }

@@ -1,4 +1,4 @@
-// Package pod owns what Kubernetes tells a CSI driver of the pod that a volume is for.
+// Package pod parses the pod information that Kubernetes passes to a CSI driver with each volume.
 package pod
 
 import (
@@ -9,33 +9,33 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// prefix is that of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
+// prefix starts the names of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
 const prefix = "csi.storage.k8s.io/"
 
-// Tokens is the attribute with the tokens of the pod's service account.
-const Tokens = prefix + "serviceAccount.tokens"
+// TokensAttribute is the attribute that holds the pod's service account tokens.
+const TokensAttribute = prefix + "serviceAccount.tokens"
 
-// Of is the pod that attributes name.
-func Of(attributes map[string]string) (kube.BoundPod, error) {
+// FromAttributes returns the pod that the volume attributes describe.
+func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	p := kube.BoundPod{
 		Namespace: attributes[prefix+"pod.namespace"], Name: attributes[prefix+"pod.name"], UID: attributes[prefix+"pod.uid"],
 		ServiceAccount: attributes[prefix+"serviceAccount.name"],
 	}
 	if p.Namespace == "" || p.Name == "" || p.ServiceAccount == "" {
-		return p, errors.New("the volume comes without its pod: set podInfoOnMount: true in the CSIDriver object")
+		return p, errors.New("the request has no pod information: set podInfoOnMount: true in the CSIDriver object")
 	}
 	return p, nil
 }
 
-// Wallet holds the tokens of a pod's service account that came with the latest request for its volume.
-type Wallet struct {
+// TokenStore holds the service account tokens from the latest request for a pod's volume.
+type TokenStore struct {
 	mu     sync.Mutex
 	tokens map[string]string // by audience
 	used   map[string]bool
 }
 
-// Put takes the attribute Tokens of a request; "" changes nothing.
-func (w *Wallet) Put(text string) error {
+// Put stores the tokens from a request's TokensAttribute. It ignores an empty string.
+func (w *TokenStore) Put(text string) error {
 	if text == "" {
 		return nil
 	}
@@ -43,19 +43,19 @@ func (w *Wallet) Put(text string) error {
 		Token string `json:"token"`
 	}
 	if json.Unmarshal([]byte(text), &sent) != nil {
-		return errors.New("the tokens of the service account are not the JSON that Kubernetes sends") // the cause may quote them
+		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses") // omit the cause: it may quote the tokens
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.tokens, w.used = map[string]string{}, map[string]bool{}
-	for audience, one := range sent {
-		w.tokens[audience] = one.Token
+	for audience, entry := range sent {
+		w.tokens[audience] = entry.Token
 	}
 	return nil
 }
 
-// Get is the token for an audience, "" if there is none. fresh is whether nobody has had it before.
-func (w *Wallet) Get(audience string) (token string, fresh bool) {
+// Get returns the token for an audience, or "" if there is none. fresh reports whether this is the first Get for it since Put.
+func (w *TokenStore) Get(audience string) (token string, fresh bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	fresh = !w.used[audience]

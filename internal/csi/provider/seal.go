@@ -18,11 +18,12 @@ import (
 
 const keyName = "key"
 
-// Seal makes versions of files. The driver stores them in the cluster, so whoever reads them there must not be able to guess the content: they depend on
-// a key. All providers share it in a Secret, so that a version stays when a provider starts again.
+// Seal computes the versions of files. The driver stores versions in the cluster, so they must not let a reader guess the
+// content. They are therefore HMACs. All providers share the key through a Secret, so that versions do not change when a provider
+// restarts.
 type Seal struct {
-	Kube   *kube.Client // nil: the key lasts as long as the process
-	Secret string       // its name, in the provider's own namespace
+	Kube   *kube.Client // if nil, each process generates its own key
+	Secret string       // name of the Secret, in the provider's own namespace
 	Logger hclog.Logger
 
 	mu  sync.Mutex
@@ -30,20 +31,21 @@ type Seal struct {
 }
 
 func (s *Seal) version(ctx context.Context, f volume.File) string {
-	mac := hmac.New(sha256.New, s.load(ctx))
+	mac := hmac.New(sha256.New, s.loadKey(ctx))
 	fmt.Fprintf(mac, "%q %o\n", f.Name, f.Mode)
 	mac.Write(f.Content)
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// load gives the key. Without a Secret it is one of this process: after a restart the driver writes the files again, and nothing worse.
-func (s *Seal) load(ctx context.Context) []byte {
+// loadKey returns the key. If the Secret is unavailable, it generates a key for this process. The only cost is that the driver
+// rewrites the files after a restart.
+func (s *Seal) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.key == nil && s.Kube != nil {
-		key, err := s.shared(ctx)
+		key, err := s.loadSharedKey(ctx)
 		if err != nil {
-			s.Logger.Warn("the key of versions is not shared: after a restart, all volumes look changed once", "error", err)
+			s.Logger.Warn("cannot load the shared HMAC key for file versions: after a restart, all volumes will appear changed once", "error", err)
 		}
 		s.key = key
 	}
@@ -59,13 +61,13 @@ func newKey() []byte {
 	return key
 }
 
-// shared reads the key from its Secret, or makes it.
-func (s *Seal) shared(ctx context.Context) ([]byte, error) {
+// loadSharedKey reads the key from the Secret, and creates the Secret if it does not exist.
+func (s *Seal) loadSharedKey(ctx context.Context) ([]byte, error) {
 	for range 2 {
 		secret, err := s.Kube.Secret(ctx, s.Kube.Namespace(), s.Secret)
 		if err == nil {
 			if len(secret.Data[keyName]) < sha256.Size {
-				return nil, fmt.Errorf("the Secret %s has no %s of %d bytes: delete it, and it is made again", s.Secret, keyName, sha256.Size)
+				return nil, fmt.Errorf("the Secret %s has no %s of at least %d bytes: delete the Secret so that it is recreated", s.Secret, keyName, sha256.Size)
 			}
 			return secret.Data[keyName], nil
 		}
@@ -81,5 +83,5 @@ func (s *Seal) shared(ctx context.Context) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return nil, errors.New("the Secret " + s.Secret + " comes and goes")
+	return nil, errors.New("the Secret " + s.Secret + " is being created and deleted concurrently")
 }

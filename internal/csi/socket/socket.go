@@ -1,4 +1,4 @@
-// Package socket owns how the services for Kubernetes are offered: gRPC on Unix sockets, and a web page that says that all is well.
+// Package socket serves the CSI gRPC services on Unix sockets, and an HTTP health endpoint.
 package socket
 
 import (
@@ -15,10 +15,11 @@ import (
 	"google.golang.org/grpc"
 )
 
-// farewell bounds how long requests under way may take when the program ends.
-const farewell = 5 * time.Second
+// shutdownTimeout limits how long requests in flight may take at shutdown.
+const shutdownTimeout = 5 * time.Second
 
-// Serve offers services on a socket until ctx ends. A socket that a former process left is replaced. Only root may connect.
+// Serve serves gRPC on a Unix socket until ctx is done. It replaces a stale socket from an earlier process. Only the process's
+// user and root can connect.
 func Serve(ctx context.Context, path string, register func(*grpc.Server)) error {
 	path = strings.TrimPrefix(path, "unix://")
 	listener, err := listen(path)
@@ -27,16 +28,16 @@ func Serve(ctx context.Context, path string, register func(*grpc.Server)) error 
 	}
 	server := grpc.NewServer()
 	register(server)
-	ended := make(chan struct{})
-	defer close(ended)
+	done := make(chan struct{})
+	defer close(done)
 	go func() {
 		select {
 		case <-ctx.Done():
-		case <-ended:
+		case <-done:
 			return
 		}
-		late := time.AfterFunc(farewell, server.Stop)
-		defer late.Stop()
+		forceStop := time.AfterFunc(shutdownTimeout, server.Stop)
+		defer forceStop.Stop()
 		server.GracefulStop()
 	}()
 	return server.Serve(listener)
@@ -45,12 +46,12 @@ func Serve(ctx context.Context, path string, register func(*grpc.Server)) error 
 func listen(path string) (net.Listener, error) {
 	if conn, err := net.DialTimeout("unix", path, time.Second); err == nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("something serves at %s already", path)
+		return nil, fmt.Errorf("another process is already listening on %s", path)
 	}
 	info, err := os.Lstat(path)
 	switch {
 	case err == nil && info.Mode()&os.ModeSocket == 0:
-		return nil, fmt.Errorf("%s is there, and no socket: name another path", path)
+		return nil, fmt.Errorf("%s exists and is not a socket: specify a different path", path)
 	case err == nil:
 		err = os.Remove(path)
 	case errors.Is(err, os.ErrNotExist):
@@ -66,15 +67,15 @@ func listen(path string) (net.Listener, error) {
 	return listener, os.Chmod(path, 0o600)
 }
 
-// Health answers GET /health/ready at an address until ctx ends. An empty address is none.
-func Health(ctx context.Context, address string) error {
+// ServeHealth serves GET /health/ready on address until ctx is done. An empty address disables the endpoint.
+func ServeHealth(ctx context.Context, address string) error {
 	if address == "" {
 		<-ctx.Done()
 		return nil
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /health/ready", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
-	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: farewell}
+	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: shutdownTimeout}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
 	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {

@@ -23,47 +23,47 @@ type File struct {
 	Content []byte
 }
 
-// checkName refuses a name that leads out of the volume, or that the volume itself uses.
+// checkName rejects a name that escapes the volume, or that is reserved for the volume's own use.
 func checkName(name string) error {
 	if !filepath.IsLocal(name) || path.Clean(name) != name || name == "." || strings.ContainsRune(name, 0) {
-		return fmt.Errorf("%q is no name of a file in the volume: it must be relative, and without . or .. as a folder", name)
+		return fmt.Errorf("%q is not a valid file name: it must be a relative path without . or .. elements", name)
 	}
 	if strings.HasPrefix(name, "..") {
-		return fmt.Errorf("%q begins with two dots, which Kubernetes keeps for itself", name)
+		return fmt.Errorf("%q begins with two dots, which Kubernetes reserves", name)
 	}
 	return nil
 }
 
-// files are what the objects become. An error names no value.
+// files converts the secrets of the objects to files. Errors never contain a secret value.
 func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	var all []File
 	for i := range list {
-		made, err := list[i].files(secrets[i])
+		result, err := list[i].files(secrets[i])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", list[i].Path, err)
 		}
-		all = append(all, made...)
+		all = append(all, result...)
 	}
 	slices.SortStableFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(all); i++ {
 		if all[i].Name == all[i-1].Name {
-			return nil, fmt.Errorf("two secrets would both become the file %s: give one an objectName", all[i].Name)
+			return nil, fmt.Errorf("two secrets would be written to the file %s: give one an objectName", all[i].Name)
 		}
 		if strings.HasPrefix(all[i].Name, all[i-1].Name+"/") {
-			return nil, fmt.Errorf("%s cannot be a file and a folder: change one objectName", all[i-1].Name)
+			return nil, fmt.Errorf("%s cannot be both a file and a directory: change one objectName", all[i-1].Name)
 		}
 	}
 	return all, nil
 }
 
-// files are what one secret becomes.
+// files converts one secret to files.
 func (o *Object) files(secret *api.Secret) ([]File, error) {
 	mode := cmp.Or(os.FileMode(o.Mode), DefaultMode)
-	data := values(secret)
+	data := secretData(secret)
 	if o.Name != "" && o.Key == "" {
-		answer := *secret
-		answer.RequestID = "" // it is another each time, and the secret the same
-		text, err := json.Marshal(answer)
+		response := *secret
+		response.RequestID = "" // it differs for every read, even if the secret has not changed
+		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
 	names := map[string]string{o.Key: o.Name}
@@ -71,28 +71,28 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		names = map[string]string{}
 		for key := range data {
 			if err := checkName(key); err != nil {
-				return nil, fmt.Errorf("a key of the secret cannot be the name of a file: %w. List it in objects, with an objectName", err)
+				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; list the key in objects with an objectName", err)
 			}
 			names[key] = key
 		}
 	}
-	var made []File
+	var result []File
 	for _, key := range slices.Sorted(maps.Keys(names)) {
-		value, there := data[key]
-		if !there {
-			return nil, fmt.Errorf("the secret has no key %q: it has %s", key, strings.Join(slices.Sorted(maps.Keys(data)), ", "))
+		value, ok := data[key]
+		if !ok {
+			return nil, fmt.Errorf("the secret has no key %q: its keys are %s", key, strings.Join(slices.Sorted(maps.Keys(data)), ", "))
 		}
 		content, err := o.decode(value)
 		if err != nil {
-			return nil, fmt.Errorf("the value of %q is not %s, as encoding says", key, o.Encoding) // the cause may quote it
+			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding) // omit the cause: it may quote the value
 		}
-		made = append(made, File{names[key], mode, content})
+		result = append(result, File{names[key], mode, content})
 	}
-	return made, nil
+	return result, nil
 }
 
-// values are the keys of a secret: in a versioned one they lie a level deeper.
-func values(secret *api.Secret) map[string]any {
+// secretData returns the key-value pairs of a secret. KV version 2 nests them under "data".
+func secretData(secret *api.Secret) map[string]any {
 	inner, nested := secret.Data["data"].(map[string]any)
 	if _, versioned := secret.Data["metadata"].(map[string]any); nested && versioned {
 		return inner
@@ -100,10 +100,11 @@ func values(secret *api.Secret) map[string]any {
 	return secret.Data
 }
 
-// decode is a value as the file has it: a text as it is, all else as JSON.
+// decode returns the file content for a value. A string is decoded according to o.Encoding, and any other value is written as
+// JSON.
 func (o *Object) decode(value any) ([]byte, error) {
-	text, plain := value.(string)
-	if !plain {
+	text, isString := value.(string)
+	if !isString {
 		return json.Marshal(value)
 	}
 	switch o.Encoding {

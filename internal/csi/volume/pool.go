@@ -14,64 +14,65 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// Pool has the volumes of a node share their connections to a server. The zero value is ready.
+// Pool lets the volumes of a node share their connections to a server. The zero value is ready to use.
 type Pool struct {
-	mu    sync.Mutex
-	known map[string]connections // by the settings of the server
+	mu       sync.Mutex
+	byServer map[string]connections // keyed by the server's settings
 }
 
 type connections struct {
-	stamp string // of the certificates that they were made with
-	turns chan struct{}
+	certStamp string // identifies the certificate files that the transport was created with
+	slots     chan struct{}
 	http.RoundTripper
 }
 
-// atOnce is how many volumes of a server are filled at a time. More make the last one ready no sooner: they only need memory while they wait.
-const atOnce = 32
+// maxConcurrentFills limits how many volumes of one server are filled at a time. A higher limit would use more memory without
+// finishing sooner.
+const maxConcurrentFills = 32
 
-// Turn waits until a volume of the server may be filled. done must be called when it is.
-func (s *Spec) Turn(ctx context.Context) (done func(), err error) {
+// AcquireSlot waits until another volume of this server may be filled. The caller must call done when it has filled the volume.
+func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	select {
-	case s.turns <- struct{}{}:
-		return func() { <-s.turns }, nil
+	case s.slots <- struct{}{}:
+		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		return nil, errors.New("the server does not answer: other volumes wait for it too")
+		return nil, errors.New("the server is not responding: other volumes are also waiting for it")
 	}
 }
 
-// Join has s use the connections of all others that reach its server in the same way. Its stamp changes with the certificates on the disk: a volume that
-// has another one is to be opened again.
+// Join makes s share connections with all volumes that have the same server settings. It sets s.CertStamp, which changes when the
+// certificate files do. A volume with an outdated stamp must be reopened.
 func (p *Pool) Join(s *Spec) error {
 	server := s.Server
-	server.Namespace = "" // it is a header
+	server.Namespace = "" // the namespace is only a header
 	settings, err := json.Marshal(server)
 	if err != nil {
 		return err
 	}
-	stamp := stampOf(server)
+	stamp := certStampOf(server)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	shared := p.known[string(settings)]
-	if shared.RoundTripper == nil || shared.stamp != stamp {
-		transport, err := remote.Connections(server)
+	shared := p.byServer[string(settings)]
+	if shared.RoundTripper == nil || shared.certStamp != stamp {
+		transport, err := remote.NewSharedTransport(server)
 		if err != nil {
-			return fmt.Errorf("the server cannot be asked: %w", err)
+			return fmt.Errorf("cannot create a client for the server: %w", err)
 		}
-		if p.known == nil {
-			p.known = map[string]connections{}
+		if p.byServer == nil {
+			p.byServer = map[string]connections{}
 		}
-		shared = connections{stamp, make(chan struct{}, atOnce), transport}
-		p.known[string(settings)] = shared
+		shared = connections{stamp, make(chan struct{}, maxConcurrentFills), transport}
+		p.byServer[string(settings)] = shared
 	}
-	s.Server.Connections, s.Stamp, s.turns = shared.RoundTripper, stamp, shared.turns
+	s.Server.Connections, s.CertStamp, s.slots = shared.RoundTripper, stamp, shared.slots
 	return nil
 }
 
-// stampOf changes when a file changes that s names.
-func stampOf(s config.Server) string {
+// certStampOf returns a string that changes when one of the certificate files of s changes.
+func certStampOf(s config.Server) string {
 	files := []string{s.CACert, s.ClientCert, s.ClientKey}
 	if s.CAPath != "" {
-		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // it fails for a wrong pattern only
+		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // fails only for a malformed pattern
 		files = append(files, more...)
 	}
 	stamp := ""

@@ -1,4 +1,5 @@
-// Package volume owns what a pod's volume of secrets holds: which secrets become which files, how the pod logs in, and that the files stay current.
+// Package volume provides the content of a pod's secrets volume. It maps secrets to files, logs in as the pod, and keeps the
+// files up to date.
 package volume
 
 import (
@@ -15,31 +16,31 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// Spec says what a volume holds, and how its pod logs in.
+// Spec describes the content of a volume, and how its pod logs in.
 type Spec struct {
-	Server   config.Server
-	Mount    string // of the auth method, as auth/kubernetes
-	Role     string
-	Audience string      // of the token of the pod's service account; "": the API server's own
-	Mode     os.FileMode // of files without filePermission; 0: DefaultMode
-	Objects  []Object
-	Stamp    string // see Pool
+	Server    config.Server
+	Mount     string // path of the auth method, such as auth/kubernetes
+	Role      string
+	Audience  string      // of the service account token; empty means the API server's audience
+	Mode      os.FileMode // for files without filePermission; 0 means DefaultMode
+	Objects   []Object
+	CertStamp string // set by Pool.Join
 
-	turns chan struct{} // from Pool.Join
+	slots chan struct{} // set by Pool.Join
 }
 
-// Object is one secret of a volume. The names of its fields are those of a SecretProviderClass.
+// Object is one secret of a volume. Its JSON field names are those of a SecretProviderClass.
 type Object struct {
-	Name     string         `json:"objectName"` // of the file; "": each key of the secret is a file
+	Name     string         `json:"objectName"` // file name; if empty, each key of the secret becomes a file
 	Path     string         `json:"secretPath"`
-	Key      string         `json:"secretKey"` // "": the whole answer as JSON
+	Key      string         `json:"secretKey"` // if empty, the file holds the whole response as JSON
 	Method   string         `json:"method"`
 	Args     map[string]any `json:"secretArgs"`
 	Encoding string         `json:"encoding"`
 	Mode     Mode           `json:"filePermission"`
 }
 
-// DefaultMode is that of a file without filePermission.
+// DefaultMode is the mode of a file without filePermission.
 const DefaultMode = 0o644
 
 // Mode is the permission of a file: a number, or a string of octal digits. See settings.ParseMode.
@@ -52,25 +53,25 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 	}
 	n, _, err := settings.ParseMode(strings.Trim(string(text), `"`), text[0] != '"')
 	if err != nil {
-		return fmt.Errorf("filePermission: %s is no permission such as 0640", text)
+		return fmt.Errorf("filePermission: %s is not a file mode such as 0640", text)
 	}
 	*m = Mode(n)
 	return nil
 }
 
-// names of parameters that a volume knows.
+// Names of volume parameters.
 const (
-	roleName  = "roleName"
-	objects   = "objects"
-	namespace = "vaultNamespace"
-	authMount = "vaultAuthMountPath"
-	kubeMount = "vaultKubernetesMountPath"
-	audience  = "audience"
-	oneSecret = "secretPath"
+	roleName   = "roleName"
+	objects    = "objects"
+	namespace  = "vaultNamespace"
+	authMount  = "vaultAuthMountPath"
+	kubeMount  = "vaultKubernetesMountPath"
+	audience   = "audience"
+	secretPath = "secretPath"
 )
 
-// reach are the parameters that say how the server is reached.
-func reach(s *config.Server) map[string]*string {
+// serverParameters maps the names of the connection parameters to the fields of s.
+func serverParameters(s *config.Server) map[string]*string {
 	return map[string]*string{
 		"vaultAddress": &s.Address, "vaultCACertPath": &s.CACert, "vaultCADirectory": &s.CAPath, "vaultTLSServerName": &s.ServerName,
 		"vaultTLSClientCertPath": &s.ClientCert, "vaultTLSClientKeyPath": &s.ClientKey,
@@ -79,95 +80,97 @@ func reach(s *config.Server) map[string]*string {
 
 const skipVerify = "vaultSkipTLSVerify"
 
-// Class reads the parameters of a SecretProviderClass. What they leave out is as in defaults. The warnings are for whoever wrote them.
-func Class(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
+// ParseClass parses the parameters of a SecretProviderClass. Unset parameters are taken from defaults. It also returns warnings
+// for the user.
+func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
 	s = defaults
-	known := reach(&s.Server)
+	known := serverParameters(&s.Server)
 	for name, into := range known {
 		if value := parameters[name]; value != "" {
 			*into = value
 		}
 	}
 	if parameters["vaultCADirectory"] != "" && parameters["vaultCACertPath"] == "" {
-		s.Server.CACert = "" // it would win over the directory
+		s.Server.CACert = "" // it would take precedence over the directory
 	}
 	if value := parameters[skipVerify]; value != "" {
 		if s.Server.SkipVerify, err = strconv.ParseBool(value); err != nil {
-			return s, nil, fmt.Errorf("%s is %q: write \"true\" or \"false\"", skipVerify, value)
+			return s, nil, fmt.Errorf("%s is %q: use \"true\" or \"false\"", skipVerify, value)
 		}
 	}
 	if (s.Server.ClientCert == "") != (s.Server.ClientKey == "") {
-		return s, nil, errors.New("vaultTLSClientCertPath and vaultTLSClientKeyPath belong together")
+		return s, nil, errors.New("vaultTLSClientCertPath and vaultTLSClientKeyPath must be set together")
 	}
 	if parameters[audience] != "" {
 		s.Audience = parameters[audience]
 	}
-	names := append(slices.Collect(maps.Keys(known)), skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, oneSecret)
-	warnings, err = unknown(parameters, names)
+	names := append(slices.Collect(maps.Keys(known)), skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, secretPath)
+	warnings, err = checkUnknown(parameters, names)
 	if err != nil {
 		return s, nil, err
 	}
-	ignored, err := s.content(parameters)
+	ignored, err := s.parseCommon(parameters)
 	return s, append(warnings, ignored...), err
 }
 
-// Inline reads the attributes of an inline volume. Whoever runs the cluster says which server it is.
-func Inline(attributes map[string]string, defaults Spec) (Spec, error) {
+// ParseInline parses the attributes of an inline volume. Only the cluster administrator can choose the server, so connection
+// parameters are rejected.
+func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
-	for name := range reach(&s.Server) {
+	for name := range serverParameters(&s.Server) {
 		if attributes[name] != "" {
-			return s, fmt.Errorf("%s cannot be set in a pod: the server is the one that the driver was installed for", name)
+			return s, fmt.Errorf("%s cannot be set in a pod: the server is configured when the driver is installed", name)
 		}
 	}
-	strange, err := unknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, oneSecret})
+	unrecognized, err := checkUnknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, secretPath})
 	if err != nil {
 		return s, err
 	}
-	if len(strange) > 0 {
-		return s, errors.New(strange[0] + fmt.Sprintf(": known are %s, %s, %s, %s and %s", roleName, oneSecret, objects, authMount, namespace))
+	if len(unrecognized) > 0 {
+		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// No manifest for Vault has such a volume, so nothing needs to be ignored.
-	ignored, err := s.content(attributes)
+	// Manifests written for Vault have no such volumes, so unknown fields need not be tolerated.
+	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])
 	}
 	return s, err
 }
 
-// unknown names the parameters that have no meaning. One that differs from a known name by its case alone is an error.
-func unknown(parameters map[string]string, known []string) (strange []string, err error) {
+// checkUnknown returns a warning for each unknown parameter. A name that differs from a known one only in case is an error.
+func checkUnknown(parameters map[string]string, known []string) (unrecognized []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		if strings.Contains(name, "/") || name == "secretProviderClass" || slices.Contains(known, name) {
-			continue // those with a slash are Kubernetes' own
+			continue // Kubernetes adds the names that contain a slash
 		}
 		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) }); i >= 0 {
-			return nil, fmt.Errorf("there is no parameter %s: write %s", name, known[i])
+			return nil, fmt.Errorf("unknown parameter %s: use %s", name, known[i])
 		}
-		strange = append(strange, "there is no parameter "+name)
+		unrecognized = append(unrecognized, "unknown parameter "+name)
 	}
-	return strange, nil
+	return unrecognized, nil
 }
 
-// content reads what both kinds of volumes have. The warnings name fields that it ignores.
-func (s *Spec) content(parameters map[string]string) (warnings []string, err error) {
-	if err := s.login(parameters); err != nil {
+// parseCommon parses the parameters that both types of volume have. It returns warnings for ignored fields.
+func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err error) {
+	if err := s.parseLogin(parameters); err != nil {
 		return nil, err
 	}
 	listed, warnings, err := parseObjects(parameters[objects])
 	if err != nil {
 		return nil, err
 	}
-	if path := parameters[oneSecret]; path != "" {
+	if path := parameters[secretPath]; path != "" {
 		s.Objects = append(s.Objects, Object{Path: path})
 	}
 	s.Objects = append(s.Objects, listed...)
 	return warnings, s.checkObjects()
 }
 
-// login reads how the pod logs in.
-func (s *Spec) login(parameters map[string]string) error {
+// parseLogin parses the parameters for the pod's login.
+func (s *Spec) parseLogin(parameters map[string]string) error {
 	if parameters[authMount] != "" && parameters[kubeMount] != "" {
-		return fmt.Errorf("%s and %s say the same: remove one", authMount, kubeMount)
+		return fmt.Errorf("%s and %s are the same setting: remove one", authMount, kubeMount)
 	}
 	if mount := strings.Trim(parameters[authMount]+parameters[kubeMount], "/"); mount != "" {
 		s.Mount = "auth/" + strings.TrimPrefix(mount, "auth/")
@@ -176,7 +179,7 @@ func (s *Spec) login(parameters map[string]string) error {
 		s.Server.Namespace = parameters[namespace]
 	}
 	if s.Role = parameters[roleName]; s.Role == "" {
-		return fmt.Errorf("%s is missing: it names the role that the pod's service account logs in with", roleName)
+		return fmt.Errorf("%s is missing: set it to the role that the pod's service account logs in with", roleName)
 	}
 	return nil
 }
@@ -184,23 +187,23 @@ func (s *Spec) login(parameters map[string]string) error {
 // checkObjects validates the objects, and fills in their defaults.
 func (s *Spec) checkObjects() error {
 	if len(s.Objects) == 0 {
-		return fmt.Errorf("%s is missing: it lists the secrets of the volume", objects)
+		return fmt.Errorf("%s is missing: list the volume's secrets in it", objects)
 	}
 	names := map[string]bool{}
 	for i := range s.Objects {
 		if err := s.Objects[i].check(); err != nil {
-			return fmt.Errorf("%s, number %d: %w", objects, i+1, err)
+			return fmt.Errorf("%s, item %d: %w", objects, i+1, err)
 		}
 		s.Objects[i].Mode = cmp.Or(s.Objects[i].Mode, Mode(s.Mode))
 		if name := s.Objects[i].Name; name != "" && names[name] {
-			return fmt.Errorf("%s: two are called %s", objects, name)
+			return fmt.Errorf("%s: duplicate objectName %s", objects, name)
 		}
 		names[s.Objects[i].Name] = true
 	}
 	return nil
 }
 
-// check finds what cannot be honoured, and fills in what is left out.
+// check validates the object and fills in its defaults.
 func (o *Object) check() error {
 	if o.Path = strings.Trim(o.Path, "/"); o.Path == "" {
 		return errors.New("secretPath is missing")
@@ -216,15 +219,15 @@ func (o *Object) check() error {
 	switch o.Method = strings.ToUpper(o.Method); o.Method {
 	case "", "GET", "PUT", "POST":
 	default:
-		return fmt.Errorf("method is %q: write GET or PUT", o.Method)
+		return fmt.Errorf("method is %q: use GET or PUT", o.Method)
 	}
 	switch o.Encoding = strings.ToLower(o.Encoding); o.Encoding {
 	case "", "utf-8", "hex", "base64":
 	default:
-		return fmt.Errorf("encoding is %q: write utf-8, hex or base64", o.Encoding)
+		return fmt.Errorf("encoding is %q: use utf-8, hex or base64", o.Encoding)
 	}
 	return nil
 }
 
-// writes is whether the secret is the answer to a write.
-func (o *Object) writes() bool { return o.Method == "PUT" || o.Method == "POST" }
+// isWrite reports whether the secret is the response to a write.
+func (o *Object) isWrite() bool { return o.Method == "PUT" || o.Method == "POST" }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Patches that were written when the container had no args keep their effect.
+// Patches that expect everything in command, without args, still work.
 func TestPatchesOfCommand(t *testing.T) {
 	const fromMap = "vault agent -config=/vault/configs/config.hcl"
 	for _, test := range []struct{ configMap, patch, want string }{
@@ -44,7 +44,7 @@ func TestDefaultsThatNoSecretNeeds(t *testing.T) {
 	inject(t, cluster(true), annotations{"agent-inject-token": "true", "preserve-secret-case": "true"})
 }
 
-// A script stands in for the vault binary here. test/charts has the real agent and server.
+// A script replaces the vault binary here. test/charts has the real agent and server.
 func TestRevokeScript(t *testing.T) {
 	const login = `echo own > "$HOME/.vault-token"; `
 	for _, test := range []struct {

@@ -10,18 +10,19 @@ import (
 )
 
 // patchContainer applies a user's JSON patch to an agent's container. Patches for Vault's injector expect the script in args.
-// Those for Strongroom's first releases expect everything in command, so one that does not fit the first form gets the second.
+// Patches for Strongroom's first releases expect everything in command. A patch that does not fit the first layout is applied to
+// the second.
 func patchContainer(c object, text string) ([]byte, error) {
 	steps, err := jsonpatch.DecodePatch([]byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("it is no JSON patch: %w", err)
+		return nil, fmt.Errorf("invalid JSON patch: %w", err)
 	}
 	apply := func(c object) ([]byte, error) {
-		whole, err := json.Marshal(c)
+		encoded, err := json.Marshal(c)
 		if err != nil {
 			return nil, err
 		}
-		return steps.Apply(whole)
+		return steps.Apply(encoded)
 	}
 	patched, err := apply(c)
 	if err == nil && runsScript(patched) {

@@ -16,7 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// application is a pod as the API server hands it to the webhook. It has a field that no Kubernetes knows yet.
+// application is a pod as the API server sends it to the webhook.
 const application = `{
   "metadata": {"generateName": "app-", "annotations": %s},
   "spec": {
@@ -57,7 +57,7 @@ func cluster(native bool) Cluster {
 	return Cluster{Native: native, Defaults: map[string]string{"agent-image": "strongroom:1", "service": "http://vault.vault.svc:8200"}}
 }
 
-// inject is the pod after the change. Everything in it must be a field that Kubernetes has.
+// inject returns the patched pod. It fails if the pod has a field that Kubernetes does not define.
 func inject(t *testing.T, c Cluster, a annotations) (*corev1.Pod, *Change) {
 	t.Helper()
 	all := annotations{"agent-inject": "true", "role": "app"}
@@ -67,7 +67,7 @@ func inject(t *testing.T, c Cluster, a annotations) (*corev1.Pod, *Change) {
 
 func apply(t *testing.T, c Cluster, text []byte) (*corev1.Pod, *Change) {
 	t.Helper()
-	change, err := Make(text, c)
+	change, err := Build(text, c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func apply(t *testing.T, c Cluster, text []byte) (*corev1.Pod, *Change) {
 	return pod, change
 }
 
-// find is a container by its name; nil: there is none.
+// find returns the container with the given name, or nil.
 func find(pod *corev1.Pod, name string) *corev1.Container {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		if c.Name == name {
@@ -113,7 +113,7 @@ func variable(c *corev1.Container, name string) string {
 	return ""
 }
 
-// configOf is the configuration that a container gives its agent, as the file has it.
+// configOf returns the agent configuration of a container, both decoded and as text.
 func configOf(t *testing.T, c *corev1.Container) (config map[string]any, text string) {
 	t.Helper()
 	content, err := base64.StdEncoding.DecodeString(variable(c, "VAULT_CONFIG"))
@@ -137,12 +137,12 @@ func mounts(c *corev1.Container) map[string]string {
 func TestContainers(t *testing.T) {
 	secret := annotations{"agent-inject-secret-db": "secret/data/db"}
 	for _, test := range []struct {
-		name               string
-		native             bool
-		a                  annotations
-		starting, beside   string
-		kind, restarts     string
-		probed, initShares bool
+		name                       string
+		native                     bool
+		a                          annotations
+		initContainers, containers string
+		kind, restarts             string
+		probed, initShares         bool
 	}{
 		{"a new cluster", true, nil, " migrate vault-agent", " app log", "init_and_sidecar", "Always", true, true},
 		{"an old one", false, nil, " migrate vault-agent-init", " app log vault-agent", "init_and_sidecar", "", false, true},
@@ -158,10 +158,10 @@ func TestContainers(t *testing.T) {
 			a := maps.Clone(secret)
 			maps.Copy(a, test.a)
 			pod, change := inject(t, cluster(test.native), a)
-			if got := names(pod.Spec.InitContainers); got != test.starting {
+			if got := names(pod.Spec.InitContainers); got != test.initContainers {
 				t.Errorf("before the start:%s", got)
 			}
-			if got := names(pod.Spec.Containers); got != test.beside {
+			if got := names(pod.Spec.Containers); got != test.containers {
 				t.Errorf("beside the application:%s", got)
 			}
 			if change.Kind != test.kind || pod.Annotations[Prefix+"agent-inject-status"] != "injected" {
@@ -187,7 +187,7 @@ func TestConfig(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		a        annotations
-		has, not []string // in the configuration of the agent that stays
+		has, not []string // in the sidecar's configuration
 	}{
 		{
 			"the least", annotations{"agent-inject-secret-DB.txt": `secret/data/"db`},
@@ -331,7 +331,7 @@ func TestConfigMap(t *testing.T) {
 
 func TestUntouched(t *testing.T) {
 	for _, a := range []annotations{{}, {"agent-inject": "false", "typo": "x"}, {"role": "x"}, {"agent-inject": "true", "agent-inject-status": "injected"}} {
-		if change, err := Make(a.pod(t), cluster(true)); change != nil || err != nil {
+		if change, err := Build(a.pod(t), cluster(true)); change != nil || err != nil {
 			t.Errorf("%v: %v, %v", a, change, err)
 		}
 	}
@@ -339,41 +339,41 @@ func TestUntouched(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for want, a := range map[string]annotations{
-		`vault.hashicorp.com/agent-inject: "yes" is not true or false`:                                                    {"agent-inject": "yes"},
-		"vault.hashicorp.com/agent-inject-secert-db: there is no such annotation":                                         {"agent-inject-secert-db": "x"},
-		"vault.hashicorp.com/agent-inject-secret: the name of a secret is missing at its end":                             {"agent-inject-secret": "x"},
-		`vault.hashicorp.com/agent-inject-perms-dp: there is no secret "dp": add vault.hashicorp.com/agent-inject-secret`: {"agent-inject-perms-dp": "0400"},
-		"vault.hashicorp.com/role: it is missing: the role of auth/kubernetes that the agent logs in with":                {"role": ""},
-		`vault.hashicorp.com/agent-inject-file-db: "../../etc/x" is no file below /vault/secrets`:                         {"agent-inject-file-db": "../../etc/x"},
-		`vault.hashicorp.com/secret-volume-path: "relative" is no folder`:                                                 {"secret-volume-path": "relative"},
-		"vault.hashicorp.com/agent-inject-template-db: template: db:1: missing value for with":                            {"agent-inject-template-db": "{{ with }}"},
-		`vault.hashicorp.com/agent-limits-cpu: "much" is no amount`:                                                       {"agent-limits-cpu": "much"},
-		`vault.hashicorp.com/agent-inject-containers: the pod has no container "web"`:                                     {"agent-inject-containers": "web"},
-		`vault.hashicorp.com/agent-copy-volume-mounts: the pod has no container "web"`:                                    {"agent-copy-volume-mounts": "web"},
-		`vault.hashicorp.com/agent-service-account-token-volume-name: the pod has no projected volume "data"`:             {"agent-service-account-token-volume-name": "data"},
-		`the agent cannot do what the annotations say: method: auto-auth has no method "aws"`:                             {"auth-type": "aws"},
-		"the annotations say: unknown or unsupported field rol":                                                           {"auth-config-rol": "x"},
-		"a mode such as 0640 is needed here":                                                                              {"agent-inject-perms-db": "rw"},
-		"two templates write to /vault/secrets/db":                                                                        {"agent-inject-secret-DB": "y"},
+		`vault.hashicorp.com/agent-inject: "yes" is not true or false`:                                                           {"agent-inject": "yes"},
+		"vault.hashicorp.com/agent-inject-secert-db: unknown annotation":                                                         {"agent-inject-secert-db": "x"},
+		"vault.hashicorp.com/agent-inject-secret: the annotation must end with the name of a secret":                             {"agent-inject-secret": "x"},
+		`vault.hashicorp.com/agent-inject-perms-dp: there is no secret "dp": add vault.hashicorp.com/agent-inject-secret`:        {"agent-inject-perms-dp": "0400"},
+		"vault.hashicorp.com/role: the annotation is missing: set it to the role in auth/kubernetes that the agent logs in with": {"role": ""},
+		`vault.hashicorp.com/agent-inject-file-db: "../../etc/x" is not a file path inside /vault/secrets`:                       {"agent-inject-file-db": "../../etc/x"},
+		`vault.hashicorp.com/secret-volume-path: "relative" is not a valid directory`:                                            {"secret-volume-path": "relative"},
+		"vault.hashicorp.com/agent-inject-template-db: template: db:1: missing value for with":                                   {"agent-inject-template-db": "{{ with }}"},
+		`vault.hashicorp.com/agent-limits-cpu: "much" is not a quantity`:                                                         {"agent-limits-cpu": "much"},
+		`vault.hashicorp.com/agent-inject-containers: the pod has no container "web"`:                                            {"agent-inject-containers": "web"},
+		`vault.hashicorp.com/agent-copy-volume-mounts: the pod has no container "web"`:                                           {"agent-copy-volume-mounts": "web"},
+		`vault.hashicorp.com/agent-service-account-token-volume-name: the pod has no projected volume "data"`:                    {"agent-service-account-token-volume-name": "data"},
+		`the annotations produce an invalid agent configuration: method: auto-auth does not support the method "aws"`:            {"auth-type": "aws"},
+		"invalid agent configuration: unknown or unsupported field rol":                                                          {"auth-config-rol": "x"},
+		"a mode such as 0640 is needed here":                                                                                     {"agent-inject-perms-db": "rw"},
+		"two templates write to /vault/secrets/db":                                                                               {"agent-inject-secret-DB": "y"},
 		"circonus_api_token: ": {"agent-telemetry-circonus_api_token": "x"},
-		"vault.hashicorp.com/agent-json-patch: it is no JSON patch":                                             {"agent-json-patch": "{"},
-		"vault.hashicorp.com/agent-pre-populate-only: agent-pre-populate is false":                              {"agent-pre-populate": "false", "agent-pre-populate-only": "true"},
-		"vault.hashicorp.com/agent-inject-secret-db: the ConfigMap of vault.hashicorp.com/agent-configmap says": {"agent-configmap": "x"},
-		`vault.hashicorp.com/preserve-secret-case-DB: there is no secret "DB"`:                                  {"preserve-secret-case-DB": "true"},
-		"vault.hashicorp.com/agent-image: the agent in hashicorp/vault:1.21.1 cannot read":                      {"agent-image": "hashicorp/vault:1.21.1"},
-		"vault.hashicorp.com/agent-json-patch: the agent in vault:1.13 cannot read":                             {"agent-json-patch": `[{"op": "replace", "path": "/image", "value": "vault:1.13"}]`},
-		"vault.hashicorp.com/agent-cache-use-auto-auth-token: it needs vault.hashicorp.com/agent-cache-enable":  {"agent-cache-use-auto-auth-token": "true"},
-		`vault.hashicorp.com/client-timeout: "soon" is not a time`:                                              {"client-timeout": "soon"},
+		"vault.hashicorp.com/agent-json-patch: invalid JSON patch":                                             {"agent-json-patch": "{"},
+		"vault.hashicorp.com/agent-pre-populate-only: agent-pre-populate is false":                             {"agent-pre-populate": "false", "agent-pre-populate-only": "true"},
+		"vault.hashicorp.com/agent-inject-secret-db: conflicts with vault.hashicorp.com/agent-configmap":       {"agent-configmap": "x"},
+		`vault.hashicorp.com/preserve-secret-case-DB: there is no secret "DB"`:                                 {"preserve-secret-case-DB": "true"},
+		"vault.hashicorp.com/agent-image: the agent in hashicorp/vault:1.21.1 cannot read":                     {"agent-image": "hashicorp/vault:1.21.1"},
+		"vault.hashicorp.com/agent-json-patch: the agent in vault:1.13 cannot read":                            {"agent-json-patch": `[{"op": "replace", "path": "/image", "value": "vault:1.13"}]`},
+		"vault.hashicorp.com/agent-cache-use-auto-auth-token: requires vault.hashicorp.com/agent-cache-enable": {"agent-cache-use-auto-auth-token": "true"},
+		`vault.hashicorp.com/client-timeout: "soon" is not a duration`:                                         {"client-timeout": "soon"},
 	} {
 		all := annotations{"agent-inject": "true", "role": "app", "agent-inject-secret-db": "x"}
 		maps.Copy(all, a)
-		if _, err := Make(all.pod(t), cluster(true)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Build(all.pod(t), cluster(true)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", a, err, want)
 		}
 	}
 }
 
-// The scripts do what their containers need, with the shell of this machine.
+// The probe's script works with this machine's shell.
 func TestReadyScript(t *testing.T) {
 	dir := t.TempDir()
 	script := strings.ReplaceAll(readyScript, home, dir)
@@ -385,7 +385,7 @@ func TestReadyScript(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "agent.log"), []byte("w [ERROR] old\nx [WARN] login failed:\n  error=\n  | no such role\n  \ny [INFO] again\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := run(); err == nil || out != odd+" is not there yet.\nThe agent says: x [WARN] login failed: error=  no such role \n" {
+	if out, err := run(); err == nil || out != odd+" does not exist yet.\nAgent log: x [WARN] login failed: error=  no such role \n" {
 		t.Errorf("%q, %v", out, err)
 	}
 	if err := os.WriteFile(odd, nil, 0o600); err != nil {

@@ -9,7 +9,7 @@ import (
 // object is a part of a manifest.
 type object = map[string]any
 
-// pod is what has to be known of a pod. Everything else of it stays as it is, since changes are sent as a patch.
+// pod holds the fields of a pod that the injector needs. Other fields are preserved, because changes are sent as a patch.
 type pod struct {
 	Metadata struct{ Annotations map[string]string }
 	Spec     struct {
@@ -38,19 +38,19 @@ type container struct {
 func parsePod(text []byte) (*pod, error) {
 	p := &pod{}
 	if err := json.Unmarshal(text, p); err != nil || len(p.Spec.Containers) == 0 {
-		return nil, errors.New("the request holds no pod with a container")
+		return nil, errors.New("the request does not contain a pod with at least one container")
 	}
 	return p, nil
 }
 
-// all are the containers of p, those for its start first.
-func (p *pod) all() []container {
+// allContainers returns the init containers of p, followed by its regular containers.
+func (p *pod) allContainers() []container {
 	return append(append([]container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
 
-// mount is the mount of a volume, or at a path, that any container has.
-func (p *pod) mount(key, value string) object {
-	for _, c := range p.all() {
+// findMount returns the first volume mount in any container whose field key equals value, or nil.
+func (p *pod) findMount(key, value string) object {
+	for _, c := range p.allContainers() {
 		for _, m := range c.VolumeMounts {
 			if text, _ := m[key].(string); strings.TrimSuffix(text, "/") == value {
 				return m
@@ -60,8 +60,8 @@ func (p *pod) mount(key, value string) object {
 	return nil
 }
 
-// literal keeps Kubernetes from replacing $(NAME) in a text: that is for commands, their arguments, and the environment.
-func literal(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+// escapeVariables stops Kubernetes from expanding $(NAME) in a command, argument or environment variable.
+func escapeVariables(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
 // operation is a step of a JSON patch.
 type operation struct {
@@ -70,12 +70,12 @@ type operation struct {
 	Value any    `json:"value"`
 }
 
-// add puts values at the end of a list, which may not be there yet.
-func add[T any](path string, there int, values ...T) (steps []operation) {
+// appendOps returns the operations that append values to the list at path. If length is 0, they create the list.
+func appendOps[T any](path string, length int, values ...T) (steps []operation) {
 	if len(values) == 0 {
 		return nil
 	}
-	if there == 0 {
+	if length == 0 {
 		return []operation{{"add", path, values}}
 	}
 	for _, value := range values {

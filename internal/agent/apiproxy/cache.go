@@ -1,0 +1,372 @@
+package apiproxy
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
+	"github.com/strongroom/strongroom/internal/agent/lease"
+	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/observe/metrics"
+)
+
+const (
+	maxBodySize = 1 << 20 // in bytes; larger requests and responses are not cached
+	maxEntries  = 10_000  // the oldest entry is evicted first
+)
+
+// cache caches responses that contain a token or a leased secret, and renews those tokens and leases. It forwards all other
+// requests.
+type cache struct {
+	next       http.Handler
+	client     *api.Client
+	logger     hclog.Logger
+	agentToken func() string   // returns the auto-auth token
+	ctx        context.Context //nolint:containedctx // leases are renewed for as long as the proxy runs
+	started    chan struct{}
+	hit        *metrics.Counter
+	miss       *metrics.Counter
+	diskCache  *diskcache.File // may be nil
+	// restoring has a channel for each response from before a restart, by cache key. The channel is closed after the first
+	// attempt to validate that response.
+	restoring map[string]chan struct{}
+
+	mu      sync.Mutex
+	entries map[string]*entry
+}
+
+// cachedResponse is the part of an entry that is also stored on disk.
+type cachedResponse struct {
+	Path      string      `json:"path"` // path of the request
+	Namespace string      `json:"namespace,omitempty"`
+	Token     string      `json:"token,omitempty"` // of the request; empty for a login
+	Status    int         `json:"status"`
+	Header    http.Header `json:"header"`
+	Body      []byte      `json:"body"`
+	At        time.Time   `json:"at"`
+}
+
+// entry is a cached response with the values that it can be looked up by.
+type entry struct {
+	cachedResponse
+	key                   string
+	issuedToken, accessor string // the token in the response, and its accessor
+	leaseID               string
+	cancel                context.CancelFunc
+}
+
+func newCache(next http.Handler, client *api.Client, hit, miss *metrics.Counter, logger hclog.Logger) *cache {
+	return &cache{next: next, client: client, hit: hit, miss: miss, logger: logger, agentToken: func() string { return "" }, started: make(chan struct{}), entries: map[string]*entry{}}
+}
+
+// run enables lease renewal until ctx is done.
+func (c *cache) run(ctx context.Context) {
+	c.ctx = ctx
+	close(c.started)
+	c.restore()
+	<-ctx.Done()
+}
+
+// ServeHTTP serves a cached response, or forwards the request and caches the response if it contains a token or lease.
+func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("Upgrade") != "" || targetsSnapshot(r) || r.ContentLength < 0 || r.ContentLength > maxBodySize || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
+		c.next.ServeHTTP(w, r)
+		return
+	}
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		writeError(w, http.StatusBadRequest, "the request body is incomplete")
+		return
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	key := cacheKey(r, body)
+	if cached := c.lookup(r.Context(), key); cached != nil {
+		c.hit.Add(1)
+		cached.write(w)
+		return
+	}
+	c.miss.Add(1)
+	w.Header().Set("X-Cache", "MISS")
+	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
+	c.next.ServeHTTP(recorded, r)
+	if recorded.status >= 300 || recorded.tooLarge {
+		return
+	}
+	c.evictRevoked(r, body)
+	if e := c.trackLease(r, recorded); e != nil {
+		e.key = key
+		c.add(e)
+	}
+}
+
+// targetsSnapshot reports whether a header names a loaded snapshot. Such a request must not get a cached response for the live
+// data. A snapshot ID in the query is part of the cache key. Secrets read from a snapshot have no lease, so they are never
+// cached.
+func targetsSnapshot(r *http.Request) bool {
+	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
+}
+
+// cacheKey returns a key that differs for requests that may get different responses.
+func cacheKey(r *http.Request, body []byte) string {
+	sum := sha256.New()
+	for _, part := range []string{
+		r.Method, r.URL.RequestURI(), r.Header.Get("X-Vault-Token"), r.Header.Get("Authorization"), r.Header.Get("X-Vault-Namespace"), r.Header.Get("X-Vault-Wrap-TTL"),
+	} {
+		fmt.Fprintf(sum, "%q", part)
+	}
+	sum.Write(body)
+	return string(sum.Sum(nil))
+}
+
+func (e *entry) write(w http.ResponseWriter) {
+	for name, values := range e.Header {
+		w.Header()[name] = values
+	}
+	w.Header().Set("X-Cache", "HIT")
+	w.Header().Set("Age", strconv.Itoa(int(time.Since(e.At).Seconds())))
+	w.WriteHeader(e.Status)
+	_, _ = w.Write(e.Body)
+}
+
+// recorder keeps a copy of a response of up to maxBodySize bytes.
+type recorder struct {
+	http.ResponseWriter
+	status   int
+	body     bytes.Buffer
+	tooLarge bool
+}
+
+func (r *recorder) WriteHeader(status int) {
+	r.status = status
+	r.ResponseWriter.WriteHeader(status)
+}
+
+func (r *recorder) Write(part []byte) (int, error) {
+	if r.tooLarge = r.tooLarge || r.body.Len()+len(part) > maxBodySize; !r.tooLarge {
+		r.body.Write(part)
+	}
+	return r.ResponseWriter.Write(part)
+}
+
+// Unwrap lets http.ResponseController flush.
+func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
+
+// trackLease returns an entry for a response that contains a token or lease, and starts renewing it. It returns nil for other
+// responses. The request's token must be one that the agent manages, or the cache would not notice when it expires.
+func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
+	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
+	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
+		return nil
+	}
+	ctx, e := newEntry(cachedResponse{
+		Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Namespace: strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"), Token: requestToken(r),
+		Status: recorded.status, Header: recorded.Header().Clone(), Body: bytes.Clone(recorded.body.Bytes()), At: time.Now(),
+	}, secret)
+	if e.Token != "" && e.Token != c.agentToken() && !c.has(func(other *entry) bool { return other.issuedToken == e.Token }) {
+		e.cancel()
+		return nil
+	}
+	go c.renew(ctx, e, secret) // exits when the entry is dropped or the proxy stops
+	return e
+}
+
+// newEntry returns an entry, without its key, for a response that contains secret. The context is canceled when the entry is
+// dropped.
+func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
+	ctx, cancel := context.WithCancel(context.Background())
+	e := &entry{cachedResponse: a, leaseID: secret.LeaseID, cancel: cancel}
+	if secret.Auth != nil {
+		e.issuedToken, e.accessor = secret.Auth.ClientToken, secret.Auth.Accessor
+	}
+	return ctx, e
+}
+
+func requestToken(r *http.Request) string {
+	if token := r.Header.Get("X-Vault-Token"); token != "" {
+		return token
+	}
+	return strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+}
+
+func (c *cache) has(matches func(*entry) bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		if matches(e) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *cache) add(e *entry) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if old := c.entries[e.key]; old != nil {
+		old.cancel()
+	}
+	c.entries[e.key] = e
+	c.diskCache.Put(e.recordName(), e.cachedResponse)
+	if len(c.entries) <= maxEntries {
+		return
+	}
+	oldest := e
+	for _, other := range c.entries {
+		if other.At.Before(oldest.At) {
+			oldest = other
+		}
+	}
+	c.drop(oldest)
+}
+
+// drop removes an entry, and all entries that were requested with the token in it. The caller must hold c.mu.
+func (c *cache) drop(e *entry) {
+	e.cancel()
+	delete(c.entries, e.key)
+	c.diskCache.Delete(e.recordName())
+	if e.issuedToken == "" {
+		return
+	}
+	for _, child := range c.entries {
+		if child.Token == e.issuedToken {
+			c.drop(child)
+		}
+	}
+}
+
+// renew keeps renewing the entry's token or lease, and drops the entry before it expires.
+func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
+	select {
+	case <-c.started:
+	case <-ctx.Done():
+		return
+	}
+	seconds, renewable := secret.LeaseDuration, secret.Renewable
+	if e.issuedToken != "" {
+		seconds, renewable = secret.Auth.LeaseDuration, secret.Auth.Renewable
+	}
+	client, err := remote.CloneWith(c.client, e.Namespace, e.owningToken())
+	schedule := lease.New(seconds, renewable, 0.9)
+	for err == nil {
+		due, renewable := schedule.Next()
+		select {
+		case <-due:
+		case <-ctx.Done():
+			return
+		case <-c.ctx.Done():
+			return
+		}
+		if !renewable || schedule.Expired() {
+			break
+		}
+		var renewed *api.Secret
+		if e.issuedToken != "" {
+			renewed, err = client.Auth().Token().RenewSelfWithContext(ctx, 0)
+		} else {
+			renewed, err = client.Sys().RenewWithContext(ctx, e.leaseID, 0)
+		}
+		switch {
+		case err == nil && renewed == nil:
+			schedule.ScheduleRetry()
+		case err == nil && renewed.Auth != nil:
+			schedule.Update(renewed.Auth.LeaseDuration, renewed.Auth.Renewable)
+		case err == nil:
+			schedule.Update(renewed.LeaseDuration, renewed.Renewable)
+		case !remote.IsRejected(err):
+			err = nil
+			schedule.ScheduleRetry()
+		}
+	}
+	c.logger.Debug("evicting a cached response", "path", e.Path, "error", err)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries[e.key] == e {
+		c.drop(e)
+	}
+}
+
+// clearRequest selects the entries to evict. It is the request body of the cache-clear API.
+type clearRequest struct {
+	Type      string `json:"type"`
+	Value     string `json:"value"`
+	Namespace string `json:"namespace"`
+}
+
+func (w clearRequest) check() error {
+	if !slices.Contains([]string{"all", "request_path", "lease", "token", "token_accessor"}, w.Type) {
+		return errors.New("type must be all, request_path, lease, token or token_accessor")
+	}
+	if w.Type != "all" && w.Value == "" {
+		return errors.New("value is missing")
+	}
+	return nil
+}
+
+func (w clearRequest) matches(e *entry) bool {
+	switch w.Type {
+	case "all":
+		return true
+	case "request_path":
+		return strings.HasPrefix(e.Path, strings.TrimPrefix(strings.TrimPrefix(w.Value, "/"), "v1/")) && e.Namespace == strings.Trim(w.Namespace, "/")
+	case "lease":
+		return e.leaseID != "" && strings.HasPrefix(e.leaseID, w.Value)
+	case "token":
+		return e.issuedToken == w.Value || e.Token == w.Value
+	}
+	return e.accessor == w.Value
+}
+
+func (c *cache) clear(request clearRequest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		if request.matches(e) {
+			c.drop(e)
+		}
+	}
+}
+
+// evictRevoked evicts the tokens and leases that a request has revoked.
+func (c *cache) evictRevoked(r *http.Request, body []byte) {
+	path := strings.TrimPrefix(r.URL.Path, "/v1/")
+	if !strings.Contains(path, "revoke") {
+		return
+	}
+	var params struct {
+		Token    string `json:"token"`
+		Accessor string `json:"accessor"`
+		Lease    string `json:"lease_id"`
+	}
+	_ = json.Unmarshal(body, &params)
+	pathAfter := func(prefix string) string {
+		_, after, _ := strings.Cut(path, prefix)
+		return strings.TrimPrefix(after, "/")
+	}
+	switch {
+	case path == "auth/token/revoke-self":
+		c.clear(clearRequest{Type: "token", Value: requestToken(r)})
+	case path == "auth/token/revoke-accessor":
+		c.clear(clearRequest{Type: "token_accessor", Value: params.Accessor})
+	case path == "auth/token/revoke", path == "auth/token/revoke-orphan":
+		c.clear(clearRequest{Type: "token", Value: params.Token})
+	case strings.HasPrefix(path, "sys/leases/revoke-"), strings.HasPrefix(path, "sys/revoke-"):
+		_, prefix, _ := strings.Cut(pathAfter("revoke-"), "/")
+		c.clear(clearRequest{Type: "lease", Value: prefix})
+	case strings.HasPrefix(path, "sys/leases/revoke"), strings.HasPrefix(path, "sys/revoke"):
+		c.clear(clearRequest{Type: "lease", Value: params.Lease + pathAfter("revoke")})
+	}
+}

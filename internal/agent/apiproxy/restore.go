@@ -1,0 +1,104 @@
+package apiproxy
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/diskcache"
+	"github.com/strongroom/strongroom/internal/agent/lease"
+	"github.com/strongroom/strongroom/internal/agent/remote"
+)
+
+// recordPrefix is the prefix of the names of responses in the disk cache.
+const recordPrefix = "answer/"
+
+func (e *entry) recordName() string { return recordName(e.key) }
+
+func recordName(key string) string { return fmt.Sprintf("%s%x", recordPrefix, key) }
+
+// owningToken returns the token whose lifetime limits the entry: the token in the response, or else the request's token.
+func (e *entry) owningToken() string {
+	if e.issuedToken != "" {
+		return e.issuedToken
+	}
+	return e.Token
+}
+
+// attachDiskCache sets the disk cache and marks the previous agent's responses as being restored. It must be called before the
+// first request.
+func (c *cache) attachDiskCache(file *diskcache.File) {
+	c.diskCache, c.restoring = file, map[string]chan struct{}{}
+	for _, name := range file.InheritedNames(recordPrefix) {
+		if key, err := hex.DecodeString(strings.TrimPrefix(name, recordPrefix)); err == nil {
+			c.restoring[string(key)] = make(chan struct{})
+		}
+	}
+}
+
+// lookup returns the entry for key, or nil. If the entry is being restored after a restart, lookup waits for the server to
+// validate it. Forwarding the request instead would issue a duplicate token or lease.
+func (c *cache) lookup(ctx context.Context, key string) *entry {
+	if checked := c.restoring[key]; checked != nil {
+		select {
+		case <-checked:
+		case <-ctx.Done():
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.entries[key]
+}
+
+// restore starts restoring the responses that were cached before a restart.
+func (c *cache) restore() {
+	for key, checked := range c.restoring {
+		var a cachedResponse
+		if !c.diskCache.GetInherited(recordName(key), &a) {
+			close(checked)
+			continue
+		}
+		go c.restoreEntry(key, a, sync.OnceFunc(func() { close(checked) })) // exits when the entry is dropped or the proxy stops
+	}
+}
+
+// restoreEntry puts a response back in the cache once the server has confirmed that it is still valid. It calls markChecked after
+// the first attempt.
+func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
+	defer markChecked()
+	secret, err := api.ParseSecret(bytes.NewReader(a.Body))
+	if err != nil {
+		return
+	}
+	ctx, e := newEntry(a, secret)
+	defer e.cancel()
+	e.key = key
+	client, err := remote.CloneWith(c.client, e.Namespace, e.owningToken())
+	if err != nil {
+		return
+	}
+	record := lease.Record{Secret: secret, At: e.At}
+	backoff := remote.Backoff{Min: lease.MaxRetryDelay / 10, Max: lease.MaxRetryDelay}
+	for err = record.Resume(c.ctx, client); err != nil; err = record.Resume(c.ctx, client) {
+		if errors.Is(err, lease.ErrExpired) {
+			c.logger.Debug("evicting a response cached before the restart", "path", e.Path, "error", err)
+			c.diskCache.Delete(e.recordName())
+			return
+		}
+		markChecked()
+		if !remote.Sleep(c.ctx, backoff.Next()) {
+			return
+		}
+	}
+	if !c.has(func(other *entry) bool { return other.key == key }) { // no request has cached a newer response in the meantime
+		c.add(e)
+		markChecked()
+		c.renew(ctx, e, secret)
+	}
+}

@@ -1,0 +1,98 @@
+package render
+
+import (
+	"context"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// Request describes a secret to read directly, without a template.
+type Request struct {
+	Path  string // API path, which may include a URL query string
+	Write bool   // the secret is the response to a write
+	Body  map[string]any
+}
+
+// ReadError is the error for a secret that could not be read.
+type ReadError struct {
+	Path string
+	Err  error
+}
+
+func (u *ReadError) Error() string { return u.Path + ": " + u.Err.Error() }
+func (u *ReadError) Unwrap() error { return u.Err }
+
+// Subscription is a set of secrets that the store keeps up to date for one reader.
+type Subscription struct {
+	store   *Store
+	reader  *reader
+	queries []query
+}
+
+// Subscribe starts reading the requested secrets.
+func (s *Store) Subscribe(requests []Request) *Subscription {
+	r := &Subscription{store: s, reader: &reader{wake: make(chan struct{}, 1)}}
+	for _, request := range requests {
+		q := query{path: request.Path, body: request.Body}
+		if request.Write {
+			q.kind = write
+		}
+		r.queries = append(r.queries, q)
+		s.get(q, r.reader)
+	}
+	return r
+}
+
+// Attempted returns a channel that receives after each attempt to read one of the secrets.
+func (r *Subscription) Attempted() <-chan struct{} { return r.reader.wake }
+
+// Secrets returns the latest responses, in the order of the requests. complete is false until every secret has been read once.
+// err is set if the latest attempt for any secret failed.
+func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err error) {
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+	complete = true
+	for _, q := range r.queries {
+		src := r.store.sources[q.key()]
+		secret, ok := src.value.(*api.Secret)
+		secrets = append(secrets, secret)
+		complete = complete && ok
+		if src.lastErr != nil && err == nil {
+			err = &ReadError{q.path, src.lastErr}
+		}
+	}
+	return secrets, complete, err
+}
+
+// Refresh rereads all secrets without a lease. It returns once each has been attempted, successfully or not.
+func (r *Subscription) Refresh(ctx context.Context) error {
+	before := r.attemptCounts()
+	r.store.Wake("")
+	for {
+		waiting := false
+		for key, attempts := range r.attemptCounts() {
+			waiting = waiting || attempts == before[key]
+		}
+		if !waiting {
+			return nil
+		}
+		select {
+		case <-r.reader.wake:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// attemptCounts returns the number of read attempts for each secret without a lease.
+func (r *Subscription) attemptCounts() map[string]int {
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+	count := map[string]int{}
+	for _, q := range r.queries {
+		if src := r.store.sources[q.key()]; src.kind == read && src.leaseID == "" {
+			count[q.key()] = src.attempts
+		}
+	}
+	return count
+}

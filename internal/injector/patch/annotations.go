@@ -1,0 +1,149 @@
+package patch
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Prefix is the prefix of all injector annotations.
+const Prefix = "vault.hashicorp.com/"
+
+// Defaults returns the documented default values of annotations, keyed by name without the prefix.
+func Defaults() map[string]string {
+	return map[string]string{
+		"agent-pre-populate": "true", "agent-inject-default-template": "map", "template-config-exit-on-retry-failure": "true",
+		"secret-volume-path": "/vault/secrets", "auth-type": "kubernetes", "auth-path": "auth/kubernetes",
+		"agent-run-as-user": "100", "agent-run-as-group": "1000", "agent-set-security-context": "true",
+		"agent-limits-cpu": "500m", "agent-limits-mem": "128Mi", "agent-requests-cpu": "250m", "agent-requests-mem": "64Mi",
+		"agent-cache-listener-port": "8200", "agent-revoke-grace": "5", "agent-native-sidecar": "true",
+	}
+}
+
+// annotationSet holds the annotations of one pod, keyed by name without the prefix. It tracks which ones are read, so that check
+// can report the rest as unknown.
+type annotationSet struct {
+	explicit map[string]string // set by the pod
+	defaults map[string]string // set by the injector
+	read     map[string]bool
+	errs     []error
+	warnings []string
+}
+
+func newAnnotationSet(annotations, defaults map[string]string) *annotationSet {
+	n := &annotationSet{explicit: map[string]string{}, defaults: Defaults(), read: map[string]bool{}}
+	maps.Copy(n.defaults, defaults)
+	for name, value := range annotations {
+		if short, ours := strings.CutPrefix(name, Prefix); ours {
+			n.explicit[short] = value
+		}
+	}
+	return n
+}
+
+// fail records an error for the named annotation.
+func (n *annotationSet) fail(name, format string, args ...any) {
+	n.errs = append(n.errs, fmt.Errorf("%s%s: %w", Prefix, name, fmt.Errorf(format, args...)))
+}
+
+// warn records a warning about an annotation, if the pod has it.
+func (n *annotationSet) warn(name, format string, args ...any) {
+	if n.explicit[name] != "" {
+		n.warnings = append(n.warnings, Prefix+name+" "+fmt.Sprintf(format, args...))
+	}
+}
+
+// get returns the value of an annotation, or its default.
+func (n *annotationSet) get(name string) string {
+	n.read[name] = true
+	if value, ok := n.explicit[name]; ok {
+		return value
+	}
+	return n.defaults[name]
+}
+
+// parseAnnotation parses the value of an annotation. An empty annotation yields the zero value.
+func parseAnnotation[T any](n *annotationSet, name string, parse func(string) (T, error), wanted string) (value T) {
+	text := strings.TrimSpace(n.get(name))
+	if text == "" {
+		return value
+	}
+	value, err := parse(text)
+	if err != nil {
+		n.fail(name, "%q is not %s", text, wanted)
+	}
+	return value
+}
+
+func (n *annotationSet) getBool(name string) bool {
+	return parseAnnotation(n, name, strconv.ParseBool, "true or false")
+}
+
+// getList returns the items of a comma-separated annotation.
+func (n *annotationSet) getList(name string) (values []string) {
+	for value := range strings.SplitSeq(n.get(name), ",") {
+		if value = strings.TrimSpace(value); value != "" {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// withPrefix returns the values of the annotations FAMILY-NAME, keyed by NAME.
+func (n *annotationSet) withPrefix(family string) map[string]string {
+	values := map[string]string{}
+	for key, value := range n.explicit {
+		if name, ok := strings.CutPrefix(key, family+"-"); ok && name != "" {
+			n.read[key] = true
+			values[name] = value
+		}
+	}
+	return values
+}
+
+// keyFor returns the annotation that applies to one secret: FAMILY-NAME if the pod has it, or else FAMILY, which applies to all
+// secrets.
+func (n *annotationSet) keyFor(family, name string) string {
+	n.read[family] = true
+	if _, ok := n.explicit[family+"-"+name]; ok {
+		return family + "-" + name
+	}
+	return family
+}
+
+// families returns the annotation names that take the name of a secret as a suffix.
+func families() []string {
+	return []string{
+		"agent-inject-secret", "agent-inject-template-file", "agent-inject-template", "agent-inject-file", "agent-inject-command", "agent-inject-perms",
+		"agent-template-left-delim", "agent-template-right-delim", "error-on-missing-key", "secret-volume-path", "preserve-secret-case",
+	}
+}
+
+// check returns all recorded errors, plus one for each annotation that was never read.
+func (n *annotationSet) check() error {
+	for _, key := range slices.Sorted(maps.Keys(n.explicit)) {
+		if n.read[key] {
+			continue
+		}
+		index := slices.IndexFunc(families(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
+		switch {
+		case index < 0:
+			n.fail(key, "unknown annotation: correct its name, or remove it")
+		case key == families()[index]:
+			n.fail(key, "the annotation must end with the name of a secret: use %s-NAME", key)
+		default:
+			name := strings.TrimPrefix(key, families()[index]+"-")
+			n.fail(key, "there is no secret %q: add %sagent-inject-secret-%s", name, Prefix, name)
+		}
+	}
+	// Both containers are built from the same annotations, so each can report the same error.
+	seen := map[string]bool{}
+	return errors.Join(slices.DeleteFunc(n.errs, func(err error) bool {
+		repeated := seen[err.Error()]
+		seen[err.Error()] = true
+		return repeated
+	})...)
+}
