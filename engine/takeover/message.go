@@ -19,21 +19,21 @@ type Field struct {
 
 // Message calls field with the fields of a message of Protocol Buffers, in their
 // order. Those of fixed width are left out: no record that is read has any.
-func Message(b []byte, field func(f Field) error) error {
+func Message(b []byte, visit func(f Field) error) error {
 	for len(b) > 0 {
-		id, kind, n := protowire.ConsumeTag(b)
+		id, wireType, n := protowire.ConsumeTag(b)
 		if n < 0 {
 			return ErrMessage
 		}
 		b = b[n:]
 		f := Field{ID: int(id)}
-		switch kind {
+		switch wireType {
 		case protowire.VarintType:
 			f.Number, n = protowire.ConsumeVarint(b)
 		case protowire.BytesType:
 			f.Bytes, n = protowire.ConsumeBytes(b)
 		default:
-			if n = protowire.ConsumeFieldValue(id, kind, b); n < 0 {
+			if n = protowire.ConsumeFieldValue(id, wireType, b); n < 0 {
 				return ErrMessage
 			}
 			b = b[n:]
@@ -43,7 +43,7 @@ func Message(b []byte, field func(f Field) error) error {
 			return ErrMessage
 		}
 		b = b[n:]
-		if err := field(f); err != nil {
+		if err := visit(f); err != nil {
 			return err
 		}
 	}
@@ -52,21 +52,21 @@ func Message(b []byte, field func(f Field) error) error {
 
 // Nanoseconds is a timestamp, since 1970, or a duration: both are seconds and nanoseconds. What int64 does not hold is the most that it does.
 func (f Field) Nanoseconds() (int64, error) {
-	var seconds, rest int64
+	var seconds, nanos int64
 	err := Message(f.Bytes, func(f Field) error {
 		switch f.ID {
 		case 1:
 			seconds = int64(f.Number)
 		case 2:
-			rest = int64(f.Number)
+			nanos = int64(f.Number)
 		}
 		return nil
 	})
-	const most = math.MaxInt64 / int64(time.Second)
-	if seconds >= most || seconds <= -most {
+	const maxSeconds = math.MaxInt64 / int64(time.Second)
+	if seconds >= maxSeconds || seconds <= -maxSeconds {
 		return math.MaxInt64, err
 	}
-	return seconds*int64(time.Second) + rest, err
+	return seconds*int64(time.Second) + nanos, err
 }
 
 // Pair is an entry of a map from text to text.

@@ -103,16 +103,16 @@ var tokenTypes = []string{"default", "service", "batch", "default-service", "def
 // Token brings what all auth methods store of their tokens into the words of the
 // API. The older names of the same parameters, given in turns with the newer ones,
 // count where the newer is blank.
-func (r Record) Token(older ...string) Record {
-	for pair := range slices.Chunk(older, 2) {
+func (r Record) Token(aliases ...string) Record {
+	for pair := range slices.Chunk(aliases, 2) {
 		if r.Blank(pair[1]) && !r.Blank(pair[0]) {
 			r[pair[1]] = r[pair[0]]
 		}
 		delete(r, pair[0])
 	}
-	var kind int
-	if json.Unmarshal(r["token_type"], &kind) == nil && kind >= 0 && kind < len(tokenTypes) {
-		r.Set("token_type", tokenTypes[kind])
+	var tokenType int
+	if json.Unmarshal(r["token_type"], &tokenType) == nil && tokenType >= 0 && tokenType < len(tokenTypes) {
+		r.Set("token_type", tokenTypes[tokenType])
 	}
 	return r
 }

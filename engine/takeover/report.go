@@ -21,8 +21,8 @@ type Report struct {
 }
 
 // NewReport is an empty report.
-func NewReport(dry bool) *Report {
-	return &Report{DryRun: dry, Mounts: []Mount{}, Counts: map[string]int{}, Lost: []Loss{}}
+func NewReport(dryRun bool) *Report {
+	return &Report{DryRun: dryRun, Mounts: []Mount{}, Counts: map[string]int{}, Lost: []Loss{}}
 }
 
 // Mount is an imported mount.
@@ -98,11 +98,11 @@ func List(losses []Loss, limit, more int) string {
 	var lines []string
 	more += len(losses)
 	for _, l := range losses {
-		switch same := paths[l.Reason]; {
-		case len(lines) >= limit || same == nil:
-		case len(same) > foldedPaths+1:
-			lines = append(lines, fmt.Sprintf("  %s and %d more: %s", strings.Join(same[:foldedPaths], ", "), len(same)-foldedPaths, l.Reason))
-			more -= len(same)
+		switch group := paths[l.Reason]; {
+		case len(lines) >= limit || group == nil:
+		case len(group) > foldedPaths+1:
+			lines = append(lines, fmt.Sprintf("  %s and %d more: %s", strings.Join(group[:foldedPaths], ", "), len(group)-foldedPaths, l.Reason))
+			more -= len(group)
 			delete(paths, l.Reason)
 		default:
 			lines = append(lines, fmt.Sprintf("  %s: %s", l.Path, l.Reason))

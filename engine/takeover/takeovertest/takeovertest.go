@@ -34,7 +34,7 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	if err != nil {
 		t.Fatal(err)
 	}
-	from, into := foreign{maps.Clone(records), map[string]bool{}}, &target{Report: takeover.NewReport(false), m: m, router: router}
+	from, into := fakeSource{maps.Clone(records), map[string]bool{}}, &fakeTarget{Report: takeover.NewReport(false), m: m, router: router}
 	err = m.Engine.(takeover.Importer).Import(t.Context(), from, into)
 	if withheld, ok := errors.AsType[*takeover.Withheld](err); ok {
 		into.Alert("", withheld.Reason)
@@ -51,13 +51,13 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	return into.Report
 }
 
-// foreign is what the other server has stored.
-type foreign struct {
+// fakeSource is what the other server has stored.
+type fakeSource struct {
 	records map[string]string
 	read    map[string]bool
 }
 
-func (f foreign) Keys(prefix string) iter.Seq2[string, error] {
+func (f fakeSource) Keys(prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, key := range slices.Sorted(maps.Keys(f.records)) {
 			if strings.HasPrefix(key, prefix) && !yield(key, nil) {
@@ -67,7 +67,7 @@ func (f foreign) Keys(prefix string) iter.Seq2[string, error] {
 	}
 }
 
-func (f foreign) Get(key string) ([]byte, error) {
+func (f fakeSource) Get(key string) ([]byte, error) {
 	f.read[key] = true
 	value, ok := f.records[key]
 	if !ok {
@@ -76,35 +76,35 @@ func (f foreign) Get(key string) ([]byte, error) {
 	return []byte(value), nil
 }
 
-func (f foreign) Pass(prefix string) error {
+func (f fakeSource) Pass(prefix string) error {
 	for key := range f.Keys(prefix) {
 		f.read[key] = true
 	}
 	return nil
 }
 
-func (f foreign) Return(key string) error { f.read[key] = false; return nil }
-func (f foreign) Backend() string         { return "" }
+func (f fakeSource) Return(key string) error { f.read[key] = false; return nil }
+func (f fakeSource) Backend() string         { return "" }
 
-// target is the mount that takes them.
-type target struct {
+// fakeTarget is the mount that takes them.
+type fakeTarget struct {
 	*takeover.Report
 	m      *enginetest.Mounted
 	router *engine.Router
 }
 
-func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error {
+func (t *fakeTarget) Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error {
 	return t.m.Committer().Commit(ctx, do)
 }
 
-func (t *target) Lost(path, reason string) { t.Lose(path, reason) }
+func (t *fakeTarget) Lost(path, reason string) { t.Lose(path, reason) }
 
-func (t *target) Write(ctx context.Context, path string, r takeover.Record) error {
+func (t *fakeTarget) Write(ctx context.Context, path string, r takeover.Record) error {
 	_, err := t.TryWrite(ctx, path, r)
 	return err
 }
 
-func (t *target) TryWrite(_ context.Context, path string, r takeover.Record) (bool, error) {
+func (t *fakeTarget) TryWrite(_ context.Context, path string, r takeover.Record) (bool, error) {
 	route, _, ok := t.router.Match(engine.Update, path)
 	if !ok {
 		t.Lost(path, "no such path")

@@ -14,135 +14,135 @@ import (
 )
 
 // list are the names at a path.
-func list(ctx context.Context, client *api.Client, at string) ([]string, error) {
-	secret, err := client.Logical().ListWithContext(ctx, at)
+func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
+	secret, err := client.Logical().ListWithContext(ctx, apiPath)
 	if err != nil || secret == nil {
 		return nil, err
 	}
-	return texts(secret.Data["keys"]), nil
+	return asStrings(secret.Data["keys"]), nil
 }
 
 // read is what stands at a path; nil: nothing.
-func read(ctx context.Context, client *api.Client, at string) (map[string]any, error) {
-	secret, err := client.Logical().ReadWithContext(ctx, at)
+func read(ctx context.Context, client *api.Client, apiPath string) (map[string]any, error) {
+	secret, err := client.Logical().ReadWithContext(ctx, apiPath)
 	if err != nil || secret == nil {
 		return nil, err
 	}
 	return secret.Data, nil
 }
 
-// short is why a request failed, in one line.
-func short(err error) string {
-	var answer *api.ResponseError
-	if !errors.As(err, &answer) {
+// summarizeError is why a request failed, in one line.
+func summarizeError(err error) string {
+	var respErr *api.ResponseError
+	if !errors.As(err, &respErr) {
 		return strings.Join(strings.Fields(err.Error()), " ")
 	}
-	if answer.StatusCode == http.StatusForbidden {
+	if respErr.StatusCode == http.StatusForbidden {
 		return "permission denied"
 	}
-	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", answer.StatusCode, strings.Join(answer.Errors, "; "))), " ")
+	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))), " ")
 }
 
-// broken reports whether err is a failure of a server, or a rate limit, and not its decision on one request. Then the copy cannot go on.
-func broken(err error) bool {
-	var answer *api.ResponseError
-	return err != nil && (!errors.As(err, &answer) || answer.StatusCode >= http.StatusInternalServerError || answer.StatusCode == http.StatusTooManyRequests)
+// isFatal reports whether err is a failure of a server, or a rate limit, and not its decision on one request. Then the copy cannot go on.
+func isFatal(err error) bool {
+	var respErr *api.ResponseError
+	return err != nil && (!errors.As(err, &respErr) || respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests)
 }
 
-// unset reports whether err is how a server says that something is not configured, or that it has no such path.
-func unset(err error) bool {
-	refusal, ok := errors.AsType[*api.ResponseError](err)
-	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, refusal.StatusCode)
+// isNotConfigured reports whether err is how a server says that something is not configured, or that it has no such path.
+func isNotConfigured(err error) bool {
+	respErr, ok := errors.AsType[*api.ResponseError](err)
+	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, respErr.StatusCode)
 }
 
-// names lists a path of the old server. If the token may not list it, names reports a loss and whole is false.
-func (r *realm) names(ctx context.Context, at string) (found []string, whole bool, err error) {
-	found, err = list(ctx, r.from, at)
-	if broken(err) {
-		return nil, false, fmt.Errorf("list %s%s on the old server: %w", r.path, at, err)
+// listSource lists a path of the old server. If the token may not list it, names reports a loss and whole is false.
+func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found []string, listedAll bool, err error) {
+	found, err = list(ctx, r.from, apiPath)
+	if isFatal(err) {
+		return nil, false, fmt.Errorf("list %s%s on the old server: %w", r.path, apiPath, err)
 	}
 	if err != nil {
-		r.lose(at, "the old server does not list it: "+short(err))
+		r.reportLoss(apiPath, "the old server does not list it: "+summarizeError(err))
 	}
 	return found, err == nil, nil
 }
 
-// put has the new server hold data at a path, and reports a loss if it refuses. It returns whether it has succeeded.
-func (r *realm) put(ctx context.Context, at string, data map[string]any) bool {
-	err := r.write(ctx, at, data)
+// writeOrReport has the new server hold data at a path, and reports a loss if it refuses. It returns whether it has succeeded.
+func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data map[string]any) bool {
+	err := r.writeIfChanged(ctx, apiPath, data)
 	if err != nil {
-		r.lose(at, "the new server refuses it: "+short(err))
+		r.reportLoss(apiPath, "the new server refuses it: "+summarizeError(err))
 	}
 	return err == nil
 }
 
-// write has the new server hold data at a path, unless it does.
-func (r *realm) write(ctx context.Context, at string, data map[string]any) error {
-	now := stateOf(data)
-	if r.before(at).sum == now.sum {
+// writeIfChanged has the new server hold data at a path, unless it does.
+func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data map[string]any) error {
+	current := stateOf(data)
+	if r.lastState(apiPath).sum == current.sum {
 		return nil
 	}
-	if have, err := read(ctx, r.to, at); err != nil || have == nil || !holds(have, data) {
-		if _, err := r.to.Logical().WriteWithContext(ctx, at, data); err != nil {
+	if existing, err := read(ctx, r.to, apiPath); err != nil || existing == nil || !containsFields(existing, data) {
+		if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, data); err != nil {
 			return err
 		}
-		r.wrote()
+		r.countWrite()
 	}
-	r.remember(at, now)
+	r.saveState(apiPath, current)
 	return nil
 }
 
-// holds says whether have has all that want has.
-func holds(have, want map[string]any) bool {
+// containsFields says whether have has all that want has.
+func containsFields(existing, want map[string]any) bool {
 	for name, value := range want {
-		if is, ok := have[name]; !ok || !same(is, value) {
+		if got, ok := existing[name]; !ok || !equalJSON(got, value) {
 			return false
 		}
 	}
 	return true
 }
 
-// same compares values as JSON has them.
-func same(a, b any) bool {
-	one, err1 := json.Marshal(a)
-	other, err2 := json.Marshal(b)
-	return err1 == nil && err2 == nil && string(one) == string(other)
+// equalJSON compares values as JSON has them.
+func equalJSON(a, b any) bool {
+	encodedA, err1 := json.Marshal(a)
+	encodedB, err2 := json.Marshal(b)
+	return err1 == nil && err2 == nil && string(encodedA) == string(encodedB)
 }
 
-// given is data without what says nothing.
-func given(data map[string]any) map[string]any {
+// withoutNils is data without what says nothing.
+func withoutNils(data map[string]any) map[string]any {
 	out := maps.Clone(data)
 	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil })
 	return out
 }
 
-// flag is a truth in an answer.
-func flag(v any) bool { is, _ := v.(bool); return is }
+// asBool is a truth in an answer.
+func asBool(v any) bool { typed, _ := v.(bool); return typed }
 
-// text is a text in an answer.
-func text(v any) string { is, _ := v.(string); return is }
+// asString is a text in an answer.
+func asString(v any) string { typed, _ := v.(string); return typed }
 
-// number is a whole number in an answer.
-func number(v any) int64 {
-	is, ok := v.(json.Number)
+// asInt is a whole number in an answer.
+func asInt(v any) int64 {
+	typed, ok := v.(json.Number)
 	if !ok {
 		return 0
 	}
-	n, err := is.Int64()
+	n, err := typed.Int64()
 	if err != nil {
 		return 0
 	}
 	return n
 }
 
-// object is an object in an answer.
-func object(v any) map[string]any { is, _ := v.(map[string]any); return is }
+// asMap is an object in an answer.
+func asMap(v any) map[string]any { typed, _ := v.(map[string]any); return typed }
 
-// texts are the strings of a list in a response.
-func texts(v any) (all []string) {
+// asStrings are the strings of a list in a response.
+func asStrings(v any) (all []string) {
 	items, _ := v.([]any)
 	for _, item := range items {
-		all = append(all, text(item))
+		all = append(all, asString(item))
 	}
 	return all
 }

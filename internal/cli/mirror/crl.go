@@ -11,31 +11,31 @@ import (
 	"time"
 )
 
-// crl copies a CRL of a certificate method, and reports whether the new server revokes all that the old one does.
-func (m *mount) crl(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+// copyCRL copies a CRL of a certificate method, and reports whether the new server revokes all that the old one does.
+func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	serials := object(data["serials"])
-	here, err := read(ctx, m.to, at)
-	if broken(err) {
+	serials := asMap(data["serials"])
+	dstData, err := read(ctx, m.to, apiPath)
+	if isFatal(err) {
 		return false, err
 	}
-	if here == nil || !same(here["serials"], serials) {
+	if dstData == nil || !equalJSON(dstData["serials"], serials) {
 		list, err := buildCRL(serials)
 		if err == nil {
-			_, err = m.to.Logical().WriteWithContext(ctx, at, map[string]any{"crl": list})
+			_, err = m.to.Logical().WriteWithContext(ctx, apiPath, map[string]any{"crl": list})
 		}
 		if err != nil {
-			m.alert(at, "not copied: "+short(err))
+			m.alert(apiPath, "not copied: "+summarizeError(err))
 			return false, nil
 		}
-		m.wrote()
+		m.countWrite()
 	}
-	m.remember(at, stateOf(serials))
-	if text(object(data["cdp"])["url"]) != "" {
-		m.alert(at, "the new server does not fetch CRLs from a URL: write the CRL itself on the old server, copy again, and update it whenever it changes")
+	m.saveState(apiPath, stateOf(serials))
+	if asString(asMap(data["cdp"])["url"]) != "" {
+		m.alert(apiPath, "the new server does not fetch CRLs from a URL: write the CRL itself on the old server, copy again, and update it whenever it changes")
 		return false, nil
 	}
 	return true, nil

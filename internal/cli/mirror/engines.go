@@ -11,40 +11,40 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// content is what the API of a type of mount gives, in the order in which it is copied. A name that ends in a slash is a list.
-type content struct {
-	guards  []string          // restrict the whole mount: unless all are copied, nothing else is
-	objects []string          // all else that can be read and written
-	secret  map[string]string // what no API gives, by the parameter that says that it is there; the value says what to do
-	lost    map[string]string // lists of objects that cannot be copied, and why
+// mountLayout is what the API of a type of mount gives, in the order in which it is copied. A name that ends in a slash is a list.
+type mountLayout struct {
+	restrictions []string          // restrict the whole mount: unless all are copied, nothing else is
+	objects      []string          // all else that can be read and written
+	writeOnly    map[string]string // what no API gives, by the parameter that says that it is there; the value says what to do
+	uncopyable   map[string]string // lists of objects that cannot be copied, and why
 }
 
-var jwtContent = content{objects: []string{"config", "role/"}, secret: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read: write it to the new server"}}
+var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read: write it to the new server"}}
 
-var ldapContent = content{objects: []string{"config"}, lost: map[string]string{
+var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string]string{
 	"static-role": "both servers would rotate the password: create the role after the switch",
 	"role":        "dynamic roles are not supported",
 	"library":     "libraries of service accounts are not supported",
 }}
 
-// contents are the types of mounts that the new server has. TestMirrorCoversVault compares them with Vault's paths.
-var contents = map[string]content{
+// mountLayouts are the types of mounts that the new server has. TestMirrorCoversVault compares them with Vault's paths.
+var mountLayouts = map[string]mountLayout{
 	"auth/approle":    {objects: []string{"role/"}},
-	"auth/cert":       {guards: []string{"config", "crls/"}, objects: []string{"certs/"}},
-	"auth/github":     {guards: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
-	"auth/jwt":        jwtContent,
-	"auth/oidc":       jwtContent,
-	"auth/kubernetes": {objects: []string{"config", "role/"}, secret: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read: write it to the new server"}},
-	"auth/ldap":       {guards: []string{"groups/", "users/"}, objects: []string{"config"}, secret: map[string]string{"binddn": "bindpass cannot be read: write it to the new server"}},
+	"auth/cert":       {restrictions: []string{"config", "crls/"}, objects: []string{"certs/"}},
+	"auth/github":     {restrictions: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
+	"auth/jwt":        jwtLayout,
+	"auth/oidc":       jwtLayout,
+	"auth/kubernetes": {objects: []string{"config", "role/"}, writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read: write it to the new server"}},
+	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read: write it to the new server"}},
 	"auth/token":      {objects: []string{"roles/"}},
 	"auth/userpass":   {objects: []string{"users/"}},
-	"database":        {objects: []string{"config/", "roles/"}, lost: map[string]string{"static-roles": "a new server would change the password at once: create the role after the switch"}},
+	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "a new server would change the password at once: create the role after the switch"}},
 	"generic":         {},
-	"kubernetes":      {objects: []string{"config", "roles/"}, secret: map[string]string{"kubernetes_host": "service_account_jwt cannot be read: if the old server has one, write it to the new server"}},
+	"kubernetes":      {objects: []string{"config", "roles/"}, writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read: if the old server has one, write it to the new server"}},
 	"kv":              {},
-	"ldap":            ldapContent,
-	"openldap":        ldapContent,
-	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, lost: map[string]string{
+	"ldap":            ldapLayout,
+	"openldap":        ldapLayout,
+	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, uncopyable: map[string]string{
 		"keys":                    "private keys cannot be read: import a snapshot, or create a new issuer",
 		"issuers":                 "issuers are not copied without their keys: import a snapshot, or create a new issuer",
 		"certs":                   "certificates and their revocations are not copied",
@@ -52,19 +52,19 @@ var contents = map[string]content{
 		"acme/mgmt/account/keyid": "ACME accounts are not copied: the client must register again",
 	}},
 	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
-	"totp":    {lost: map[string]string{"keys": "its secret cannot be read: create the key again"}},
-	"transit": {guards: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
+	"totp":    {uncopyable: map[string]string{"keys": "its secret cannot be read: create the key again"}},
+	"transit": {restrictions: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
 }
 
 // copy copies what is in the mount.
 func (m *mount) copy(ctx context.Context) error {
-	c := contents[m.class()]
+	c := mountLayouts[m.qualifiedType()]
 	if m.v2 {
-		c.guards = []string{"config"}
+		c.restrictions = []string{"config"}
 	}
-	cause := m.restriction()
-	for _, name := range c.guards {
-		if m.class() == m.kind && m.hidden(ctx, name) {
+	cause := m.withholdReason()
+	for _, name := range c.restrictions {
+		if m.qualifiedType() == m.mountType && m.reportIfUnreadable(ctx, name) {
 			continue
 		}
 		complete, err := m.copyAll(ctx, name)
@@ -83,30 +83,30 @@ func (m *mount) copy(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.lost)) {
-		if err := m.reportAll(ctx, m.path+name, c.lost[name]); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(c.uncopyable)) {
+		if err := m.reportAll(ctx, m.path+name, c.uncopyable[name]); err != nil {
 			return err
 		}
 	}
-	if m.kind == "kv" || m.kind == "generic" {
-		if err := m.secrets(ctx); err != nil {
+	if m.mountType == "kv" || m.mountType == "generic" {
+		if err := m.copySecrets(ctx); err != nil {
 			return err
 		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.kind == "token" {
+	if m.mountType == "token" {
 		m.report.Counts["token roles"] += int(m.records.Load())
 	} else {
-		m.report.Mounts = append(m.report.Mounts, takeover.Mount{Path: m.realm.path + m.path, Type: m.kind, Records: int(m.records.Load())})
+		m.report.Mounts = append(m.report.Mounts, takeover.Mount{Path: m.namespaceCopy.path + m.path, Type: m.mountType, Records: int(m.records.Load())})
 	}
 	return nil
 }
 
-// hidden alerts if the token may not read the configuration of a secrets engine. That grants no access, so the content is still copied.
-func (m *mount) hidden(ctx context.Context, name string) bool {
+// reportIfUnreadable alerts if the token may not read the configuration of a secrets engine. That grants no access, so the content is still copied.
+func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	_, err := read(ctx, m.from, m.path+name)
-	if err == nil || unset(err) || broken(err) {
+	if err == nil || isNotConfigured(err) || isFatal(err) {
 		return false
 	}
 	m.alert(m.path+name, "the token may not read it, so the mount is copied without these settings and their limits: let the token read it, and copy again")
@@ -114,26 +114,26 @@ func (m *mount) hidden(ctx context.Context, name string) bool {
 }
 
 // withholdContent reports that the mount stays empty, and deletes the logins that an earlier copy has created in it.
-func (m *mount) withholdContent(ctx context.Context, c content, cause string) error {
+func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
 	m.alert(m.path, "its content is not copied, because "+cause)
-	if m.class() == m.kind { // a secrets engine
+	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
-	if m.kind == "ldap" || m.kind == "github" { // its configuration alone lets people log in, and cannot be deleted
-		if here, _ := read(ctx, m.to, m.path+"config"); !isZero(here["userdn"]) || !isZero(here["upndomain"]) || !isZero(here["organization"]) {
+	if m.mountType == "ldap" || m.mountType == "github" { // its configuration alone lets people log in, and cannot be deleted
+		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
 			m.alert(m.path+"config", "the new server has it, and allows logins without the restriction: disable the auth method there")
 		}
 		return nil
 	}
 	list := m.path + c.objects[len(c.objects)-1] // of roles, users or certificates
-	names, whole, err := m.names(ctx, strings.TrimSuffix(list, "/"))
+	names, listedAll, err := m.listSource(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
 	}
-	leftovers(ctx, m.realm, whole, list, names)
-	return each(ctx, names, func(ctx context.Context, name string) error {
-		data, err := m.source(ctx, list+name)
-		if err == nil && !m.retract(ctx, list+name, data) {
+	reportTargetOnly(ctx, m.namespaceCopy, listedAll, list, names)
+	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
+		data, err := m.readSource(ctx, list+name)
+		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
 			m.alert(list+name, "the new server has its own version, which allows logins without the restriction: check it")
 		}
 		return err
@@ -143,14 +143,14 @@ func (m *mount) withholdContent(ctx context.Context, c content, cause string) er
 // copyAll copies an entry of a content, and reports whether all of it was copied. It deletes what a list no longer has.
 func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err error) {
 	if !strings.HasSuffix(name, "/") {
-		return m.single(ctx, name)
+		return m.copySingleton(ctx, name)
 	}
-	names, whole, err := m.names(ctx, m.path+strings.TrimSuffix(name, "/"))
+	names, listedAll, err := m.listSource(ctx, m.path+strings.TrimSuffix(name, "/"))
 	if err != nil {
 		return false, err
 	}
 	var failed atomic.Bool
-	err = each(ctx, names, func(ctx context.Context, n string) error {
+	err = forEachParallel(ctx, names, func(ctx context.Context, n string) error {
 		copied, err := m.copier(name)(ctx, m.path+name+n)
 		if copied {
 			m.records.Add(1)
@@ -162,113 +162,113 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 	if err != nil {
 		return false, err
 	}
-	m.prune(ctx, whole, m.path+name, names)
-	if m.class() != m.kind && name != "crls/" { // of an auth method; a CRL only restricts
-		leftovers(ctx, m.realm, whole, m.path+name, names)
+	m.prune(ctx, listedAll, m.path+name, names)
+	if m.qualifiedType() != m.mountType && name != "crls/" { // of an auth method; a CRL only restricts
+		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
-	return whole && !failed.Load(), nil
+	return listedAll && !failed.Load(), nil
 }
 
 // copier returns the function that copies one object of a list.
-func (m *mount) copier(list string) func(ctx context.Context, at string) (bool, error) {
-	switch m.kind + " " + list {
+func (m *mount) copier(list string) func(ctx context.Context, apiPath string) (bool, error) {
+	switch m.mountType + " " + list {
 	case "approle role/":
-		return m.appRole
+		return m.copyAppRole
 	case "userpass users/":
-		return m.user
+		return m.copyUser
 	case "github map/teams/", "github map/users/":
-		return m.githubMapping
+		return m.copyGitHubMapping
 	case "cert crls/":
-		return m.crl
+		return m.copyCRL
 	case "database config/":
-		return m.connection
+		return m.copyConnection
 	case "database roles/":
-		return m.databaseRole
+		return m.copyDatabaseRole
 	case "transit keys/":
-		return transitCopy{m}.transitKey
+		return transitCopy{m}.copyKey
 	}
-	return m.object
+	return m.copyObject
 }
 
-// object copies a role or the like.
-func (m *mount) object(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+// copyObject copies a role or the like.
+func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	return m.putRestricted(ctx, at, data)
+	return m.putRestricted(ctx, apiPath, data)
 }
 
-// single copies the one object at a path, and reports the secret that it lacks. One that is not configured counts as copied.
-func (m *mount) single(ctx context.Context, name string) (bool, error) {
-	at := m.path + name
-	data, err := read(ctx, m.from, at)
-	if err != nil && !unset(err) {
-		_, err = m.source(ctx, at)
+// copySingleton copies the one object at a path, and reports the secret that it lacks. One that is not configured counts as copied.
+func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
+	apiPath := m.path + name
+	data, err := read(ctx, m.from, apiPath)
+	if err != nil && !isNotConfigured(err) {
+		_, err = m.readSource(ctx, apiPath)
 		return false, err
 	}
 	if data == nil {
 		return true, nil
 	}
-	for parameter, why := range contents[m.class()].secret {
+	for parameter, reason := range mountLayouts[m.qualifiedType()].writeOnly {
 		if !isZero(data[parameter]) {
-			m.lose(at, why)
+			m.reportLoss(apiPath, reason)
 		}
 	}
-	if class := m.class(); class == "ldap" || class == "openldap" {
-		m.lose(at, "bindpass cannot be read, and the config is not valid without it: write the config to the new server, or import a snapshot")
+	if class := m.qualifiedType(); class == "ldap" || class == "openldap" {
+		m.reportLoss(apiPath, "bindpass cannot be read, and the config is not valid without it: write the config to the new server, or import a snapshot")
 		return false, nil
 	}
 	switch name {
 	case "config/ca":
-		m.lose(at, "the private key of the CA cannot be read: import a snapshot, or create a new CA")
+		m.reportLoss(apiPath, "the private key of the CA cannot be read: import a snapshot, or create a new CA")
 		return false, nil
 	case "config/zeroaddress":
 		if isZero(data["roles"]) {
 			return true, nil
 		}
 	case "config/auto-tidy": // the rest needs no tidying here, and only feeds Vault's metrics
-		data["enabled"] = flag(data["enabled"]) && (flag(data["tidy_cert_store"]) || flag(data["tidy_revoked_certs"]) || flag(data["tidy_expired_issuers"]))
+		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
 	}
-	return m.putRestricted(ctx, at, data)
+	return m.putRestricted(ctx, apiPath, data)
 }
 
-// appRole copies a role with its role ID.
-func (m *mount) appRole(ctx context.Context, at string) (bool, error) {
-	if copied, err := m.object(ctx, at); !copied {
+// copyAppRole copies a role with its role ID.
+func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
+	if copied, err := m.copyObject(ctx, apiPath); !copied {
 		return false, err
 	}
-	if _, err := m.one(ctx, at+"/role-id", "role_id"); err != nil {
+	if _, err := m.copyFields(ctx, apiPath+"/role-id", "role_id"); err != nil {
 		return false, err
 	}
-	ids, err := list(ctx, m.from, at+"/secret-id")
+	ids, err := list(ctx, m.from, apiPath+"/secret-id")
 	if len(ids) > 0 {
-		m.lose(at+"/secret-id", "secret IDs cannot be read: create new ones")
+		m.reportLoss(apiPath+"/secret-id", "secret IDs cannot be read: create new ones")
 	}
-	return true, unless(err)
+	return true, fatalOnly(err)
 }
 
-// user copies a user with a password that nobody knows.
-func (m *mount) user(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+// copyUser copies a user with a password that nobody knows.
+func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	if have, err := read(ctx, m.to, at); err == nil && have == nil {
+	if existing, err := read(ctx, m.to, apiPath); err == nil && existing == nil {
 		data["password"] = rand.Text()
 	}
-	copied, err := m.putRestricted(ctx, at, data)
+	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
-		m.lose(at, "its password cannot be read: write a new one to its password path")
+		m.reportLoss(apiPath, "its password cannot be read: write a new one to its password path")
 	}
 	return copied, err
 }
 
-// githubMapping copies the policies of a team or user. Vault stores the whole request, but uses only a value that is a string.
-func (m *mount) githubMapping(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+// copyGitHubMapping copies the policies of a team or user. Vault stores the whole request, but uses only a value that is a string.
+func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
@@ -276,51 +276,51 @@ func (m *mount) githubMapping(ctx context.Context, at string) (bool, error) {
 	data = map[string]any{"value": value}
 	for policy := range strings.SplitSeq(value, ",") {
 		if cause := m.missing.policies[strings.ToLower(strings.TrimSpace(policy))]; cause != "" {
-			m.withhold(ctx, at, data, cause)
+			m.withhold(ctx, apiPath, data, cause)
 			return false, nil
 		}
 	}
-	return m.putRestricted(ctx, at, data)
+	return m.putRestricted(ctx, apiPath, data)
 }
 
-// unless is err if the copy cannot go on with it.
-func unless(err error) error {
-	if broken(err) {
+// fatalOnly is err if the copy cannot go on with it.
+func fatalOnly(err error) error {
+	if isFatal(err) {
 		return err
 	}
 	return nil
 }
 
-// connection copies a connection to a database, without its password.
-func (m *mount) connection(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+// copyConnection copies a connection to a database, without its password.
+func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	maps.Copy(data, object(data["connection_details"]))
+	maps.Copy(data, asMap(data["connection_details"]))
 	data["root_rotation_statements"], data["verify_connection"] = data["root_credentials_rotate_statements"], false
 	for _, name := range []string{"connection_details", "root_credentials_rotate_statements", "backend"} {
 		delete(data, name)
 	}
-	if strings.Contains(text(data["plugin_version"]), "+builtin") {
+	if strings.Contains(asString(data["plugin_version"]), "+builtin") {
 		delete(data, "plugin_version")
 	}
-	copied, err := m.putRestricted(ctx, at, data)
+	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
-		m.lose(at, "its password cannot be read: write it to the new server")
+		m.reportLoss(apiPath, "its password cannot be read: write it to the new server")
 	}
 	return copied, err
 }
 
-// databaseRole copies a role, unless its connection is not copied.
-func (m *mount) databaseRole(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+// copyDatabaseRole copies a role, unless its connection is not copied.
+func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	if m.before(m.path+"config/"+text(data["db_name"])) == (state{}) {
-		m.lose(at, "not copied, because its connection is not")
+	if m.lastState(m.path+"config/"+asString(data["db_name"])) == (syncState{}) {
+		m.reportLoss(apiPath, "not copied, because its connection is not")
 		return false, nil
 	}
-	return m.putRestricted(ctx, at, data)
+	return m.putRestricted(ctx, apiPath, data)
 }

@@ -11,45 +11,47 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// news are the paths of which the old server has told since they were last taken.
-type news struct {
-	mu    sync.Mutex
-	paths map[string]bool
-	more  chan struct{} // has one once there are some
-	live  bool          // the server tells
+// eventQueue are the paths of which the old server has told since they were last taken.
+type eventQueue struct {
+	mu         sync.Mutex
+	paths      map[string]bool
+	ready      chan struct{} // has one once there are some
+	subscribed bool          // the server tells
 }
 
-func newNews() *news { return &news{paths: map[string]bool{}, more: make(chan struct{}, 1)} }
+func newEventQueue() *eventQueue {
+	return &eventQueue{paths: map[string]bool{}, ready: make(chan struct{}, 1)}
+}
 
-func (n *news) add(e eventstream.Event) {
+func (n *eventQueue) add(e eventstream.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.paths[e.Path] = true
 	select {
-	case n.more <- struct{}{}:
+	case n.ready <- struct{}{}:
 	default:
 	}
 }
 
-func (n *news) take() map[string]bool {
+func (n *eventQueue) drain() map[string]bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	taken := n.paths
+	paths := n.paths
 	n.paths = map[string]bool{}
-	return taken
+	return paths
 }
 
-func (n *news) setLive(live bool) (was bool) {
+func (n *eventQueue) setSubscribed(subscribed bool) (was bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	was, n.live = n.live, live
+	was, n.subscribed = n.subscribed, subscribed
 	return was
 }
 
-// listen subscribes to the events of the old server, unless it has. It comes before a look at everything, so that nothing happens unseen between
+// subscribe subscribes to the events of the old server, unless it has. It comes before a look at everything, so that nothing happens unseen between
 // the two. A server without events, or a token that may not have them, leaves it to the looks.
-func (m *Mirror) listen(ctx context.Context) {
-	if m.news.setLive(true) {
+func (m *Mirror) subscribe(ctx context.Context) {
+	if m.events.setSubscribed(true) {
 		return
 	}
 	client := *m.From.CloneConfig().HttpClient
@@ -62,22 +64,22 @@ func (m *Mirror) listen(ctx context.Context) {
 		header = http.Header{}
 	}
 	header.Set("X-Vault-Token", m.From.Token())
-	begin, cancel := context.WithTimeout(ctx, 10*time.Second)
+	openCtx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	stream, err := eventstream.Open(begin, &client, m.From.Address(), header)
+	stream, err := eventstream.Open(openCtx, &client, m.From.Address(), header)
 	if err != nil {
-		m.news.setLive(false)
+		m.events.setSubscribed(false)
 		return
 	}
 	go func() {
-		defer m.news.setLive(false) // the next look subscribes again
+		defer m.events.setSubscribed(false) // the next look subscribes again
 		defer stream.Close()
-		_, _ = stream.Run(ctx, m.news.add)
+		_, _ = stream.Run(ctx, m.events.add)
 	}()
 }
 
-// follow waits for the next look at everything. Meanwhile it copies the secrets of which the old server tells that they have changed.
-func (m *Mirror) follow(ctx context.Context) {
+// followEvents waits for the next look at everything. Meanwhile it copies the secrets of which the old server tells that they have changed.
+func (m *Mirror) followEvents(ctx context.Context) {
 	next := time.After(m.Interval)
 	for {
 		select {
@@ -85,53 +87,53 @@ func (m *Mirror) follow(ctx context.Context) {
 			return
 		case <-next:
 			return
-		case <-m.news.more:
-			for at := range m.news.take() {
-				m.told(ctx, at)
+		case <-m.events.ready:
+			for apiPath := range m.events.drain() {
+				m.handleEvent(ctx, apiPath)
 			}
 		}
 	}
 }
 
-// told copies the secret that is read at a path, in the namespace where the copy begins.
-func (m *Mirror) told(ctx context.Context, at string) {
+// handleEvent copies the secret that is read at a path, in the namespace where the copy begins.
+func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	all, err := read(ctx, m.From, "sys/mounts")
+	mountTable, err := read(ctx, m.From, "sys/mounts")
 	if err != nil {
 		return
 	}
-	for name, v := range all {
-		rest, below := strings.CutPrefix(at, name)
-		if !below {
+	for name, v := range mountTable {
+		relPath, inMount := strings.CutPrefix(apiPath, name)
+		if !inMount {
 			continue
 		}
-		r := &realm{Mirror: m, from: m.From, to: m.To}
-		on := &mount{realm: r, path: name, v2: text(object(object(v)["options"])["version"]) == "2"}
-		if err := on.changed(ctx, rest); err != nil && ctx.Err() == nil {
-			m.Say(at + ": " + short(err) + "; the next look tries again")
+		r := &namespaceCopy{Mirror: m, from: m.From, to: m.To}
+		kvMount := &mount{namespaceCopy: r, path: name, v2: asString(asMap(asMap(v)["options"])["version"]) == "2"}
+		if err := kvMount.syncSecret(ctx, relPath); err != nil && ctx.Err() == nil {
+			m.Say(apiPath + ": " + summarizeError(err) + "; the next look tries again")
 		}
 		return
 	}
 }
 
-// changed copies a secret, or deletes it here if it is gone there.
-func (m *mount) changed(ctx context.Context, rest string) error {
-	do, at, name := m.secret1, m.path+rest, rest
+// syncSecret copies a secret, or deletes it here if it is gone there.
+func (m *mount) syncSecret(ctx context.Context, relPath string) error {
+	copySecret, apiPath, name := m.copySecretV1, m.path+relPath, relPath
 	if m.v2 {
-		name = strings.TrimPrefix(rest, "data/")
-		do, at = m.secret2, m.path+"metadata/"+name
+		name = strings.TrimPrefix(relPath, "data/")
+		copySecret, apiPath = m.copySecretV2, m.path+"metadata/"+name
 	}
-	there, err := read(ctx, m.from, at)
+	srcData, err := read(ctx, m.from, apiPath)
 	if err != nil {
 		return err
 	}
-	if there != nil {
-		return do(ctx, name)
+	if srcData != nil {
+		return copySecret(ctx, name)
 	}
-	if copied := m.before(at); copied != (state{}) { // else it is the new server's own
-		m.forget(at)
-		m.removeSecret(ctx, at, copied)
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // else it is the new server's own
+		m.clearState(apiPath)
+		m.removeSecret(ctx, apiPath, copied)
 	}
 	return nil
 }

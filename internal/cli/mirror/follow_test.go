@@ -13,17 +13,17 @@ import (
 
 // A secret that ends on the old server ends on the new one only if it came from there, and nobody has written it there since.
 func TestDeletesOnlyWhatWasCopied(t *testing.T) {
-	var here map[string]any
+	var dstData map[string]any
 	deleted := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodDelete:
 			deleted++
 			w.WriteHeader(http.StatusNoContent)
-		case here == nil:
+		case dstData == nil:
 			http.Error(w, `{"errors":[]}`, http.StatusNotFound)
 		default:
-			if err := json.NewEncoder(w).Encode(map[string]any{"data": here}); err != nil {
+			if err := json.NewEncoder(w).Encode(map[string]any{"data": dstData}); err != nil {
 				t.Error(err)
 			}
 		}
@@ -41,30 +41,30 @@ func TestDeletesOnlyWhatWasCopied(t *testing.T) {
 		return c
 	}
 	to := client(server.URL)
-	r := &realm{Mirror: New(Config{To: to}), from: client(nothing.URL), to: to}
-	r.lost, r.report = map[string]bool{}, takeover.NewReport(false)
+	r := &namespaceCopy{Mirror: New(Config{To: to}), from: client(nothing.URL), to: to}
+	r.reported, r.report = map[string]bool{}, takeover.NewReport(false)
 	for _, c := range []struct {
 		why    string
 		v2     bool
-		copied state
+		copied syncState
 		here   map[string]any
 		want   int
 	}{
-		{"never copied", true, state{}, map[string]any{"current_version": 1}, 0},
-		{"as copied", true, state{created: "x", version: 2}, map[string]any{"current_version": 2}, 1},
-		{"written since", true, state{created: "x", version: 2}, map[string]any{"current_version": 3}, 0},
-		{"gone here too", true, state{created: "x", version: 2}, nil, 0},
+		{"never copied", true, syncState{}, map[string]any{"current_version": 1}, 0},
+		{"as copied", true, syncState{created: "x", version: 2}, map[string]any{"current_version": 2}, 1},
+		{"written since", true, syncState{created: "x", version: 2}, map[string]any{"current_version": 3}, 0},
+		{"gone here too", true, syncState{created: "x", version: 2}, nil, 0},
 		{"version 1, as copied", false, stateOf(map[string]any{"a": "b"}), map[string]any{"a": "b"}, 1},
 		{"version 1, written since", false, stateOf(map[string]any{"a": "b"}), map[string]any{"a": "c"}, 0},
 	} {
-		m := &mount{realm: r, path: "secret/", v2: c.v2}
-		at, rest := "secret/app", "app"
+		m := &mount{namespaceCopy: r, path: "secret/", v2: c.v2}
+		apiPath, rest := "secret/app", "app"
 		if c.v2 {
-			at, rest = "secret/metadata/app", "data/app"
+			apiPath, rest = "secret/metadata/app", "data/app"
 		}
-		m.remember(at, c.copied)
-		here, deleted = c.here, 0
-		if err := m.changed(t.Context(), rest); err != nil || deleted != c.want {
+		m.saveState(apiPath, c.copied)
+		dstData, deleted = c.here, 0
+		if err := m.syncSecret(t.Context(), rest); err != nil || deleted != c.want {
 			t.Errorf("%s: %d secrets were deleted, want %d: %v", c.why, deleted, c.want, err)
 		}
 	}

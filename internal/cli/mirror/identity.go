@@ -9,11 +9,11 @@ import (
 )
 
 // identityCopy copies the entities and groups of a namespace.
-type identityCopy struct{ *realm }
+type identityCopy struct{ *namespaceCopy }
 
-// identities copies entities, groups and their aliases. The new server gives them IDs of its own.
+// copyIdentities copies entities, groups and their aliases. The new server gives them IDs of its own.
 // An entity whose restriction is missing is copied disabled: without it, its next login would create an unrestricted one.
-func (r identityCopy) identities(ctx context.Context) error {
+func (r identityCopy) copyIdentities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
 		groups[id] = data
@@ -23,17 +23,17 @@ func (r identityCopy) identities(ctx context.Context) error {
 		return err
 	}
 	for id, group := range groups {
-		r.restrictGroup(groups, id, cmp.Or(r.mfa.identities[id], r.missing.ofPolicies(group)))
+		r.restrictGroup(groups, id, cmp.Or(r.mfa.identities[id], r.missing.policyCause(group)))
 	}
-	if err := r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error { return r.entity(ctx, id, data) }); err != nil {
+	if err := r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error { return r.copyEntity(ctx, id, data) }); err != nil {
 		return err
 	}
-	if len(r.entities)+len(groups) > 0 {
-		r.lose("identity/entity/id", "entities and groups have other IDs on the new server: check policies and paths that contain one")
+	if len(r.identityIDs)+len(groups) > 0 {
+		r.reportLoss("identity/entity/id", "entities and groups have other IDs on the new server: check policies and paths that contain one")
 	}
 	visited := map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
-		if err := r.group(ctx, groups, id, visited); err != nil {
+		if err := r.copyGroup(ctx, groups, id, visited); err != nil {
 			return err
 		}
 	}
@@ -42,44 +42,44 @@ func (r identityCopy) identities(ctx context.Context) error {
 
 // eachIdentity calls do with each entity or group, and deletes those that the old server no longer has.
 // One that cannot be read may be disabled or have a deny policy, so then all logins are restricted.
-func (r identityCopy) eachIdentity(ctx context.Context, kind string, do func(id string, data map[string]any) error) error {
-	ids, whole, err := r.names(ctx, "identity/"+kind+"/id")
+func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
+	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
 		return err
 	}
 	var names []string
 	for _, id := range ids {
 		data, err := read(ctx, r.from, "identity/"+kind+"/id/"+id)
-		if whole = whole && err == nil; data != nil {
-			names, err = append(names, text(data["name"])), do(id, data)
+		if listedAll = listedAll && err == nil; data != nil {
+			names, err = append(names, asString(data["name"])), fn(id, data)
 		}
-		if broken(err) {
+		if isFatal(err) {
 			return err
 		}
 	}
-	if !whole {
+	if !listedAll {
 		r.missing.all = "the token may not read all of " + r.path + "identity/" + kind + " on the old server"
-		r.lose("identity/"+kind+"/id", "the old server does not give all of them")
+		r.reportLoss("identity/"+kind+"/id", "the old server does not give all of them")
 	}
-	if whole {
+	if listedAll {
 		r.pruneIdentities(ctx, kind, names)
 	}
-	leftovers(ctx, r.realm, whole, "identity/"+kind+"/name/", names)
+	reportTargetOnly(ctx, r.namespaceCopy, listedAll, "identity/"+kind+"/name/", names)
 	return nil
 }
 
 // pruneIdentities is prune for entities and groups. It deletes them by ID, because a path cannot hold every name.
 func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
 	prefix := "identity/" + kind + "/name/"
-	for at := range r.gone(prefix, names) {
-		name := strings.TrimPrefix(at, prefix)
+	for apiPath := range r.takeDeleted(prefix, names) {
+		name := strings.TrimPrefix(apiPath, prefix)
 		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // only its case has changed
 			continue
 		}
-		if here, err := r.lookup(ctx, kind, name); err != nil {
-			r.lose(at, "the old server has deleted it, and the new one does not: "+short(err))
-		} else if here != nil {
-			r.remove(ctx, "identity/"+kind+"/id/"+text(here["id"]))
+		if dstData, err := r.lookup(ctx, kind, name); err != nil {
+			r.reportLoss(apiPath, "the old server has deleted it, and the new one does not: "+summarizeError(err))
+		} else if dstData != nil {
+			r.remove(ctx, "identity/"+kind+"/id/"+asString(dstData["id"]))
 		}
 	}
 }
@@ -99,38 +99,38 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 		return
 	}
 	r.missing.identities[id] = cause
-	r.restrictMethod(object(groups[id]["alias"]), cause)
-	for _, member := range slices.Concat(texts(groups[id]["member_entity_ids"]), texts(groups[id]["member_group_ids"])) {
+	r.restrictMethod(asMap(groups[id]["alias"]), cause)
+	for _, member := range slices.Concat(asStrings(groups[id]["member_entity_ids"]), asStrings(groups[id]["member_group_ids"])) {
 		r.restrictGroup(groups, member, cause)
 	}
 }
 
 // restrictMethod withholds the auth method of an alias.
 func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
-	if accessor := text(alias["mount_accessor"]); accessor != "" {
+	if accessor := asString(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
 	}
 }
 
-// entity copies an entity with its aliases.
-func (r identityCopy) entity(ctx context.Context, id string, data map[string]any) error {
-	at := "identity/entity/name/" + text(data["name"])
-	want := given(map[string]any{"metadata": data["metadata"], "policies": append([]string{}, texts(data["policies"])...), "disabled": data["disabled"]})
-	if cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.ofPolicies(data)); cause != "" && !flag(data["disabled"]) {
+// copyEntity copies an entity with its aliases.
+func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string]any) error {
+	apiPath := "identity/entity/name/" + asString(data["name"])
+	want := withoutNils(map[string]any{"metadata": data["metadata"], "policies": append([]string{}, asStrings(data["policies"])...), "disabled": data["disabled"]})
+	if cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.policyCause(data)); cause != "" && !asBool(data["disabled"]) {
 		want["disabled"] = true
-		r.alert(at, "copied as disabled, because "+cause)
+		r.alert(apiPath, "copied as disabled, because "+cause)
 	}
-	here, err := r.putIdentity(ctx, "entity", text(data["name"]), id, want)
+	dstData, err := r.putIdentity(ctx, "entity", asString(data["name"]), id, want)
 	if err != nil {
 		return err
 	}
-	if here != nil {
-		r.count("entities")
+	if dstData != nil {
+		r.countObject("entities")
 	}
 	aliases, _ := data["aliases"].([]any)
 	for _, alias := range aliases {
-		if here == nil || !r.alias(ctx, "identity/entity-alias", here["id"], here["aliases"], object(alias)) {
-			r.restrictMethod(object(alias), "the entity "+text(data["name"])+" is not copied with its alias")
+		if dstData == nil || !r.copyAlias(ctx, "identity/entity-alias", dstData["id"], dstData["aliases"], asMap(alias)) {
+			r.restrictMethod(asMap(alias), "the entity "+asString(data["name"])+" is not copied with its alias")
 		}
 	}
 	return nil
@@ -139,100 +139,102 @@ func (r identityCopy) entity(ctx context.Context, id string, data map[string]any
 // putIdentity writes an entity or a group, and returns it as the new server has it, or nil.
 func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
 	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
-		r.lose("identity/"+kind+"/name/"+name, "the new server refuses it: "+short(err))
+		r.reportLoss("identity/"+kind+"/name/"+name, "the new server refuses it: "+summarizeError(err))
 		return nil, nil
 	}
-	here, err := r.lookup(ctx, kind, name)
-	if here != nil {
-		r.entities[id] = text(here["id"])
+	dstData, err := r.lookup(ctx, kind, name)
+	if dstData != nil {
+		r.identityIDs[id] = asString(dstData["id"])
 	}
-	return here, unless(err)
+	return dstData, fatalOnly(err)
 }
 
 // writeIdentity is write for an entity or a group. It sends the name in the body: in a path, "/org/dev" would address "org/dev".
 func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
-	at := "identity/" + kind + "/name/" + name
+	apiPath := "identity/" + kind + "/name/" + name
 	want["name"] = name
-	now := stateOf(want)
-	if r.before(at).sum == now.sum {
+	current := stateOf(want)
+	if r.lastState(apiPath).sum == current.sum {
 		return nil
 	}
-	if have, err := r.lookup(ctx, kind, name); err != nil || !holds(have, want) {
+	if existing, err := r.lookup(ctx, kind, name); err != nil || !containsFields(existing, want) {
 		if _, err := r.to.Logical().WriteWithContext(ctx, "identity/"+kind, want); err != nil {
 			return err
 		}
-		r.wrote()
+		r.countWrite()
 	}
-	r.remember(at, now)
+	r.saveState(apiPath, current)
 	return nil
 }
 
-// alias copies an alias to its owner, unless the owner has it with the same custom_metadata. It reports whether the owner has it now.
-func (r identityCopy) alias(ctx context.Context, at string, owner, have any, old map[string]any) bool {
-	accessor := r.accessors[text(old["mount_accessor"])]
+// copyAlias copies an alias to its owner, unless the owner has it with the same custom_metadata. It reports whether the owner has it now.
+func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
+	accessor := r.accessors[asString(srcAlias["mount_accessor"])]
 	if accessor == "" {
-		r.lose(at+"/id/"+text(old["id"]), "its auth method is not on the new server")
+		r.reportLoss(apiPath+"/id/"+asString(srcAlias["id"]), "its auth method is not on the new server")
 		return false
 	}
-	want := map[string]any{"name": old["name"], "mount_accessor": accessor, "canonical_id": owner, "custom_metadata": old["custom_metadata"]}
-	all, _ := have.([]any)
-	i := slices.IndexFunc(all, func(a any) bool { return object(a)["name"] == old["name"] && object(a)["mount_accessor"] == accessor })
+	want := map[string]any{"name": srcAlias["name"], "mount_accessor": accessor, "canonical_id": owner, "custom_metadata": srcAlias["custom_metadata"]}
+	all, _ := existing.([]any)
+	i := slices.IndexFunc(all, func(a any) bool {
+		return asMap(a)["name"] == srcAlias["name"] && asMap(a)["mount_accessor"] == accessor
+	})
 	switch {
-	case i >= 0 && maps.Equal(object(object(all[i])["custom_metadata"]), object(old["custom_metadata"])):
+	case i >= 0 && maps.Equal(asMap(asMap(all[i])["custom_metadata"]), asMap(srcAlias["custom_metadata"])):
 		return true
-	case i >= 0 && old["custom_metadata"] == nil:
+	case i >= 0 && srcAlias["custom_metadata"] == nil:
 		want["custom_metadata"] = map[string]any{}
-	case i < 0 && at == "identity/entity-alias": // only the alias's own path shows these, and only its creation sets them
-		full, err := read(ctx, r.from, at+"/id/"+text(old["id"]))
+	case i < 0 && apiPath == "identity/entity-alias": // only the alias's own path shows these, and only its creation sets them
+		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
-			r.note(at+"/id/"+text(old["id"]), "copied without external_id and issuer, if it has them: "+short(err))
+			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without external_id and issuer, if it has them: "+summarizeError(err))
 		}
 		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
 	}
-	if _, err := r.to.Logical().WriteWithContext(ctx, at, given(want)); err != nil {
-		r.lose(at+"/"+text(old["name"]), "the new server refuses it: "+short(err))
+	if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(want)); err != nil {
+		r.reportLoss(apiPath+"/"+asString(srcAlias["name"]), "the new server refuses it: "+summarizeError(err))
 		return false
 	}
-	r.wrote()
+	r.countWrite()
 	return true
 }
 
-// group copies a group with its members, after the groups among them.
-func (r identityCopy) group(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
+// copyGroup copies a group with its members, after the groups among them.
+func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
 	data := groups[id]
 	if visited[id] || data == nil {
 		return nil
 	}
 	visited[id] = true
-	for _, member := range texts(data["member_group_ids"]) {
-		if err := r.group(ctx, groups, member, visited); err != nil {
+	for _, member := range asStrings(data["member_group_ids"]) {
+		if err := r.copyGroup(ctx, groups, member, visited); err != nil {
 			return err
 		}
 	}
-	want := map[string]any{"type": data["type"], "metadata": data["metadata"], "policies": append([]string{}, texts(data["policies"])...)}
-	if text(data["type"]) != "external" {
-		want["member_entity_ids"], want["member_group_ids"] = r.members(data["member_entity_ids"]), r.members(data["member_group_ids"])
+	want := map[string]any{"type": data["type"], "metadata": data["metadata"], "policies": append([]string{}, asStrings(data["policies"])...)}
+	if asString(data["type"]) != "external" {
+		want["member_entity_ids"], want["member_group_ids"] = r.translateIDs(data["member_entity_ids"]), r.translateIDs(data["member_group_ids"])
 	}
-	here, err := r.putIdentity(ctx, "group", text(data["name"]), id, given(want))
-	cause := "the group " + text(data["name"]) + " is not copied completely"
-	if here == nil {
+	dstData, err := r.putIdentity(ctx, "group", asString(data["name"]), id, withoutNils(want))
+	cause := "the group " + asString(data["name"]) + " is not copied completely"
+	if dstData == nil {
 		r.missing.all = cause
 		return err
 	}
-	r.count("groups")
-	if alias := object(data["alias"]); len(alias) > 0 && !r.alias(ctx, "identity/group-alias", here["id"], []any{here["alias"]}, alias) {
+	r.countObject("groups")
+	if alias := asMap(data["alias"]); len(alias) > 0 && !r.copyAlias(ctx, "identity/group-alias", dstData["id"], []any{dstData["alias"]}, alias) {
 		r.restrictMethod(alias, cause)
 	}
 	return nil
 }
 
-// members are the IDs here of those that are known.
-func (r *realm) members(ids any) []string {
+// translateIDs are the IDs here of those that are known.
+func (r *namespaceCopy) translateIDs(ids any) []string {
 	all, _ := ids.([]any)
 	found := []string{}
 	for _, id := range all {
-		if here := r.entities[text(id)]; here != "" {
-			found = append(found, here)
+		if dstData := r.identityIDs[asString(id)]; dstData != "" {
+			found = append(found, dstData)
 		}
 	}
 	return found

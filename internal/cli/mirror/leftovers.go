@@ -9,22 +9,22 @@ import (
 // onlyOnTarget is the same for all objects, so that the report folds them.
 const onlyOnTarget = "only the new server has it, and it may grant access: if it was deleted on the old server, delete it on the new one too"
 
-// leftovers alerts about what the new server lists below prefix and the old one does not. It does nothing unless names are all that the old one has.
+// reportTargetOnly alerts about what the new server lists below prefix and the old one does not. It does nothing unless names are all that the old one has.
 // A restarted copy cannot tell an earlier copy from the new server's own object, so it deletes neither.
-func leftovers(ctx context.Context, r *realm, whole bool, prefix string, names []string) {
-	if !whole {
+func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
+	if !listedAll {
 		return
 	}
-	here, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
-	if err != nil && !unset(err) {
-		r.alert(strings.TrimSuffix(prefix, "/"), "the new server does not list it, so check it for what the old server has deleted: "+short(err))
+	dstData, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
+	if err != nil && !isNotConfigured(err) {
+		r.alert(strings.TrimSuffix(prefix, "/"), "the new server does not list it, so check it for what the old server has deleted: "+summarizeError(err))
 	}
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
 		exists[strings.ToLower(name)] = true
 	}
-	for _, name := range here {
-		if !exists[strings.ToLower(name)] && !loginEntity(ctx, r, prefix+name) {
+	for _, name := range dstData {
+		if !exists[strings.ToLower(name)] && !isLoginEntity(ctx, r, prefix+name) {
 			r.alert(prefix+name, onlyOnTarget)
 		}
 	}
@@ -33,11 +33,11 @@ func leftovers(ctx context.Context, r *realm, whole bool, prefix string, names [
 // generatedEntity matches the path of an entity that a first login has created.
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
-// loginEntity reports whether a path of the new server is an entity that a login has created, and that has no policies.
-func loginEntity(ctx context.Context, r *realm, at string) bool {
-	if !generatedEntity.MatchString(at) {
+// isLoginEntity reports whether a path of the new server is an entity that a login has created, and that has no policies.
+func isLoginEntity(ctx context.Context, r *namespaceCopy, apiPath string) bool {
+	if !generatedEntity.MatchString(apiPath) {
 		return false
 	}
-	here, err := read(ctx, r.to, at)
-	return err == nil && isZero(here["policies"])
+	dstData, err := read(ctx, r.to, apiPath)
+	return err == nil && isZero(dstData["policies"])
 }

@@ -7,64 +7,66 @@ import (
 
 // mfaCopy compares the login MFA of a namespace on both servers.
 type mfaCopy struct {
-	*realm
+	*namespaceCopy
 	mounts []*mount
 }
 
-// enforcements reports the login MFA that the new server lacks, and restricts the logins that it applies to.
+// checkEnforcements reports the login MFA that the new server lacks, and restricts the logins that it applies to.
 // It cannot be copied: the API gives no second factors, and a person without one may enrol with the password alone.
-func (r mfaCopy) enforcements(ctx context.Context) error {
-	const at = "identity/mfa/login-enforcement"
-	names, whole, err := r.names(ctx, at)
+func (r mfaCopy) checkEnforcements(ctx context.Context) error {
+	const apiPath = "identity/mfa/login-enforcement"
+	names, listedAll, err := r.listSource(ctx, apiPath)
 	if err != nil {
 		return err
 	}
-	if !whole {
-		r.mfa.all = "the token may not list " + r.path + at + " on the old server"
+	if !listedAll {
+		r.mfa.all = "the token may not list " + r.path + apiPath + " on the old server"
 	}
 	for _, name := range names {
-		here, err := read(ctx, r.to, at+"/"+name)
-		if broken(err) {
+		dstData, err := read(ctx, r.to, apiPath+"/"+name)
+		if isFatal(err) {
 			return err
 		}
-		data, err := read(ctx, r.from, at+"/"+name)
-		if broken(err) {
+		data, err := read(ctx, r.from, apiPath+"/"+name)
+		if isFatal(err) {
 			return err
 		}
 		cause := "the MFA enforcement " + r.path + name + " is not copied"
 		if err != nil {
 			r.mfa.all = cause
 		}
-		switch uncovered := r.restrictUncovered(ctx, data, here, cause); {
+		switch uncovered := r.restrictUncovered(ctx, data, dstData, cause); {
 		case err != nil:
-			r.alert(at+"/"+name, "not copied: the token may not read it on the old server")
-		case uncovered && here == nil:
-			r.alert(at+"/"+name, "not copied, because second factors cannot be read: create an enforcement of this name for the same logins on the new server and copy again, or import a snapshot")
+			r.alert(apiPath+"/"+name, "not copied: the token may not read it on the old server")
+		case uncovered && dstData == nil:
+			r.alert(apiPath+"/"+name, "not copied, because second factors cannot be read: create an enforcement of this name for the same logins on the new server and copy again, or import a snapshot")
 		case uncovered:
-			r.alert(at+"/"+name, "the new server's enforcement of this name covers fewer logins: add the same types, auth methods, entities and groups to it, and copy again")
+			r.alert(apiPath+"/"+name, "the new server's enforcement of this name covers fewer logins: add the same types, auth methods, entities and groups to it, and copy again")
 		}
 	}
 	return nil
 }
 
 // restrictUncovered restricts the logins that the old enforcement covers and the new one, here, does not. It reports whether there are any.
-func (r mfaCopy) restrictUncovered(ctx context.Context, old, here map[string]any, cause string) (found bool) {
-	has := func(field, value string) bool { return value != "" && slices.Contains(texts(here[field]), value) }
-	for _, kind := range texts(old["auth_method_types"]) {
+func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
+	has := func(field, value string) bool {
+		return value != "" && slices.Contains(asStrings(dstData[field]), value)
+	}
+	for _, kind := range asStrings(old["auth_method_types"]) {
 		if !has("auth_method_types", kind) {
 			r.mfa.methods[kind], found = cause, true
 		}
 	}
-	for _, accessor := range texts(old["auth_method_accessors"]) {
-		byType := slices.ContainsFunc(r.mounts, func(m *mount) bool { return m.accessor == accessor && has("auth_method_types", m.kind) })
+	for _, accessor := range asStrings(old["auth_method_accessors"]) {
+		byType := slices.ContainsFunc(r.mounts, func(m *mount) bool { return m.accessor == accessor && has("auth_method_types", m.mountType) })
 		if !byType && !has("auth_method_accessors", r.accessors[accessor]) {
 			r.mfa.methods[accessor], found = cause, true
 		}
 	}
 	for _, kind := range []string{"entity", "group"} {
 		field := "identity_" + kind + "_ids"
-		for _, id := range texts(old[field]) {
-			if here == nil || !has(field, r.newID(ctx, kind, id)) {
+		for _, id := range asStrings(old[field]) {
+			if dstData == nil || !has(field, r.newID(ctx, kind, id)) {
 				r.mfa.identities[id], found = cause, true
 			}
 		}
@@ -78,6 +80,6 @@ func (r mfaCopy) newID(ctx context.Context, kind, id string) string {
 	if old == nil {
 		return ""
 	}
-	here, _ := read(ctx, r.to, "identity/"+kind+"/name/"+text(old["name"]))
-	return text(here["id"])
+	dstData, _ := read(ctx, r.to, "identity/"+kind+"/name/"+asString(old["name"]))
+	return asString(dstData["id"])
 }

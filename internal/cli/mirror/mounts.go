@@ -11,49 +11,49 @@ import (
 
 // mount is one on both servers.
 type mount struct {
-	*realm
-	path     string // with a slash at its end; "auth/" before that of an auth method
-	kind     string
-	accessor string // on the old server
-	v2       bool   // of KV
-	untuned  bool   // its settings could not be copied
-	records  atomic.Int64
+	*namespaceCopy
+	path       string // with a slash at its end; "auth/" before that of an auth method
+	mountType  string
+	accessor   string // on the old server
+	v2         bool   // of KV
+	tuneFailed bool   // its settings could not be copied
+	records    atomic.Int64
 }
 
-// builtin are the types of mounts that every server has, and Vault's agent registry, which no client of the new server can use.
-var builtin = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
+// builtinTypes are the types of mounts that every server has, and Vault's agent registry, which no client of the new server can use.
+var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts gives the new server the old one's mounts with their settings, and returns those whose content is to be copied.
-func enableMounts(ctx context.Context, r *realm) (mounts []*mount, err error) {
+func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err error) {
 	for _, table := range []struct{ at, class string }{{"sys/auth", "auth/"}, {"sys/mounts", ""}} {
-		all, err := r.source(ctx, table.at)
+		all, err := r.readSource(ctx, table.at)
 		if err != nil {
 			return nil, err
 		}
-		have, err := read(ctx, r.to, table.at)
+		existing, err := read(ctx, r.to, table.at)
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range slices.Sorted(maps.Keys(have)) {
+		for _, name := range slices.Sorted(maps.Keys(existing)) {
 			if table.class != "" && all != nil && all[name] == nil && name != "token/" {
 				r.alert(table.class+name, onlyOnTarget)
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(all)) {
-			entry := object(all[name])
+			entry := asMap(all[name])
 			m := &mount{
-				realm: r, path: table.class + name, kind: strings.TrimPrefix(text(entry["type"]), "ns_"),
-				accessor: text(entry["accessor"]), v2: text(object(entry["options"])["version"]) == "2",
+				namespaceCopy: r, path: table.class + name, mountType: strings.TrimPrefix(asString(entry["type"]), "ns_"),
+				accessor: asString(entry["accessor"]), v2: asString(asMap(entry["options"])["version"]) == "2",
 			}
-			at := table.at + "/" + strings.Trim(name, "/")
+			apiPath := table.at + "/" + strings.Trim(name, "/")
 			switch {
 			case entry == nil:
-			case slices.Contains(builtin, m.kind):
-				m.tuneBuiltin(ctx, at, entry, object(have[name]))
-				if m.kind == "token" {
+			case slices.Contains(builtinTypes, m.mountType):
+				m.tuneBuiltin(ctx, apiPath, entry, asMap(existing[name]))
+				if m.mountType == "token" {
 					mounts = append(mounts, m)
 				}
-			case m.enable(ctx, at, entry, object(have[name])):
+			case m.enable(ctx, apiPath, entry, asMap(existing[name])):
 				mounts = append(mounts, m)
 			}
 		}
@@ -62,60 +62,60 @@ func enableMounts(ctx context.Context, r *realm) (mounts []*mount, err error) {
 }
 
 // tuneBuiltin copies what an operator has tuned on a mount that every server has.
-func (m *mount) tuneBuiltin(ctx context.Context, at string, entry, have map[string]any) {
-	if have == nil {
+func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing map[string]any) {
+	if existing == nil {
 		return
 	}
-	m.accessors[m.accessor] = text(have["accessor"])
+	m.accessors[m.accessor] = asString(existing["accessor"])
 	want := map[string]any{}
 	for _, name := range []string{"default_lease_ttl", "max_lease_ttl", "token_type", "audit_non_hmac_request_keys", "audit_non_hmac_response_keys", "listing_visibility"} {
-		if value := object(entry["config"])[name]; !isZero(value) && !same(value, object(have["config"])[name]) {
+		if value := asMap(entry["config"])[name]; !isZero(value) && !equalJSON(value, asMap(existing["config"])[name]) {
 			want[name] = value
 		}
 	}
-	m.untuned = len(want) > 0 && !m.put(ctx, at+"/tune", want)
+	m.tuneFailed = len(want) > 0 && !m.writeOrReport(ctx, apiPath+"/tune", want)
 }
 
 // enable has the new server have the mount that entry describes.
-func (m *mount) enable(ctx context.Context, at string, entry, have map[string]any) bool {
-	if _, known := contents[m.class()]; !known {
-		m.lose(m.path, "not copied: the type "+m.kind+" is not built in. If it is a plugin, register it on the new server and import a snapshot")
+func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[string]any) bool {
+	if _, known := mountLayouts[m.qualifiedType()]; !known {
+		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. If it is a plugin, register it on the new server and import a snapshot")
 		return false
 	}
-	if have != nil && text(have["type"]) != m.kind {
-		m.lose(m.path, "the new server has a mount of the type "+text(have["type"])+" there: disable it first")
+	if existing != nil && asString(existing["type"]) != m.mountType {
+		m.reportLoss(m.path, "the new server has a mount of the type "+asString(existing["type"])+" there: disable it first")
 		return false
 	}
-	config := given(object(entry["config"]))
+	config := withoutNils(asMap(entry["config"]))
 	delete(config, "user_lockout_config") // only the tune path takes it, with other names
-	if have == nil {
-		body := map[string]any{"type": m.kind, "description": entry["description"], "options": entry["options"], "local": entry["local"], "seal_wrap": entry["seal_wrap"],
+	if existing == nil {
+		body := map[string]any{"type": m.mountType, "description": entry["description"], "options": entry["options"], "local": entry["local"], "seal_wrap": entry["seal_wrap"],
 			"external_entropy_access": entry["external_entropy_access"], "config": config}
-		if _, err := m.to.Logical().WriteWithContext(ctx, at, given(body)); err != nil {
-			m.lose(m.path, "the new server does not mount it: "+short(err))
+		if _, err := m.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(body)); err != nil {
+			m.reportLoss(m.path, "the new server does not mount it: "+summarizeError(err))
 			return false
 		}
-		m.wrote()
+		m.countWrite()
 	}
 	config["description"] = entry["description"]
-	lockout, readable := m.lockout(ctx, at, entry)
+	lockout, readable := m.readLockout(ctx, apiPath, entry)
 	if len(lockout) > 0 {
 		config["user_lockout_config"] = lockout
 	}
-	m.untuned = !readable || (have != nil || len(lockout) > 0) && !m.put(ctx, at+"/tune", given(config))
-	if now, err := read(ctx, m.to, at); err == nil && now != nil {
-		m.accessors[m.accessor] = text(now["accessor"])
+	m.tuneFailed = !readable || (existing != nil || len(lockout) > 0) && !m.writeOrReport(ctx, apiPath+"/tune", withoutNils(config))
+	if mounted, err := read(ctx, m.to, apiPath); err == nil && mounted != nil {
+		m.accessors[m.accessor] = asString(mounted["accessor"])
 	}
 	return true
 }
 
-// lockout returns the mount's tuned user lockout, as the tune path takes it. Vault has it in the mount table, and Strongroom at the tune path.
-func (m *mount) lockout(ctx context.Context, at string, entry map[string]any) (config map[string]any, readable bool) {
-	tuned := object(object(entry["config"])["user_lockout_config"])
-	if tuned == nil && slices.Contains([]string{"auth/approle", "auth/ldap", "auth/userpass"}, m.class()) {
+// readLockout returns the mount's tuned user lockout, as the tune path takes it. Vault has it in the mount table, and Strongroom at the tune path.
+func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[string]any) (config map[string]any, readable bool) {
+	tuned := asMap(asMap(entry["config"])["user_lockout_config"])
+	if tuned == nil && slices.Contains([]string{"auth/approle", "auth/ldap", "auth/userpass"}, m.qualifiedType()) {
 		var err error
-		if tuned, err = read(ctx, m.from, at+"/tune"); err != nil {
-			m.lose(at+"/tune", "the old server does not give it: "+short(err))
+		if tuned, err = read(ctx, m.from, apiPath+"/tune"); err != nil {
+			m.reportLoss(apiPath+"/tune", "the old server does not give it: "+summarizeError(err))
 			return nil, false
 		}
 	}
@@ -128,21 +128,21 @@ func (m *mount) lockout(ctx context.Context, at string, entry map[string]any) (c
 	return config, true
 }
 
-// class is the mount's key in contents. A secrets engine and an auth method can have the same type, as LDAP and Kubernetes do.
-func (m *mount) class() string {
+// qualifiedType is the mount's key in contents. A secrets engine and an auth method can have the same type, as LDAP and Kubernetes do.
+func (m *mount) qualifiedType() string {
 	if strings.HasPrefix(m.path, "auth/") {
-		return "auth/" + m.kind
+		return "auth/" + m.mountType
 	}
-	return m.kind
+	return m.mountType
 }
 
-// restriction returns why the mount's content must be withheld, or "".
-func (m *mount) restriction() string {
+// withholdReason returns why the mount's content must be withheld, or "".
+func (m *mount) withholdReason() string {
 	switch {
-	case m.untuned:
+	case m.tuneFailed:
 		return "the tuning of its mount is not copied"
-	case m.class() == m.kind || m.kind == "token": // these have no logins
+	case m.qualifiedType() == m.mountType || m.mountType == "token": // these have no logins
 		return ""
 	}
-	return cmp.Or(m.missing.all, m.missing.methods[m.accessor], m.mfa.all, m.mfa.methods[m.accessor], m.mfa.methods[m.kind])
+	return cmp.Or(m.missing.all, m.missing.methods[m.accessor], m.mfa.all, m.mfa.methods[m.accessor], m.mfa.methods[m.mountType])
 }

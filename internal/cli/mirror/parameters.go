@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// informational reports whether a field of a response is not a setting, or tunes what the new server does not need.
-func informational(name string, value any) bool {
+// isInformational reports whether a field of a response is not a setting, or tunes what the new server does not need.
+func isInformational(name string, value any) bool {
 	return name == "schema" && value == "openldap" || slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
 		"disable_automated_rotation", "skip_static_role_import_rotation", "min_startup_backoff_duration", "max_startup_backoff_duration",
 	}, name)
 }
 
-// harmless reports whether an object gives no more access without this parameter. Any other may be a restriction.
-func harmless(name string) bool {
+// isSafeToDrop reports whether an object gives no more access without this parameter. Any other may be a restriction.
+func isSafeToDrop(name string) bool {
 	return slices.Contains([]string{
 		"password_policy", "schema", "allow_token_displayname",
 		"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "rotation_url",
@@ -27,12 +27,12 @@ func harmless(name string) bool {
 // helpParameter matches a parameter in the help text of a path.
 var helpParameter = regexp.MustCompile(`(?m)^    (\w+) \(`)
 
-// parameters returns the names that the new server knows at a path. It only warns of others, after it has stored the rest.
-func (r *realm) parameters(ctx context.Context, at string) ([]string, error) {
-	if names, ok := r.described.Load(r.path + at); ok {
+// supportedParameters returns the names that the new server knows at a path. It only warns of others, after it has stored the rest.
+func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string) ([]string, error) {
+	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil
 	}
-	help, err := r.to.HelpWithContext(ctx, at)
+	help, err := r.to.HelpWithContext(ctx, apiPath)
 	if err != nil {
 		return nil, err
 	}
@@ -40,29 +40,29 @@ func (r *realm) parameters(ctx context.Context, at string) ([]string, error) {
 	for _, match := range helpParameter.FindAllStringSubmatch(help.Help, -1) {
 		names = append(names, match[1])
 	}
-	r.described.Store(r.path+at, names)
+	r.parameterCache.Store(r.path+apiPath, names)
 	return names, nil
 }
 
 // putRestricted copies an object that may have restrictions, with all of them or not at all. It reports whether the new server has it.
-func (r *realm) putRestricted(ctx context.Context, at string, data map[string]any) (bool, error) {
-	if cause := r.missing.ofPolicies(data); cause != "" {
-		r.withhold(ctx, at, data, cause)
+func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
+	if cause := r.missing.policyCause(data); cause != "" {
+		r.withhold(ctx, apiPath, data, cause)
 		return false, nil
 	}
-	known, err := r.parameters(ctx, at)
+	known, err := r.supportedParameters(ctx, apiPath)
 	if err != nil {
-		r.lose(at, "not copied: the new server does not describe this path: "+short(err))
-		return false, unless(err)
+		r.reportLoss(apiPath, "not copied: the new server does not describe this path: "+summarizeError(err))
+		return false, fatalOnly(err)
 	}
-	want := given(data)
+	want := withoutNils(data)
 	var unknown, dropped []string
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		switch {
 		case slices.Contains(known, name):
 			continue
-		case isZero(want[name]) || informational(name, want[name]):
-		case harmless(name):
+		case isZero(want[name]) || isInformational(name, want[name]):
+		case isSafeToDrop(name):
 			dropped = append(dropped, name)
 		default:
 			unknown = append(unknown, name)
@@ -70,26 +70,26 @@ func (r *realm) putRestricted(ctx context.Context, at string, data map[string]an
 		delete(want, name)
 	}
 	if len(unknown) > 0 {
-		r.withhold(ctx, at, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support and which may be a restriction")
+		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support and which may be a restriction")
 		return false, nil
 	}
-	if err := r.write(ctx, at, want); broken(err) {
+	if err := r.writeIfChanged(ctx, apiPath, want); isFatal(err) {
 		return false, err
 	} else if err != nil {
-		r.refused(ctx, at, data, err)
+		r.reportRejected(ctx, apiPath, data, err)
 		return false, nil
 	}
 	if len(dropped) > 0 {
-		r.lose(at, "copied without "+strings.Join(dropped, ", ")+", which the new server does not support")
+		r.reportLoss(apiPath, "copied without "+strings.Join(dropped, ", ")+", which the new server does not support")
 	}
 	return true, nil
 }
 
-// refused reports the new server's refusal of an object. An earlier copy may lack a restriction that the object has gained since, so it is deleted.
-func (r *realm) refused(ctx context.Context, at string, data map[string]any, err error) {
-	if r.before(at) != (state{}) {
-		r.withhold(ctx, at, data, "the new server refuses it: "+short(err))
+// reportRejected reports the new server's refusal of an object. An earlier copy may lack a restriction that the object has gained since, so it is deleted.
+func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
+	if r.lastState(apiPath) != (syncState{}) {
+		r.withhold(ctx, apiPath, data, "the new server refuses it: "+summarizeError(err))
 		return
 	}
-	r.lose(at, "the new server refuses it: "+short(err))
+	r.reportLoss(apiPath, "the new server refuses it: "+summarizeError(err))
 }

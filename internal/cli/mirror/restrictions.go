@@ -24,17 +24,17 @@ func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// ofPolicies returns the cause if an object assigns a policy that was not copied.
+// policyCause returns the cause if an object assigns a policy that was not copied.
 // Any policy can restrict: its exact path takes precedence over another policy's wildcard.
-func (s *restrictions) ofPolicies(data map[string]any) string {
+func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
-		for _, name := range texts(data[field]) {
+		for _, name := range asStrings(data[field]) {
 			if cause := s.policies[strings.ToLower(name)]; cause != "" {
 				return cause
 			}
 		}
 	}
-	for _, pattern := range texts(data["allowed_policies_glob"]) {
+	for _, pattern := range asStrings(data["allowed_policies_glob"]) {
 		for name, cause := range s.policies {
 			if glob.Glob(pattern, name) {
 				return cause
@@ -45,17 +45,17 @@ func (s *restrictions) ofPolicies(data map[string]any) string {
 }
 
 // accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
-type accessCopy struct{ *realm }
+type accessCopy struct{ *namespaceCopy }
 
-// sentinel restricts all logins if the old server has Sentinel policies, which only Vault Enterprise has.
-func (r accessCopy) sentinel(ctx context.Context) error {
-	for _, at := range []string{"sys/policies/egp", "sys/policies/rgp"} {
-		names, err := list(ctx, r.from, at)
-		if broken(err) {
+// checkSentinel restricts all logins if the old server has Sentinel policies, which only Vault Enterprise has.
+func (r accessCopy) checkSentinel(ctx context.Context) error {
+	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
+		names, err := list(ctx, r.from, apiPath)
+		if isFatal(err) {
 			return err
 		}
 		for _, name := range names {
-			r.alert(at+"/"+name, "not copied: the new server has no Sentinel policies")
+			r.alert(apiPath+"/"+name, "not copied: the new server has no Sentinel policies")
 			r.missing.all = "Sentinel policies are not copied"
 		}
 	}
@@ -65,24 +65,24 @@ func (r accessCopy) sentinel(ctx context.Context) error {
 // identityID matches what names an entity or a group by its ID.
 var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
-// fixedPolicies are built in, and cannot be written.
-var fixedPolicies = []string{"root", "response-wrapping", "control-group"}
+// builtinPolicies are built in, and cannot be written.
+var builtinPolicies = []string{"root", "response-wrapping", "control-group"}
 
-// policies copies policies and password policies.
-func (r accessCopy) policies(ctx context.Context) error {
-	const at = "sys/policies/acl"
-	names, whole, err := r.names(ctx, at)
+// copyPolicies copies policies and password policies.
+func (r accessCopy) copyPolicies(ctx context.Context) error {
+	const apiPath = "sys/policies/acl"
+	names, listedAll, err := r.listSource(ctx, apiPath)
 	if err != nil {
 		return err
 	}
-	if !whole {
-		r.missing.all = "the token may not list " + r.path + at + " on the old server"
+	if !listedAll {
+		r.missing.all = "the token may not list " + r.path + apiPath + " on the old server"
 	}
 	for _, name := range names {
-		if slices.Contains(fixedPolicies, name) {
+		if slices.Contains(builtinPolicies, name) {
 			continue
 		}
-		copied, err := r.policy(ctx, at+"/"+name)
+		copied, err := r.copyPolicy(ctx, apiPath+"/"+name)
 		if err != nil {
 			return err
 		}
@@ -93,58 +93,58 @@ func (r accessCopy) policies(ctx context.Context) error {
 	if cause := r.missing.policies["default"]; cause != "" {
 		r.missing.all = cause
 	}
-	r.prune(ctx, whole, at+"/", names)
-	leftovers(ctx, r.realm, whole, at+"/", slices.Concat(names, fixedPolicies, []string{"default"}))
-	return r.each(ctx, "sys/policies/password", "password policies", "policy")
+	r.prune(ctx, listedAll, apiPath+"/", names)
+	reportTargetOnly(ctx, r.namespaceCopy, listedAll, apiPath+"/", slices.Concat(names, builtinPolicies, []string{"default"}))
+	return r.copyListed(ctx, "sys/policies/password", "password policies", "policy")
 }
 
-// policy copies a policy, with the new accessors in its templates.
-func (r accessCopy) policy(ctx context.Context, at string) (copied bool, err error) {
-	data, err := r.source(ctx, at)
+// copyPolicy copies a policy, with the new accessors in its templates.
+func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool, err error) {
+	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	rules := r.withAccessors(text(data["policy"]))
+	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
 		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {
-			r.alert(at, "not copied: it denies by the ID of an entity or a group, and those change. Use names in it, or import a snapshot")
+			r.alert(apiPath, "not copied: it denies by the ID of an entity or a group, and those change. Use names in it, or import a snapshot")
 			return false, nil
 		}
 	}
-	foreign := r.foreignPolicy(ctx, at, rules)
-	if err := r.write(ctx, at, map[string]any{"policy": rules}); err != nil {
-		r.alert(at, "not copied, so correct it on the old server: "+short(err))
-		return false, unless(err)
+	replaces := r.replacesOtherPolicy(ctx, apiPath, rules)
+	if err := r.writeIfChanged(ctx, apiPath, map[string]any{"policy": rules}); err != nil {
+		r.alert(apiPath, "not copied, so correct it on the old server: "+summarizeError(err))
+		return false, fatalOnly(err)
 	}
-	if foreign {
-		r.replaced.Store(r.path+at, true)
+	if replaces {
+		r.replaced.Store(r.path+apiPath, true)
 	}
-	if _, replaced := r.replaced.Load(r.path + at); replaced { // only the last report is printed
-		r.alert(at, "the new server had a different policy of this name, which is replaced: unless that was an earlier copy, check who uses it")
+	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last report is printed
+		r.alert(apiPath, "the new server had a different policy of this name, which is replaced: unless that was an earlier copy, check who uses it")
 	}
-	r.count("policies")
+	r.countObject("policies")
 	return true, nil
 }
 
-// initialDefault is the SHA-256 of the default policy of a new server. TestMirrorReportsReplacedPolicies fails if that changes.
-const initialDefault = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
+// defaultPolicySum is the SHA-256 of the default policy of a new server. TestMirrorReportsReplacedPolicies fails if that changes.
+const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
-// foreignPolicy reports whether writing rules would replace a different text that this process did not write.
-func (r accessCopy) foreignPolicy(ctx context.Context, at, rules string) bool {
-	written := r.before(at)
+// replacesOtherPolicy reports whether writing rules would replace a different text that this process did not write.
+func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules string) bool {
+	written := r.lastState(apiPath)
 	if written == stateOf(map[string]any{"policy": rules}) {
 		return false
 	}
-	here, _ := read(ctx, r.to, at) // a token that may not read policies cannot compare them
-	own := text(here["policy"])
-	if own == "" || own == rules || written == stateOf(map[string]any{"policy": own}) {
+	dstData, _ := read(ctx, r.to, apiPath) // a token that may not read policies cannot compare them
+	existing := asString(dstData["policy"])
+	if existing == "" || existing == rules || written == stateOf(map[string]any{"policy": existing}) {
 		return false
 	}
-	return at != "sys/policies/acl/default" || fmt.Sprintf("%x", sha256.Sum256([]byte(own))) != initialDefault
+	return apiPath != "sys/policies/acl/default" || fmt.Sprintf("%x", sha256.Sum256([]byte(existing))) != defaultPolicySum
 }
 
-// withAccessors replaces the old accessors of mounts in a template with the new ones.
-func (r *realm) withAccessors(template string) string {
+// translateAccessors replaces the old accessors of mounts in a template with the new ones.
+func (r *namespaceCopy) translateAccessors(template string) string {
 	for old, accessor := range r.accessors {
 		if old != "" && accessor != "" {
 			template = strings.ReplaceAll(template, old, accessor)
@@ -155,34 +155,34 @@ func (r *realm) withAccessors(template string) string {
 
 // withhold reports that the object at a path is not copied, and deletes an earlier copy. data is the object on the old server.
 // An object that differs from it and that this process did not write stays: somebody has created it on the new server.
-func (r *realm) withhold(ctx context.Context, at string, data map[string]any, cause string) {
+func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
-	if !r.retract(ctx, at, data) {
+	if !r.deleteEarlierCopy(ctx, apiPath, data) {
 		reason += ". The new server has another version of it: check that one"
 	}
-	r.alert(at, reason)
+	r.alert(apiPath, reason)
 }
 
-// retract deletes an earlier copy, and reports whether the new server has nothing at the path now.
-func (r *realm) retract(ctx context.Context, at string, data map[string]any) bool {
-	here, err := read(ctx, r.to, at)
-	if err != nil || here == nil {
+// deleteEarlierCopy deletes an earlier copy, and reports whether the new server has nothing at the path now.
+func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, data map[string]any) bool {
+	dstData, err := read(ctx, r.to, apiPath)
+	if err != nil || dstData == nil {
 		return err == nil
 	}
 	equal := data != nil
 	for name, value := range data {
-		if is, ok := here[name]; ok && !(isZero(is) && isZero(value)) && !same(is, value) {
+		if got, ok := dstData[name]; ok && !(isZero(got) && isZero(value)) && !equalJSON(got, value) {
 			equal = false
 		}
 	}
-	if !equal && r.before(at) == (state{}) {
+	if !equal && r.lastState(apiPath) == (syncState{}) {
 		return false
 	}
-	if _, err := r.to.Logical().DeleteWithContext(ctx, at); err != nil {
+	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
 		return false
 	}
-	r.forget(at)
-	r.forget(at + "/role-id") // of an AppRole, deleted with it
-	r.wrote()
+	r.clearState(apiPath)
+	r.clearState(apiPath + "/role-id") // of an AppRole, deleted with it
+	r.countWrite()
 	return true
 }

@@ -9,49 +9,49 @@ import (
 	"time"
 )
 
-// secrets copies those of a KV mount, and with version 2 its settings.
-func (m *mount) secrets(ctx context.Context) error {
-	prefix, do := "", m.secret1
+// copySecrets copies those of a KV mount, and with version 2 its settings.
+func (m *mount) copySecrets(ctx context.Context) error {
+	prefix, copySecret := "", m.copySecretV1
 	if m.v2 {
-		prefix, do = "metadata/", m.secret2
+		prefix, copySecret = "metadata/", m.copySecretV2
 	}
-	all, whole, err := m.walk(ctx, prefix, "", do)
-	if err != nil || !whole {
+	all, listedAll, err := m.walk(ctx, prefix, "", copySecret)
+	if err != nil || !listedAll {
 		return err
 	}
-	for at, copied := range m.gone(m.path+prefix, all) {
-		m.removeSecret(ctx, at, copied)
+	for apiPath, copied := range m.takeDeleted(m.path+prefix, all) {
+		m.removeSecret(ctx, apiPath, copied)
 	}
 	return nil
 }
 
 // removeSecret deletes a secret on the new server that the old one has no more, unless somebody has written it on the new one since.
-func (m *mount) removeSecret(ctx context.Context, at string, copied state) {
-	here, err := read(ctx, m.to, at)
+func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncState) {
+	dstData, err := read(ctx, m.to, apiPath)
 	switch {
 	case err != nil:
-		m.remember(at, copied)
-		m.lose(at, "the old server has deleted it, and the new one does not give it: "+short(err))
-	case here == nil:
-	case m.written(here, copied):
-		m.remember(at, copied)
-		m.lose(at, "the old server has deleted it; the new one keeps it, as it was written there since")
+		m.saveState(apiPath, copied)
+		m.reportLoss(apiPath, "the old server has deleted it, and the new one does not give it: "+summarizeError(err))
+	case dstData == nil:
+	case m.modifiedSinceCopy(dstData, copied):
+		m.saveState(apiPath, copied)
+		m.reportLoss(apiPath, "the old server has deleted it; the new one keeps it, as it was written there since")
 	default:
-		m.remove(ctx, at)
+		m.remove(ctx, apiPath)
 	}
 }
 
-// written says whether somebody has written a secret on the new server since it was copied.
-func (m *mount) written(here map[string]any, copied state) bool {
+// modifiedSinceCopy says whether somebody has written a secret on the new server since it was copied.
+func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool {
 	if m.v2 {
-		return number(here["current_version"]) > copied.version
+		return asInt(dstData["current_version"]) > copied.version
 	}
-	return stateOf(here).sum != copied.sum
+	return stateOf(dstData).sum != copied.sum
 }
 
 // walk calls do for all secrets below folder, which are listed below prefix, and returns their names; whole says that these are all.
-func (m *mount) walk(ctx context.Context, prefix, folder string, do func(context.Context, string) error) (all []string, whole bool, err error) {
-	names, whole, err := m.names(ctx, m.path+prefix+folder)
+func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error) (all []string, listedAll bool, err error) {
+	names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
 	if err != nil {
 		return nil, false, err
 	}
@@ -60,9 +60,9 @@ func (m *mount) walk(ctx context.Context, prefix, folder string, do func(context
 			all = append(all, folder+name)
 		}
 	}
-	err = each(ctx, all, func(ctx context.Context, name string) error {
+	err = forEachParallel(ctx, all, func(ctx context.Context, name string) error {
 		m.records.Add(1)
-		return do(ctx, name)
+		return copySecret(ctx, name)
 	})
 	for _, name := range names {
 		if err != nil {
@@ -71,160 +71,160 @@ func (m *mount) walk(ctx context.Context, prefix, folder string, do func(context
 		if !strings.HasSuffix(name, "/") {
 			continue
 		}
-		below, rest, failed := m.walk(ctx, prefix, folder+name, do)
-		all, whole, err = append(all, below...), whole && rest, failed
+		children, listedChildren, walkErr := m.walk(ctx, prefix, folder+name, copySecret)
+		all, listedAll, err = append(all, children...), listedAll && listedChildren, walkErr
 	}
-	return all, whole, err
+	return all, listedAll, err
 }
 
-// secret1 copies a secret of version 1.
-func (m *mount) secret1(ctx context.Context, name string) error {
+// copySecretV1 copies a secret of version 1.
+func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	data, err := read(ctx, m.from, m.path+name)
-	if broken(err) {
+	if isFatal(err) {
 		return err
 	}
 	if err != nil {
-		m.lose(m.path+name, "the old server does not give it: "+short(err))
+		m.reportLoss(m.path+name, "the old server does not give it: "+summarizeError(err))
 		return nil
 	}
 	if data == nil {
 		return nil
 	}
-	if copied := m.before(m.path + name); copied != (state{}) && copied != stateOf(data) {
-		here, err := read(ctx, m.to, m.path+name)
-		if err == nil && here != nil && m.written(here, copied) {
-			m.lose(m.path+name, "the new server keeps its own, as somebody writes it there: delete it there to have it copied")
+	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
+		dstData, err := read(ctx, m.to, m.path+name)
+		if err == nil && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
+			m.reportLoss(m.path+name, "the new server keeps its own, as somebody writes it there: delete it there to have it copied")
 			return nil
 		}
 	}
-	m.put(ctx, m.path+name, data)
+	m.writeOrReport(ctx, m.path+name, data)
 	return nil
 }
 
-// secret2 copies what differs of a secret of version 2.
-func (m *mount) secret2(ctx context.Context, name string) error {
-	at := m.path + "metadata/" + name
-	there, err := read(ctx, m.from, at)
-	if err != nil || there == nil {
-		if err != nil && !broken(err) {
-			m.lose(at, "the old server does not give it: "+short(err))
+// copySecretV2 copies what differs of a secret of version 2.
+func (m *mount) copySecretV2(ctx context.Context, name string) error {
+	apiPath := m.path + "metadata/" + name
+	srcData, err := read(ctx, m.from, apiPath)
+	if err != nil || srcData == nil {
+		if err != nil && !isFatal(err) {
+			m.reportLoss(apiPath, "the old server does not give it: "+summarizeError(err))
 		}
-		return unless(err)
+		return fatalOnly(err)
 	}
-	delete(there, "last_read") // a read is not a change
-	now := stateOf(there)
-	now.created, now.version = text(there["created_time"]), number(there["current_version"])
-	changed, before := m.fresh(at, now)
+	delete(srcData, "last_read") // a read is not a change
+	current := stateOf(srcData)
+	current.created, current.version = asString(srcData["created_time"]), asInt(srcData["current_version"])
+	changed, previous := m.updateState(apiPath, current)
 	if !changed {
 		return nil
 	}
-	here, err := read(ctx, m.to, at)
-	if broken(err) {
-		m.forget(at)
+	dstData, err := read(ctx, m.to, apiPath)
+	if isFatal(err) {
+		m.clearState(apiPath)
 		return err
 	}
-	s := &versions{mount: m, name: name, there: there, here: here}
-	copied := before.created != ""
+	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
+	copied := previous.created != ""
 	switch {
-	case here == nil:
-	case copied && m.written(here, before), !copied && number(here["current_version"]) > now.version:
-		m.remember(at, before)
-		m.lose(at, "the new server keeps its own, as somebody writes it there: delete it there to have it copied")
+	case dstData == nil:
+	case copied && m.modifiedSinceCopy(dstData, previous), !copied && asInt(dstData["current_version"]) > current.version:
+		m.saveState(apiPath, previous)
+		m.reportLoss(apiPath, "the new server keeps its own, as somebody writes it there: delete it there to have it copied")
 		return nil
-	case copied && (before.created != now.created || s.restored()):
-		if _, err := m.to.Logical().DeleteWithContext(ctx, at); err != nil {
-			m.forget(at)
-			return fmt.Errorf("copy %s again: %w", at, err)
+	case copied && (previous.created != current.created || s.wasUndeleted()):
+		if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
+			m.clearState(apiPath)
+			return fmt.Errorf("copy %s again: %w", apiPath, err)
 		}
-		s.here = nil
+		s.dstData = nil
 	}
 	err = s.copy(ctx)
 	if err != nil {
-		m.forget(at)
+		m.clearState(apiPath)
 	}
-	if err != nil && !broken(err) {
-		m.lose(at, "the new server does not take it: "+short(err))
+	if err != nil && !isFatal(err) {
+		m.reportLoss(apiPath, "the new server does not take it: "+summarizeError(err))
 		return nil
 	}
 	return err
 }
 
-// versions are those of one secret on both servers, by their metadata.
-type versions struct {
+// versionedSecret are those of one secret on both servers, by their metadata.
+type versionedSecret struct {
 	*mount
-	name        string
-	there, here map[string]any
+	name             string
+	srcData, dstData map[string]any
 }
 
-// settings of a secret.
-var settings = []string{"cas_required", "custom_metadata", "delete_version_after", "max_versions"}
+// secretSettings of a secret.
+var secretSettings = []string{"cas_required", "custom_metadata", "delete_version_after", "max_versions"}
 
 // copy writes what the new server lacks.
-func (s *versions) copy(ctx context.Context) error {
+func (s *versionedSecret) copy(ctx context.Context) error {
 	want := map[string]any{}
-	for _, name := range settings {
-		if v := s.there[name]; v != nil {
+	for _, name := range secretSettings {
+		if v := s.srcData[name]; v != nil {
 			want[name] = v
 		}
 	}
 	for _, name := range []string{"expires_at", "rotate_after"} { // omitted when unset, and cleared by ""
-		if s.there[name] != nil || s.here[name] != nil {
-			want[name] = text(s.there[name])
+		if s.srcData[name] != nil || s.dstData[name] != nil {
+			want[name] = asString(s.srcData[name])
 		}
 	}
-	if s.here == nil || !holds(s.here, want) {
+	if s.dstData == nil || !containsFields(s.dstData, want) {
 		if _, err := s.to.Logical().WriteWithContext(ctx, s.path+"metadata/"+s.name, want); err != nil {
 			return err
 		}
-		s.wrote()
+		s.countWrite()
 	}
-	have := number(s.here["current_version"])
-	for n := have + 1; n <= number(s.there["current_version"]); n++ {
-		if err := s.version(ctx, n); err != nil {
+	dstVersion := asInt(s.dstData["current_version"])
+	for n := dstVersion + 1; n <= asInt(s.srcData["current_version"]); n++ {
+		if err := s.copyVersion(ctx, n); err != nil {
 			return err
 		}
 	}
-	return s.marks(ctx)
+	return s.copyDeletions(ctx)
 }
 
-// version copies the data of version n. One without data that can be read becomes an empty one, so that the others keep their numbers.
-func (s *versions) version(ctx context.Context, n int64) error {
+// copyVersion copies the data of version n. One without data that can be read becomes an empty one, so that the others keep their numbers.
+func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	data := map[string]any{}
-	v := object(object(s.there["versions"])[strconv.FormatInt(n, 10)])
-	if v != nil && !flag(v["destroyed"]) && !deleted(v) {
+	v := asMap(asMap(s.srcData["versions"])[strconv.FormatInt(n, 10)])
+	if v != nil && !asBool(v["destroyed"]) && !isDeleted(v) {
 		secret, err := s.from.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, map[string][]string{"version": {strconv.FormatInt(n, 10)}})
-		if broken(err) {
+		if isFatal(err) {
 			return err
 		}
 		if err != nil || secret == nil || secret.Data["data"] == nil {
-			s.lose(fmt.Sprintf("%sdata/%s?version=%d", s.path, s.name, n), "the old server does not give its data")
+			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%d", s.path, s.name, n), "the old server does not give its data")
 		} else {
-			data = object(secret.Data["data"])
+			data = asMap(secret.Data["data"])
 		}
 	}
 	_, err := s.to.Logical().WriteWithContext(ctx, s.path+"data/"+s.name, map[string]any{"data": data, "options": map[string]any{"cas": n - 1}})
 	if err == nil {
-		s.wrote()
+		s.countWrite()
 	}
 	return err
 }
 
-// marks deletes and destroys the versions here that are so there.
-func (s *versions) marks(ctx context.Context) error {
-	var gone, destroyed []string
-	for n, v := range object(s.there["versions"]) {
-		is := object(object(s.here["versions"])[n])
-		switch v := object(v); {
-		case flag(v["destroyed"]) && !flag(is["destroyed"]):
+// copyDeletions deletes and destroys the versions here that are so there.
+func (s *versionedSecret) copyDeletions(ctx context.Context) error {
+	var deleted, destroyed []string
+	for n, v := range asMap(s.srcData["versions"]) {
+		other := asMap(asMap(s.dstData["versions"])[n])
+		switch v := asMap(v); {
+		case asBool(v["destroyed"]) && !asBool(other["destroyed"]):
 			destroyed = append(destroyed, n)
-		case !flag(v["destroyed"]) && deleted(v):
-			s.lose(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n), "the version is deleted, so its data cannot be read: undelete it there if you want it")
-			if !deleted(is) {
-				gone = append(gone, n)
+		case !asBool(v["destroyed"]) && isDeleted(v):
+			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n), "the version is deleted, so its data cannot be read: undelete it there if you want it")
+			if !isDeleted(other) {
+				deleted = append(deleted, n)
 			}
 		}
 	}
-	for action, numbers := range map[string][]string{"delete": gone, "destroy": destroyed} {
+	for action, numbers := range map[string][]string{"delete": deleted, "destroy": destroyed} {
 		if len(numbers) == 0 {
 			continue
 		}
@@ -232,23 +232,23 @@ func (s *versions) marks(ctx context.Context) error {
 		if _, err := s.to.Logical().WriteWithContext(ctx, s.path+action+"/"+s.name, map[string]any{"versions": numbers}); err != nil {
 			return err
 		}
-		s.wrote()
+		s.countWrite()
 	}
 	return nil
 }
 
-// restored says whether a version that is deleted here is not there: somebody has restored it, and its data was never copied.
-func (s *versions) restored() bool {
-	for n, v := range object(s.here["versions"]) {
-		if is := object(object(s.there["versions"])[n]); is != nil && deleted(object(v)) && !deleted(is) {
+// wasUndeleted says whether a version that is deleted here is not there: somebody has restored it, and its data was never copied.
+func (s *versionedSecret) wasUndeleted() bool {
+	for n, v := range asMap(s.dstData["versions"]) {
+		if other := asMap(asMap(s.srcData["versions"])[n]); other != nil && isDeleted(asMap(v)) && !isDeleted(other) {
 			return true
 		}
 	}
 	return false
 }
 
-// deleted says whether a version is deleted already.
-func deleted(v map[string]any) bool {
-	at, err := time.Parse(time.RFC3339Nano, text(v["deletion_time"]))
-	return err == nil && !at.After(time.Now())
+// isDeleted says whether a version is deleted already.
+func isDeleted(v map[string]any) bool {
+	deletedAt, err := time.Parse(time.RFC3339Nano, asString(v["deletion_time"]))
+	return err == nil && !deletedAt.After(time.Now())
 }

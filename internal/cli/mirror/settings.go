@@ -7,125 +7,125 @@ import (
 	"slices"
 )
 
-// source reads a path of the old server. If that refuses, source reports a loss and returns nil, as it does if nothing is there.
-func (r *realm) source(ctx context.Context, at string) (map[string]any, error) {
-	data, err := read(ctx, r.from, at)
-	if err != nil && !broken(err) {
-		r.lose(at, "the old server does not give it: "+short(err))
+// readSource reads a path of the old server. If that refuses, source reports a loss and returns nil, as it does if nothing is there.
+func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[string]any, error) {
+	data, err := read(ctx, r.from, apiPath)
+	if err != nil && !isFatal(err) {
+		r.reportLoss(apiPath, "the old server does not give it: "+summarizeError(err))
 	}
-	return data, unless(err)
+	return data, fatalOnly(err)
 }
 
-// one copies the named fields of the object at a path, and reports whether the new server has it.
-func (r *realm) one(ctx context.Context, at string, only ...string) (bool, error) {
-	data, err := r.source(ctx, at)
+// copyFields copies the named fields of the object at a path, and reports whether the new server has it.
+func (r *namespaceCopy) copyFields(ctx context.Context, apiPath string, fields ...string) (bool, error) {
+	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	want := given(data)
-	maps.DeleteFunc(want, func(name string, _ any) bool { return !slices.Contains(only, name) })
-	return r.put(ctx, at, want), nil
+	want := withoutNils(data)
+	maps.DeleteFunc(want, func(name string, _ any) bool { return !slices.Contains(fields, name) })
+	return r.writeOrReport(ctx, apiPath, want), nil
 }
 
-// each copies the named fields of all that is listed at a path.
-func (r *realm) each(ctx context.Context, at, counted string, only ...string) error {
-	names, whole, err := r.names(ctx, at)
+// copyListed copies the named fields of all that is listed at a path.
+func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string, fields ...string) error {
+	names, listedAll, err := r.listSource(ctx, apiPath)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		copied, err := r.one(ctx, at+"/"+name, only...)
+		copied, err := r.copyFields(ctx, apiPath+"/"+name, fields...)
 		if err != nil {
 			return err
 		}
 		if copied {
-			r.count(counted)
+			r.countObject(countKey)
 		}
 	}
-	r.prune(ctx, whole, at+"/", names)
+	r.prune(ctx, listedAll, apiPath+"/", names)
 	return nil
 }
 
-// namedLosses is how many objects of one list are named that cannot be copied: there may be very many certificates.
-const namedLosses = 100
+// maxListedLosses is how many objects of one list are named that cannot be copied: there may be very many certificates.
+const maxListedLosses = 100
 
 // reportAll reports all that is listed at a path as lost.
-func (r *realm) reportAll(ctx context.Context, at, reason string) error {
-	names, _, err := r.names(ctx, at)
+func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) error {
+	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
-		if i == namedLosses {
-			r.lose(at, fmt.Sprintf("the same is true of %d more", len(names)-i))
+		if i == maxListedLosses {
+			r.reportLoss(apiPath, fmt.Sprintf("the same is true of %d more", len(names)-i))
 			break
 		}
-		r.lose(at+"/"+name, reason)
+		r.reportLoss(apiPath+"/"+name, reason)
 	}
 	return err
 }
 
 // prune deletes what is below prefix on the new server if the old one had it and has it no more. It does nothing unless names are all that the old one has.
-func (r *realm) prune(ctx context.Context, whole bool, prefix string, names []string) {
-	if !whole {
+func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string, names []string) {
+	if !listedAll {
 		return
 	}
-	for at := range r.gone(prefix, names) {
-		r.remove(ctx, at)
+	for apiPath := range r.takeDeleted(prefix, names) {
+		r.remove(ctx, apiPath)
 	}
 }
 
 // remove deletes on the new server what the old one had, and has no more.
-func (r *realm) remove(ctx context.Context, at string) {
-	if _, err := r.to.Logical().DeleteWithContext(ctx, at); err != nil {
-		r.lose(at, "the old server has deleted it, and the new one does not: "+short(err))
+func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
+	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
+		r.reportLoss(apiPath, "the old server has deleted it, and the new one does not: "+summarizeError(err))
 		return
 	}
-	r.wrote()
+	r.countWrite()
 }
 
-// mfaMethods reports the methods of login MFA.
-func (r accessCopy) mfaMethods(ctx context.Context) error {
+// reportMFAMethods reports the methods of login MFA.
+func (r accessCopy) reportMFAMethods(ctx context.Context) error {
 	return r.reportAll(ctx, "identity/mfa/method", "not copied, because second factors cannot be read: create it again, or import a snapshot")
 }
 
 // clusterCopy copies what only the root namespace has.
-type clusterCopy struct{ *realm }
+type clusterCopy struct{ *namespaceCopy }
 
-// cluster copies the settings of the whole cluster, unless the copy is of a namespace or into one.
-func (r clusterCopy) cluster(ctx context.Context) error {
+// copyClusterSettings copies the settings of the whole cluster, unless the copy is of a namespace or into one.
+func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	if r.path != "" || r.from.Namespace() != "" {
 		return nil
 	}
 	if r.to.Namespace() != "" {
-		return r.omitted(ctx)
+		return r.reportClusterSettings(ctx)
 	}
-	for _, at := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count"} {
-		if err := r.each(ctx, at, "quotas", "path", "rate", "interval", "block_interval", "role", "inheritable", "max_leases", "group_by", "secondary_rate"); err != nil {
+	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count"} {
+		if err := r.copyListed(ctx, apiPath, "quotas", "path", "rate", "interval", "block_interval", "role", "inheritable", "max_leases", "group_by", "secondary_rate"); err != nil {
 			return err
 		}
 	}
-	if _, err := r.one(ctx, "sys/quotas/config", "enable_rate_limit_audit_logging", "enable_rate_limit_response_headers", "rate_limit_exempt_paths", "absolute_rate_limit_exempt_paths"); err != nil {
+	if _, err := r.copyFields(ctx, "sys/quotas/config", "enable_rate_limit_audit_logging", "enable_rate_limit_response_headers", "rate_limit_exempt_paths", "absolute_rate_limit_exempt_paths"); err != nil {
 		return err
 	}
-	cors, err := r.source(ctx, "sys/config/cors")
+	cors, err := r.readSource(ctx, "sys/config/cors")
 	if err != nil {
 		return err
 	}
-	if flag(cors["enabled"]) {
-		r.put(ctx, "sys/config/cors", given(cors))
-	} else if cors != nil && r.before("sys/config/cors") != (state{}) {
-		r.forget("sys/config/cors")
+	if asBool(cors["enabled"]) {
+		r.writeOrReport(ctx, "sys/config/cors", withoutNils(cors))
+	} else if cors != nil && r.lastState("sys/config/cors") != (syncState{}) {
+		r.clearState("sys/config/cors")
 		r.remove(ctx, "sys/config/cors")
 	}
 	if err := r.reportAll(ctx, "sys/config/ui/headers", "not copied: set custom_response_headers in the listener's configuration"); err != nil {
 		return err
 	}
-	return r.audit(ctx)
+	return r.copyAuditSettings(ctx)
 }
 
-// omitted reports the settings of the old cluster, which a namespace of the new one cannot have.
-func (r clusterCopy) omitted(ctx context.Context) error {
+// reportClusterSettings reports the settings of the old cluster, which a namespace of the new one cannot have.
+func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied into a namespace, because it applies to the whole cluster: set it in the root namespace if you need it"
-	for _, at := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
-		if err := r.reportAll(ctx, at, reason); err != nil {
+	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
+		if err := r.reportAll(ctx, apiPath, reason); err != nil {
 			return err
 		}
 	}
@@ -133,38 +133,38 @@ func (r clusterCopy) omitted(ctx context.Context) error {
 		{"sys/quotas/config", "enable_rate_limit_audit_logging"}, {"sys/quotas/config", "enable_rate_limit_response_headers"},
 		{"sys/config/cors", "enabled"}, {"sys/config/auditing/request-headers", "headers"},
 	} {
-		data, err := r.source(ctx, setting.at)
+		data, err := r.readSource(ctx, setting.at)
 		if err != nil {
 			return err
 		}
 		if !isZero(data[setting.field]) {
-			r.lose(setting.at, reason)
+			r.reportLoss(setting.at, reason)
 		}
 	}
-	devices, err := r.source(ctx, "sys/audit")
+	devices, err := r.readSource(ctx, "sys/audit")
 	for name := range devices {
 		r.alert("sys/audit/"+name, "audit devices are not copied: check that the root namespace of the new server has one")
 	}
 	return err
 }
 
-// audit copies the audited headers, and reports the audit devices that the new server lacks.
-func (r clusterCopy) audit(ctx context.Context) error {
-	const at = "sys/config/auditing/request-headers"
-	config, err := r.source(ctx, at)
+// copyAuditSettings copies the audited headers, and reports the audit devices that the new server lacks.
+func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
+	const apiPath = "sys/config/auditing/request-headers"
+	config, err := r.readSource(ctx, apiPath)
 	if err != nil {
 		return err
 	}
-	have, _ := read(ctx, r.to, at) // if that is refused, so are the writes, which are reported
-	for name, settings := range object(config["headers"]) {
-		if !same(settings, object(have["headers"])[name]) {
-			r.put(ctx, at+"/"+name, object(settings))
+	existing, _ := read(ctx, r.to, apiPath) // if that is refused, so are the writes, which are reported
+	for name, settings := range asMap(config["headers"]) {
+		if !equalJSON(settings, asMap(existing["headers"])[name]) {
+			r.writeOrReport(ctx, apiPath+"/"+name, asMap(settings))
 		}
 	}
-	devices, err := r.source(ctx, "sys/audit")
-	have, _ = read(ctx, r.to, "sys/audit") // if that is refused, all devices are reported
+	devices, err := r.readSource(ctx, "sys/audit")
+	existing, _ = read(ctx, r.to, "sys/audit") // if that is refused, all devices are reported
 	for name := range devices {
-		if have[name] == nil {
+		if existing[name] == nil {
 			r.alert("sys/audit/"+name, "audit devices are not copied: enable one on the new server")
 		}
 	}

@@ -14,78 +14,78 @@ import (
 // transitCopy copies the keys of a transit mount.
 type transitCopy struct{ *mount }
 
-// transitKey copies a key with all its versions and settings, if the old server gives it.
+// copyKey copies a key with all its versions and settings, if the old server gives it.
 // It replaces a key on the new server only if that is an earlier state of the same key.
-func (m transitCopy) transitKey(ctx context.Context, at string) (bool, error) {
-	data, err := m.source(ctx, at)
+func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) {
+	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
 	delete(data, "backup_info") // each backup changes it
-	here, err := read(ctx, m.to, at)
-	if err == nil && m.before(at) == stateOf([]any{data, here}) {
+	dstData, err := read(ctx, m.to, apiPath)
+	if err == nil && m.lastState(apiPath) == stateOf([]any{data, dstData}) {
 		return true, nil
 	}
-	m.forget(at)
-	if !flag(data["exportable"]) || !flag(data["allow_plaintext_backup"]) {
-		m.lose(at, "the key may not be read: write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
+	m.clearState(apiPath)
+	if !asBool(data["exportable"]) || !asBool(data["allow_plaintext_backup"]) {
+		m.reportLoss(apiPath, "the key may not be read: write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
 		return false, nil
 	}
 	copied := false
 	if err == nil {
-		copied, err = m.restoreKey(ctx, at, data, here)
+		copied, err = m.restoreKey(ctx, apiPath, data, dstData)
 	}
 	if copied {
-		here, err = read(ctx, m.to, at)
-		m.remember(at, stateOf([]any{data, here}))
+		dstData, err = read(ctx, m.to, apiPath)
+		m.saveState(apiPath, stateOf([]any{data, dstData}))
 	} else if err != nil {
-		m.lose(at, "the key is not copied: "+short(err))
+		m.reportLoss(apiPath, "the key is not copied: "+summarizeError(err))
 	}
-	return copied, unless(err)
+	return copied, fatalOnly(err)
 }
 
 // restoreKey restores the old server's backup of a key, unless that destroys key material. data and here are the key on the old and the new server.
-func (m transitCopy) restoreKey(ctx context.Context, at string, data, here map[string]any) (bool, error) {
-	name := path.Base(at)
+func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstData map[string]any) (bool, error) {
+	name := path.Base(apiPath)
 	backup, err := read(ctx, m.from, m.path+"backup/"+name)
 	if err != nil {
 		return false, err
 	}
-	if here != nil {
-		var own map[string]any
-		if flag(here["exportable"]) && flag(here["allow_plaintext_backup"]) {
-			if own, err = read(ctx, m.to, m.path+"backup/"+name); broken(err) {
+	if dstData != nil {
+		var dstBackup map[string]any
+		if asBool(dstData["exportable"]) && asBool(dstData["allow_plaintext_backup"]) {
+			if dstBackup, err = read(ctx, m.to, m.path+"backup/"+name); isFatal(err) {
 				return false, err
 			}
 		}
-		if !continues(text(backup["backup"]), text(own["backup"])) {
-			m.alert(at, "not copied: the new server keeps its key of this name, which has other versions or allows no backup to compare. It may not decrypt the old server's data: restore a backup under another name")
+		if !extendsBackup(asString(backup["backup"]), asString(dstBackup["backup"])) {
+			m.alert(apiPath, "not copied: the new server keeps its key of this name, which has other versions or allows no backup to compare. It may not decrypt the old server's data: restore a backup under another name")
 			return false, nil
 		}
 		compared := map[string]any{}
 		for _, name := range []string{"latest_version", "min_available_version", "min_decryption_version", "min_encryption_version", "deletion_allowed", "auto_rotate_period"} {
 			compared[name] = data[name]
 		}
-		if holds(here, given(compared)) {
+		if containsFields(dstData, withoutNils(compared)) {
 			return true, nil
 		}
 	}
-	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": here != nil}); err != nil {
+	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": dstData != nil}); err != nil {
 		return false, err
 	}
-	m.wrote()
+	m.countWrite()
 	return true, nil
 }
 
-// continues reports whether a backup has every version of an earlier one, except the oldest, which may be trimmed.
-func continues(backup, earlier string) bool {
-	all, _, err := keyMaterial(backup)
-	own, latest, ownErr := keyMaterial(earlier)
-	if _, shared := all[latest]; err != nil || ownErr != nil || !shared {
+// extendsBackup reports whether a backup has every version of an earlier one, except the oldest, which may be trimmed.
+func extendsBackup(backup, earlier string) bool {
+	versions, _, err := keyMaterial(backup)
+	earlierVersions, latest, ownErr := keyMaterial(earlier)
+	if _, shared := versions[latest]; err != nil || ownErr != nil || !shared {
 		return false
 	}
-	for n, sum := range own {
-		if other, ok := all[n]; ok && other != sum {
+	for n, sum := range earlierVersions {
+		if other, ok := versions[n]; ok && other != sum {
 			return false
 		}
 	}

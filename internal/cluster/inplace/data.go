@@ -14,19 +14,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// data describes Vault's data as it was when this server started.
-type data struct {
+// vaultData describes Vault's data as it was when this server started.
+type vaultData struct {
 	root        string
 	storage     foreign.Kind
 	seal        seal.Config // without keys
 	sealRecords foreign.SealRecords
-	mark        mark
+	checkpoint  checkpoint
 	raft        raftState
 	peerKey     ed25519.PrivateKey
 }
 
-// mark changes whenever Vault writes to its data.
-type mark struct {
+// checkpoint changes whenever Vault writes to its data.
+type checkpoint struct {
 	Source string `json:"source"`
 	position
 	Digest string `json:"digest,omitempty"` // of the records of storage "file"
@@ -60,8 +60,8 @@ func (s raftState) hasMember(id string) bool {
 	return slices.ContainsFunc(s.Members, func(m raftMember) bool { return m.ID == id })
 }
 
-// readData returns nil if Vault was never initialized in root.
-func readData(root string) (*data, error) {
+// readVaultData returns nil if Vault was never initialized in root.
+func readVaultData(root string) (*vaultData, error) {
 	dir, err := foreign.ReadDir(root)
 	if err != nil {
 		return nil, err
@@ -70,12 +70,12 @@ func readData(root string) (*data, error) {
 	if !dir.Initialized {
 		return nil, nil
 	}
-	d := &data{root: root, storage: dir.Kind, seal: sealOf(dir.Seal, dir.Recovery),
+	d := &vaultData{root: root, storage: dir.Kind, seal: sealConfig(dir.Seal, dir.Recovery),
 		raft: raftState{Last: position{dir.Last.Term, dir.Last.Index}, NoLog: !dir.HasLog}}
 	for _, s := range dir.Servers {
 		d.raft.Members = append(d.raft.Members, raftMember{ID: s.ID, Address: s.Address, NonVoter: !s.Voter})
 	}
-	if d.mark, err = markOf(dir); err != nil {
+	if d.checkpoint, err = readCheckpoint(dir); err != nil {
 		return nil, err
 	}
 	if d.sealRecords, err = dir.SealRecords(); err != nil {
@@ -98,15 +98,15 @@ func hasOnlyLog(root string) bool {
 	return !exists(filepath.Join(root, "vault.db")) && foreign.Detect(root) == foreign.Raft
 }
 
-func sealOf(barrier, recovery foreign.Seal) seal.Config {
+func sealConfig(barrier, recovery foreign.Seal) seal.Config {
 	if barrier.Shamir() {
 		return seal.Config{Type: seal.Shamir, Shares: barrier.Shares, Threshold: barrier.Threshold}
 	}
 	return seal.Config{Type: barrier.Type, Shares: recovery.Shares, Threshold: recovery.Threshold}
 }
 
-func markOf(dir *foreign.Dir) (mark, error) {
-	m := mark{Source: dir.Fingerprint, position: position{dir.Applied.Term, dir.Applied.Index}}
+func readCheckpoint(dir *foreign.Dir) (checkpoint, error) {
+	m := checkpoint{Source: dir.Fingerprint, position: position{dir.Applied.Term, dir.Applied.Index}}
 	if dir.Kind == foreign.Raft {
 		return m, nil
 	}
@@ -115,8 +115,8 @@ func markOf(dir *foreign.Dir) (mark, error) {
 	return m, err
 }
 
-// keyKind is what Vault's users call their key shares.
-func (d *data) keyKind() string {
+// keyType is what Vault's users call their key shares.
+func (d *vaultData) keyType() string {
 	if d.seal.Auto() {
 		return "recovery"
 	}
@@ -126,17 +126,17 @@ func (d *data) keyKind() string {
 var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. Stop Vault, restart this server, and run the command again")
 
 // stream calls use with the encrypted records, in the format of Vault's snapshots.
-func (d *data) stream(use func(io.Reader) error) error {
+func (d *vaultData) stream(consume func(io.Reader) error) error {
 	dir, err := foreign.ReadDir(d.root)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	now, err := markOf(dir)
+	current, err := readCheckpoint(dir)
 	if err != nil {
 		return err
 	}
-	if now != d.mark || (position{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
+	if current != d.checkpoint || (position{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
 		return errChanged
 	}
 	snapshot, err := dir.Stream()
@@ -144,5 +144,5 @@ func (d *data) stream(use func(io.Reader) error) error {
 		return err
 	}
 	defer snapshot.Close()
-	return use(snapshot)
+	return consume(snapshot)
 }

@@ -23,11 +23,11 @@ func (v *Volume) NodeID() (string, error) {
 }
 
 func readNodeID(dir string) (string, error) {
-	text, err := os.ReadFile(filepath.Join(dir, nodeIDFile))
+	content, err := os.ReadFile(filepath.Join(dir, nodeIDFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("node id: %w", err)
 	}
-	return strings.TrimSpace(string(text)), nil
+	return strings.TrimSpace(string(content)), nil
 }
 
 // Resume completes the files of a member at startup: the last process may have died right after it saved its identity.
@@ -35,8 +35,8 @@ func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
 		return nil
 	}
-	if v.unreadable == nil && !exists(v.path(positionFile)) {
-		if err := v.writeMark(); err != nil {
+	if v.readErr == nil && !exists(v.path(positionFile)) {
+		if err := v.writeCheckpoint(); err != nil {
 			return err
 		}
 	}
@@ -62,10 +62,10 @@ func (v *Volume) Prepare(nodeID string) error {
 	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), cluster.SyncDir(v.root)); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
-	if err := v.write(nodeIDFile, []byte(nodeID+"\n")); err != nil {
+	if err := v.writeFile(nodeIDFile, []byte(nodeID+"\n")); err != nil {
 		return err
 	}
-	return v.writeMark()
+	return v.writeCheckpoint()
 }
 
 // BeginImport is Prepare, and marks the Raft data that follows as disposable until FinishImport.
@@ -73,7 +73,7 @@ func (v *Volume) BeginImport(nodeID string) error {
 	if err := v.Prepare(nodeID); err != nil {
 		return err
 	}
-	return v.write(importingFile, nil)
+	return v.writeFile(importingFile, nil)
 }
 
 // FinishImport removes the mark of BeginImport.
@@ -101,19 +101,19 @@ func (v *Volume) AbortImport() error {
 	return err
 }
 
-func (v *Volume) writeMark() error {
-	var m mark // zero without data, so that any later data differs
+func (v *Volume) writeCheckpoint() error {
+	var m checkpoint // zero without data, so that any later data differs
 	if v.data != nil {
-		m = v.data.mark
+		m = v.data.checkpoint
 	}
-	text, err := json.Marshal(m)
+	content, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	return v.write(positionFile, append(text, '\n'))
+	return v.writeFile(positionFile, append(content, '\n'))
 }
 
-func (v *Volume) write(name string, content []byte) error {
+func (v *Volume) writeFile(name string, content []byte) error {
 	if err := cluster.WriteFile(v.path(name), content); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}

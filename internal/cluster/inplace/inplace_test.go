@@ -25,7 +25,7 @@ func TestStoredFormsMatchTheDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	mark, err1 := os.ReadFile(v.path(positionFile))
-	origin, err2 := json.Marshal(member.Origin{Source: v.data.mark.Source, Index: v.data.raft.Last.Index})
+	origin, err2 := json.Marshal(member.Origin{Source: v.data.checkpoint.Source, Index: v.data.raft.Last.Index})
 	docs, err3 := os.ReadFile("../../../docs/format/in-place.md")
 	if err := errors.Join(err1, err2, err3); err != nil {
 		t.Fatal(err)
@@ -58,8 +58,8 @@ func TestRiskCountsOnlyVotersWithALog(t *testing.T) {
 		"one voter, and another's log": {map[string]peer{"a": down, "b": noLog}, true},
 		"the non-voter, and a log":     {map[string]peer{"d": down, "b": noLog}, false},
 	} {
-		s := survey{newest: peer{status: status{raftState: raftState{Members: members}}}, replies: c.replies}
-		if text, loses := s.risk(); loses != c.loses {
+		s := survey{newest: peer{status: status{raftState: raftState{Members: members}}}, responses: c.replies}
+		if text, loses := s.assessDataLoss(); loses != c.loses {
 			t.Errorf("%s: %s", name, text)
 		}
 	}

@@ -36,9 +36,9 @@ const (
 
 // What a connection to a cluster port can find instead of a node with the same data.
 var (
-	errOtherData    = errors.New("it responds, but it or this node missed a rekey, or has another cluster's data")
-	errMember       = errors.New("it belongs to a Strongroom cluster")
-	errOtherProgram = errors.New("it still runs Vault, or another program")
+	errDifferentData = errors.New("it responds, but it or this node missed a rekey, or has another cluster's data")
+	errAlreadyMember = errors.New("it belongs to a Strongroom cluster")
+	errOtherProcess  = errors.New("it still runs Vault, or another program")
 )
 
 // status is what a node tells its peers.
@@ -55,7 +55,7 @@ type joinRequest struct {
 }
 
 // tlsConfig accepts only peers that have derived the same key from Vault's data.
-func (d *data) tlsConfig() (*tls.Config, error) {
+func (d *vaultData) tlsConfig() (*tls.Config, error) {
 	public := d.peerKey.Public().(ed25519.PublicKey)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: certName}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, d.peerKey)
@@ -73,11 +73,11 @@ func (d *data) tlsConfig() (*tls.Config, error) {
 			case public.Equal(cert.PublicKey):
 				return nil
 			case cert.Subject.CommonName == certName:
-				return errOtherData
+				return errDifferentData
 			case cluster.IsNodeCertificate(cert):
-				return errMember
+				return errAlreadyMember
 			}
-			return errOtherProgram
+			return errOtherProcess
 		},
 	}, nil
 }
@@ -141,8 +141,8 @@ func (v *Volume) status(self Self) status {
 	return s
 }
 
-// call sends one request to the cluster port at address. The caller closes the body.
-func (d *data) call(ctx context.Context, method, address, path string, body io.Reader) (io.ReadCloser, error) {
+// doRequest sends one request to the cluster port at address. The caller closes the body.
+func (d *vaultData) doRequest(ctx context.Context, method, address, path string, body io.Reader) (io.ReadCloser, error) {
 	config, err := d.tlsConfig()
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (d *data) call(ctx context.Context, method, address, path string, body io.R
 		TLSHandshakeTimeout: peerTimeout, ResponseHeaderTimeout: peerTimeout}
 	resp, err := transport.RoundTrip(req)
 	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // Vault rejects the handshake before it shows a certificate
-		return nil, errOtherProgram
+		return nil, errOtherProcess
 	}
 	if err != nil {
 		return nil, err
@@ -167,11 +167,11 @@ func (d *data) call(ctx context.Context, method, address, path string, body io.R
 	return resp.Body, nil
 }
 
-// askStatus gets the status of a member of Vault's cluster.
-func (d *data) askStatus(ctx context.Context, m raftMember) (status, error) {
+// fetchStatus gets the status of a member of Vault's cluster.
+func (d *vaultData) fetchStatus(ctx context.Context, m raftMember) (status, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	body, err := d.call(ctx, http.MethodGet, m.Address, statusPath, nil)
+	body, err := d.doRequest(ctx, http.MethodGet, m.Address, statusPath, nil)
 	if err != nil {
 		return status{}, err
 	}

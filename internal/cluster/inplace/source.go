@@ -75,27 +75,27 @@ func checkSeal(vault seal.Config, auto seal.Auto) error {
 }
 
 // unseal opens from, and returns the key that the shares combine to.
-func (d *data) unseal(ctx context.Context, from *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
+func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
 	if len(keys.Shares) < d.seal.Threshold {
-		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyKind(), len(keys.Shares))
+		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
 	}
-	var held secret.Bytes
+	var combined secret.Bytes
 	if keys.Auto == nil {
-		err = from.Unseal(keys.Shares)
-		held = append(held, from.UnsealKey()...)
-	} else if held, err = from.VerifyRecovery(ctx, foreign.WithSeal(keys.Auto), keys.Shares); err == nil {
-		err = from.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
+		err = snapshot.Unseal(keys.Shares)
+		combined = append(combined, snapshot.UnsealKey()...)
+	} else if combined, err = snapshot.VerifyRecovery(ctx, foreign.WithSeal(keys.Auto), keys.Shares); err == nil {
+		err = snapshot.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
 	}
-	if err == nil && len(held) != secret.KeySize {
-		err = engine.Invalidf("nothing was imported: Vault's key has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(held), secret.KeySize)
+	if err == nil && len(combined) != secret.KeySize {
+		err = engine.Invalidf("nothing was imported: Vault's key has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
 	}
 	if err != nil {
-		held.Zero()
+		combined.Zero()
 	}
 	if errors.Is(err, foreign.ErrKeys) {
-		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another one", d.keyKind())
+		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another one", d.keyType())
 	}
-	return seal.Key(held), err
+	return seal.Key(combined), err
 }
 
 // Find asks the other members of Vault's cluster which has the newest data. lost are the IDs of those that are lost for good.
@@ -103,16 +103,16 @@ func (d *data) unseal(ctx context.Context, from *foreign.Snapshot, keys Keys) (k
 // of two concurrent imports proceeds.
 func (v *Volume) Find(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
-	s := &Source{volume: v, survey: v.survey(ctx, self)}
+	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
 	if err := s.survey.check(lost); err != nil {
 		s.Close()
 		return nil, err
 	}
 	if len(lost) > 0 {
-		s.Warning, s.MayLoseWrites = s.survey.risk()
+		s.Warning, s.MayLoseWrites = s.survey.assessDataLoss()
 		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault there again.", strings.Join(lost, ", "), s.Warning)
 	}
-	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.mark.Source, Index: s.survey.newest.status.Last.Index}
+	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.checkpoint.Source, Index: s.survey.newest.status.Last.Index}
 	return s, nil
 }
 
@@ -134,18 +134,18 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	if s.Key, err = d.unseal(ctx, s.Snapshot, keys); err != nil {
 		return err
 	}
-	return s.describe()
+	return s.loadMetadata()
 }
 
-// describe reads the seal and the cluster's name from the newest data: this node may have missed a change of the recovery keys.
-func (s *Source) describe() error {
+// loadMetadata reads the seal and the cluster's name from the newest data: this node may have missed a change of the recovery keys.
+func (s *Source) loadMetadata() error {
 	barrier, err1 := s.Snapshot.Seal()
 	recovery, err2 := s.Snapshot.Recovery()
 	info, err3 := s.Snapshot.Get("core/cluster/local/info")
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	s.Seal = sealOf(barrier, recovery)
+	s.Seal = sealConfig(barrier, recovery)
 	if info != nil && json.Unmarshal(info, &s.Name) != nil {
 		return foreign.RecordError("the value at core/cluster/local/info is malformed")
 	}
@@ -165,17 +165,17 @@ func (s *Source) Close() {
 const stallTimeout = 5 * time.Minute
 
 // fetch calls use with the data of the peer at address.
-func (d *data) fetch(ctx context.Context, address string, use func(io.Reader) error) error {
+func (d *vaultData) fetch(ctx context.Context, address string, consume func(io.Reader) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stalled := time.AfterFunc(stallTimeout, cancel)
 	defer stalled.Stop()
-	body, err := d.call(ctx, http.MethodGet, address, dataPath, nil)
+	body, err := d.doRequest(ctx, http.MethodGet, address, dataPath, nil)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	return use(watchedReader{body, stalled})
+	return consume(watchedReader{body, stalled})
 }
 
 // watchedReader restarts a timer at each read.

@@ -16,8 +16,8 @@ import (
 
 // survey is what the members of Vault's cluster have said.
 type survey struct {
-	newest  peer
-	replies map[string]peer // by node ID, with this node's
+	newest    peer
+	responses map[string]peer // by node ID, with this node's
 }
 
 // peer is one member and its reply.
@@ -28,32 +28,32 @@ type peer struct {
 	self   bool
 }
 
-// survey asks every member of Vault's cluster for its position. This node's list of members may be out of date, so it
+// pollMembers asks every member of Vault's cluster for its position. This node's list of members may be out of date, so it
 // also asks those that a node with newer data knows.
-func (v *Volume) survey(ctx context.Context, self Self) *survey {
-	own := v.status(self)
-	s := &survey{newest: peer{raftMember: raftMember{ID: own.NodeID}, status: own, self: true}}
-	s.replies = map[string]peer{own.NodeID: s.newest}
-	if len(own.Members) == 1 { // a cluster of one is this node, whatever it is called now
-		s.replies[own.Members[0].ID] = s.newest
+func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
+	local := v.status(self)
+	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
+	s.responses = map[string]peer{local.NodeID: s.newest}
+	if len(local.Members) == 1 { // a cluster of one is this node, whatever it is called now
+		s.responses[local.Members[0].ID] = s.newest
 	}
 	for {
 		var round []peer
 		for _, m := range s.newest.status.Members {
-			if _, asked := s.replies[m.ID]; !asked {
+			if _, polled := s.responses[m.ID]; !polled {
 				round = append(round, peer{raftMember: m})
 			}
 		}
 		if len(round) == 0 {
 			return s
 		}
-		var all sync.WaitGroup
+		var wg sync.WaitGroup
 		for i := range round {
-			all.Go(func() { round[i].status, round[i].err = v.data.askStatus(ctx, round[i].raftMember) })
+			wg.Go(func() { round[i].status, round[i].err = v.data.fetchStatus(ctx, round[i].raftMember) })
 		}
-		all.Wait()
+		wg.Wait()
 		for _, p := range round {
-			s.replies[p.ID] = p
+			s.responses[p.ID] = p
 			if p.err == nil && p.status.Last.after(s.newest.status.Last) {
 				s.newest = p
 			}
@@ -65,30 +65,30 @@ func (v *Volume) survey(ctx context.Context, self Self) *survey {
 // the operator has given up.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
-	differs := false
-	for _, p := range s.sorted() {
-		if reason := p.blocks(); reason != "" {
+	dataDiffers := false
+	for _, p := range s.sortedPeers() {
+		if reason := p.blockingReason(); reason != "" {
 			blockers = append(blockers, fmt.Sprintf("  %s at %s: %s", p.ID, p.Address, reason))
 		} else if s.newest.status.hasMember(p.ID) && p.err != nil && !slices.Contains(lost, p.ID) {
 			missing = append(missing, fmt.Sprintf("  %s at %s: %v", p.ID, p.Address, p.err))
 			flags = append(flags, "-lost-node="+p.ID)
-			differs = differs || errors.Is(p.err, errOtherData)
+			dataDiffers = dataDiffers || errors.Is(p.err, errDifferentData)
 		}
 	}
 	if len(blockers) > 0 {
 		return engine.Invalidf("nothing was imported, because the cluster is in use on another node:\n%s", strings.Join(blockers, "\n"))
 	}
 	for _, id := range lost {
-		if p, known := s.replies[id]; !known {
+		if p, known := s.responses[id]; !known {
 			return engine.Invalidf("nothing was imported: the lost node %q is not a member of Vault's cluster", id)
 		} else if p.err == nil {
 			return engine.Invalidf("nothing was imported: node %q is not lost, it responds. Run the command without it", id)
 		}
 	}
 	if len(missing) > 0 {
-		risk, _ := s.risk()
+		risk, _ := s.assessDataLoss()
 		advice := "Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, and the import has not run there"
-		if differs {
+		if dataDiffers {
 			advice = "First run the command on a node that responds, with Vault's latest keys. If it accepts them, continue there.\n" +
 				"If only this node accepts them, and the nodes that do not respond are lost for good"
 		}
@@ -98,13 +98,13 @@ func (s *survey) check(lost []string) error {
 	return nil
 }
 
-// blocks says why no import may run while the peer is in this state, even if it is declared lost.
-func (p peer) blocks() string {
+// blockingReason says why no import may run while the peer is in this state, even if it is declared lost.
+func (p peer) blockingReason() string {
 	switch {
 	case p.self:
-	case errors.Is(p.err, errOtherProgram):
+	case errors.Is(p.err, errOtherProcess):
 		return "it still runs Vault, or another program. Replace it with Strongroom, and run the command again."
-	case errors.Is(p.err, errMember):
+	case errors.Is(p.err, errAlreadyMember):
 		return "it belongs to a Strongroom cluster, or is founding one. Unseal it, then unseal this node to join it. Without retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
 		return "an import is running there. If that one fails too, run the command again on one node only."
@@ -114,12 +114,12 @@ func (p peer) blocks() string {
 	return ""
 }
 
-// risk says what is lost without the nodes that did not respond. Raft acknowledges a write when a majority has it in
+// assessDataLoss says what is lost without the nodes that did not respond. Raft acknowledges a write when a majority has it in
 // its log, so any majority includes a node that has it.
-func (s *survey) risk() (text string, loses bool) {
+func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	voters, present, unreadable := 0, 0, false
 	for _, m := range s.newest.status.Members {
-		if p := s.replies[m.ID]; !m.NonVoter {
+		if p := s.responses[m.ID]; !m.NonVoter {
 			voters++
 			if p.err == nil {
 				present++
@@ -137,27 +137,27 @@ func (s *survey) risk() (text string, loses bool) {
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
 }
 
-func (s *survey) sorted() []peer {
-	var all []peer
-	for _, p := range s.replies {
-		all = append(all, p)
+func (s *survey) sortedPeers() []peer {
+	var peers []peer
+	for _, p := range s.responses {
+		peers = append(peers, p)
 	}
-	slices.SortFunc(all, func(a, b peer) int { return strings.Compare(a.ID, b.ID) })
-	return all
+	slices.SortFunc(peers, func(a, b peer) int { return strings.Compare(a.ID, b.ID) })
+	return peers
 }
 
 // Announce tells the peers where the new cluster is, so that they need no retry_join. A peer that misses this joins as any node does.
 func (s *Source) Announce(ctx context.Context, apiAddr string) {
 	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // a string always encodes
-	var all sync.WaitGroup
-	for _, p := range s.survey.replies {
+	var wg sync.WaitGroup
+	for _, p := range s.survey.responses {
 		if !p.self && p.err == nil {
-			all.Go(func() {
-				if body, err := s.volume.data.call(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message)); err == nil {
+			wg.Go(func() {
+				if body, err := s.volume.data.doRequest(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message)); err == nil {
 					body.Close()
 				}
 			})
 		}
 	}
-	all.Wait()
+	wg.Wait()
 }

@@ -31,18 +31,18 @@ const (
 
 // Volume is a storage directory that has Vault's data, had it, or has no member's data yet. A nil Volume is any other directory. It is safe for concurrent use.
 type Volume struct {
-	root       string
-	data       *data // nil: Vault was never initialized here, or its files were deleted or cannot be read
-	unreadable error // why Vault's files cannot be read
-	stale      bool  // Vault has run since this node became a member
+	root    string
+	data    *vaultData // nil: Vault was never initialized here, or its files were deleted or cannot be read
+	readErr error      // why Vault's files cannot be read
+	stale   bool       // Vault has run since this node became a member
 
-	inRoot    atomic.Bool // this server's data goes into root itself
-	importing atomic.Bool
-	refusal   atomic.Pointer[refusal]
+	inRoot      atomic.Bool // this server's data goes into root itself
+	importing   atomic.Bool
+	lastRefusal atomic.Pointer[joinRefusal]
 }
 
-// refusal is why this node did not join a cluster that invited it.
-type refusal struct {
+// joinRefusal is why this node did not join a cluster that invited it.
+type joinRefusal struct {
 	text string
 	at   time.Time
 }
@@ -60,19 +60,19 @@ func Open(root string) (*Volume, error) {
 	case foreign.Detect(root) == "" || used && hasOnlyLog(root):
 		return v, nil
 	}
-	v.data, v.unreadable = readData(root)
+	v.data, v.readErr = readVaultData(root)
 	if !v.hasVaultData() || !exists(v.files().Identity()) {
 		return v, nil
 	}
-	text, err := os.ReadFile(v.path(positionFile))
+	content, err := os.ReadFile(v.path(positionFile))
 	if errors.Is(err, fs.ErrNotExist) { // the operator chose this server's data
 		return v, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("inplace: %w", err)
 	}
-	var recorded mark
-	v.stale = json.Unmarshal(text, &recorded) != nil || v.data == nil || recorded != v.data.mark
+	var recorded checkpoint
+	v.stale = json.Unmarshal(content, &recorded) != nil || v.data == nil || recorded != v.data.checkpoint
 	return v, nil
 }
 
@@ -111,10 +111,10 @@ func (v *Volume) path(name string) string { return filepath.Join(v.Dir(), name) 
 
 func (v *Volume) files() member.Files { return member.Files{Dir: v.Dir()} }
 
-func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.unreadable != nil) }
+func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.readErr != nil) }
 
 // Unreadable returns why Vault's data cannot be read, or nil. The error can name Vault's keys, so it is only for the log.
-func (v *Volume) Unreadable() error { return v.unreadable }
+func (v *Volume) Unreadable() error { return v.readErr }
 
 // Stale reports whether Vault has run since this node became a member. The node must then not open its data.
 func (v *Volume) Stale() bool { return v != nil && v.stale }
@@ -142,15 +142,15 @@ const (
 // Err returns the notice as the error of a request.
 func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 
-// refusalShown is how long a notice shows a refused invitation. The node asks for one every two seconds.
-const refusalShown = 15 * time.Second
+// refusalTTL is how long a notice shows a refused invitation. The node asks for one every two seconds.
+const refusalTTL = 15 * time.Second
 
 // Notice describes a node that is not a member. It is nil if the directory has no data of Vault.
 func (v *Volume) Notice() *Notice {
 	if !v.hasVaultData() {
 		return nil
 	}
-	switch r := v.refusal.Load(); {
+	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read: the server's log says why. Strongroom's copy may be out of date and is not served. "+
 			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them first.", v.root)}
@@ -163,11 +163,11 @@ func (v *Volume) Notice() *Notice {
 		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it: the server's log says why. Nothing was changed. "+
 			"Stop any Vault that uses the directory and check its permissions. Then restart this server and run \"vault operator import -in-place\". "+
 			"If another node has imported the data, move Vault's files away to join its cluster.", v.root)}
-	case r != nil && time.Since(r.at) < refusalShown:
+	case r != nil && time.Since(r.at) < refusalTTL:
 		return &Notice{Conflict, r.text}
 	}
 	return &Notice{Found, fmt.Sprintf("Found Vault's data in %s (storage %q). Nothing was changed. "+
-		"When every node runs Strongroom, run \"vault operator import -in-place\" on one of them, with Vault's %s keys.", v.root, v.data.storage, v.data.keyKind())}
+		"When every node runs Strongroom, run \"vault operator import -in-place\" on one of them, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
 // MayJoin checks that a cluster with this origin has all of Vault's data that this node has. Otherwise joining would hide that data.
@@ -178,18 +178,18 @@ func (v *Volume) MayJoin(origin *member.Origin) error {
 		return nil
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
-	case origin == nil || origin.Source != v.data.mark.Source:
+	case origin == nil || origin.Source != v.data.checkpoint.Source:
 		text = "This node does not join the cluster that invites it: that cluster was not imported from Vault's data in %s. " +
 			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files away and restart this node."
-	case origin.Index < v.data.mark.Index:
+	case origin.Index < v.data.checkpoint.Index:
 		text = "This node does not join the cluster that invites it: Vault's data in %s is newer than what that cluster imported. " +
 			"To keep Vault's data, move the directory \"strongroom\" away on every node, restart them, and run \"vault operator import -in-place\" again. " +
 			"To join that cluster and lose the newer writes, move Vault's files away and restart this node."
 	default:
-		v.refusal.Store(nil)
+		v.lastRefusal.Store(nil)
 		return nil
 	}
-	r := &refusal{fmt.Sprintf(text, v.root), time.Now()}
-	v.refusal.Store(r)
+	r := &joinRefusal{fmt.Sprintf(text, v.root), time.Now()}
+	v.lastRefusal.Store(r)
 	return engine.Invalidf("%s", r.text)
 }

@@ -20,46 +20,46 @@ type oldDevice struct {
 	Local                         bool
 }
 
-// auditDevices imports the audit devices in a takeover in place. Otherwise their files and sockets are on other machines, so it says how to enable them.
-func (r serverSettings) auditDevices(ctx context.Context, in *realm, w *writer) error {
+// importAuditDevices imports the audit devices in a takeover in place. Otherwise their files and sockets are on other machines, so it says how to enable them.
+func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
-		devices, err := tableEntries[oldDevice](r.source, in.prefix+"core/"+table)
+		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
 		if err != nil {
 			return err
 		}
 		for _, d := range devices {
-			at := in.path + "sys/audit/" + strings.TrimSuffix(d.Path, "/")
+			apiPath := ns.path + "sys/audit/" + strings.TrimSuffix(d.Path, "/")
 			if !r.options.InPlace {
-				r.report.Note(at, "enable the audit device on this cluster: "+d.command())
-			} else if err := r.auditDevice(ctx, in, w, d, at); err != nil {
+				r.report.Note(apiPath, "enable the audit device on this cluster: "+d.enableCommand())
+			} else if err := r.importAuditDevice(ctx, ns, w, d, apiPath); err != nil {
 				return err
 			}
 		}
 	}
-	return r.from.Pass(in.prefix + "audit/")
+	return r.snapshot.Pass(ns.prefix + "audit/")
 }
 
-func (r serverSettings) auditDevice(ctx context.Context, in *realm, w *writer, d *oldDevice, at string) error {
+func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
 	if r.Audit.Declares(d.Path) {
-		r.report.Note(at, "the audit device in this server's configuration replaces it, and its hashes differ")
+		r.report.Note(apiPath, "the audit device in this server's configuration replaces it, and its hashes differ")
 		return nil
 	}
-	salt, err := r.from.Get(in.prefix + "audit/" + d.UUID + "/salt") // absent until the first record
+	salt, err := r.snapshot.Get(ns.prefix + "audit/" + d.UUID + "/salt") // absent until the first record
 	if err != nil {
 		return err
 	}
 	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
 	err = w.do(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
-	if refusal, ok := errors.AsType[*audit.Invalid](err); ok {
-		r.report.Alert(at, fmt.Sprintf("not imported, so this device stops recording: %s. Correct that, and enable it again: %s", strings.ReplaceAll(refusal.Text, "\n", "; "), d.command()))
+	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
+		r.report.Alert(apiPath, fmt.Sprintf("not imported, so this device stops recording: %s. Correct that, and enable it again: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
 		return nil
 	}
 	r.report.Counts["audit devices"]++
 	return err
 }
 
-// command is the command line that enables d. It leaves out the options that can hold credentials.
-func (d *oldDevice) command() string {
+// enableCommand is the command line that enables d. It leaves out the options that can hold credentials.
+func (d *oldDevice) enableCommand() string {
 	words := []string{"vault", "audit", "enable", "-path=" + shellQuote(strings.TrimSuffix(d.Path, "/"))}
 	if d.Description != "" {
 		words = append(words, "-description="+shellQuote(d.Description))
@@ -84,29 +84,29 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// auditedHeaders imports the request headers that audit records show.
-func (r serverSettings) auditedHeaders(ctx context.Context, in *realm, w *writer) error {
+// importAuditedHeaders imports the request headers that audit records show.
+func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var headers map[string]audit.Header
-	if _, err := r.json(in.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {
+	if _, err := r.readJSON(ns.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
-		at := "sys/config/auditing/request-headers/" + name
-		if in.moved {
+		apiPath := "sys/config/auditing/request-headers/" + name
+		if ns.moved {
 			if !slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name) { // every cluster records these
-				r.report.Lose(at, clusterWide)
+				r.report.Lose(apiPath, reasonClusterWide)
 			}
 			continue
 		}
 		err := w.do(ctx, func(tx *storage.Tx) error {
 			hashed, err := r.Audit.AdoptHeader(ctx, tx, name, headers[name])
 			if err == nil && hashed != headers[name].HMAC {
-				r.report.Note(at, "audit records now show a hash of this header, not its value")
+				r.report.Note(apiPath, "audit records now show a hash of this header, not its value")
 			}
 			return err
 		})
-		if refusal, ok := errors.AsType[*audit.Invalid](err); ok {
-			r.report.Lose(at, "not imported: "+refusal.Text)
+		if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
+			r.report.Lose(apiPath, "not imported: "+rejection.Text)
 		} else if err != nil {
 			return err
 		}

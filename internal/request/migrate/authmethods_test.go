@@ -17,9 +17,9 @@ func TestAuthMethodsReadBackAsInVault(t *testing.T) {
 			if strings.HasPrefix(path, "auth/token/roles/") && want["explicit_max_ttl"] == 0.0 {
 				delete(want, "explicit_max_ttl") // this server always shows it under both names
 			}
-			sameMembers(t, path, want, got)
-			if was, is := want["allowed_entity_aliases"], got["allowed_entity_aliases"]; (was == nil) != (is == nil) {
-				t.Errorf("%s: allowed_entity_aliases is %#v, and was %#v in Vault", path, is, was)
+			compareFields(t, path, want, got)
+			if before, after := want["allowed_entity_aliases"], got["allowed_entity_aliases"]; (before == nil) != (after == nil) {
+				t.Errorf("%s: allowed_entity_aliases is %#v, and was %#v in Vault", path, after, before)
 			}
 		}
 	})

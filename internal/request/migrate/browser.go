@@ -12,24 +12,24 @@ import (
 
 // Reasons for not importing a setting of the whole cluster.
 const (
-	clusterWide = "not imported into a namespace, because it applies to the whole cluster. Set it in the root namespace"
-	setAlready  = "not imported: this cluster has its own setting, which stays"
+	reasonClusterWide = "not imported into a namespace, because it applies to the whole cluster. Set it in the root namespace"
+	reasonAlreadySet  = "not imported: this cluster has its own setting, which stays"
 )
 
-// cors imports which origins may use the API.
-func (r serverSettings) cors(ctx context.Context, in *realm, w *writer) error {
-	const at = "sys/config/cors"
+// importCORS imports which origins may use the API.
+func (r settingsImporter) importCORS(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+	const apiPath = "sys/config/cors"
 	var old struct {
 		browser.CORS
 		Enabled int `json:"enabled"`
 	}
-	if _, err := r.json(in.prefix+"sys/config/cors", &old); err != nil || old.Enabled == 0 {
+	if _, err := r.readJSON(ns.prefix+"sys/config/cors", &old); err != nil || old.Enabled == 0 {
 		return err
 	}
 	cors := old.CORS
 	cors.Enabled = true
 	cors.Headers = slices.DeleteFunc(cors.Headers, func(h string) bool { return slices.Contains(browser.StandardHeaders(), h) })
-	return r.changeBrowser(ctx, in, w, at, cors.Check(), func(s *browser.Settings) bool {
+	return r.importBrowserSetting(ctx, ns, w, apiPath, cors.Check(), func(s *browser.Settings) bool {
 		if !s.CORS.Enabled {
 			s.CORS = cors
 		}
@@ -37,19 +37,19 @@ func (r serverSettings) cors(ctx context.Context, in *realm, w *writer) error {
 	})
 }
 
-// uiHeaders imports the response headers of the web UI's pages.
-func (r serverSettings) uiHeaders(ctx context.Context, in *realm, w *writer) error {
+// importUIHeaders imports the response headers of the web UI's pages.
+func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var old struct{ Headers map[string][]string }
-	if _, err := r.json(in.prefix+"sys/uiconfig", &old); err != nil {
+	if _, err := r.readJSON(ns.prefix+"sys/uiconfig", &old); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(old.Headers)) {
-		at, values := "sys/config/ui/headers/"+name, old.Headers[name]
+		apiPath, values := "sys/config/ui/headers/"+name, old.Headers[name]
 		if name = http.CanonicalHeaderKey(name); name == "Content-Security-Policy" {
-			r.report.Note(at, "not imported: it was written for the old web UI, and this one has its own policy")
+			r.report.Note(apiPath, "not imported: it was written for the old web UI, and this one has its own policy")
 			continue
 		}
-		if err := r.changeBrowser(ctx, in, w, at, browser.CheckHeader(name, values), func(s *browser.Settings) bool {
+		if err := r.importBrowserSetting(ctx, ns, w, apiPath, browser.CheckHeader(name, values), func(s *browser.Settings) bool {
 			if s.UI[name] == nil {
 				s.UI[name] = values
 			}
@@ -61,18 +61,18 @@ func (r serverSettings) uiHeaders(ctx context.Context, in *realm, w *writer) err
 	return nil
 }
 
-// changeBrowser imports the setting at the path at, unless it is invalid. set returns false if the cluster has another value.
-func (r serverSettings) changeBrowser(ctx context.Context, in *realm, w *writer, at string, invalid error, set func(*browser.Settings) bool) error {
+// importBrowserSetting imports the setting at the path at, unless it is invalid. set returns false if the cluster has another value.
+func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
 	switch {
-	case in.moved:
-		r.report.Lose(at, clusterWide)
+	case ns.moved:
+		r.report.Lose(apiPath, reasonClusterWide)
 	case invalid != nil:
-		r.report.Lose(at, "not imported: "+invalid.Error())
+		r.report.Lose(apiPath, "not imported: "+invalid.Error())
 	default:
 		return w.do(ctx, func(tx *storage.Tx) error {
 			return browser.Change(ctx, tx, func(s *browser.Settings) {
 				if !set(s) {
-					r.report.Lose(at, setAlready)
+					r.report.Lose(apiPath, reasonAlreadySet)
 				}
 			})
 		})

@@ -22,19 +22,19 @@ import (
 )
 
 // flattenValues lists the values in v that are not zero, by their paths.
-func flattenValues(into map[string]string, at string, v any) map[string]string {
+func flattenValues(into map[string]string, apiPath string, v any) map[string]string {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, inner := range v {
-			flattenValues(into, at+"/"+name, inner)
+			flattenValues(into, apiPath+"/"+name, inner)
 		}
 	case []any:
 		for n, inner := range v {
-			flattenValues(into, fmt.Sprint(at, "/", n), inner)
+			flattenValues(into, fmt.Sprint(apiPath, "/", n), inner)
 		}
 	default:
 		if text := strings.TrimSpace(fmt.Sprint(v)); !slices.Contains([]string{"<nil>", "", "0", "false"}, text) {
-			into[at] = text
+			into[apiPath] = text
 		}
 	}
 	return into
@@ -62,9 +62,9 @@ func TestEnginesOfVault(t *testing.T) {
 		s.Must(s.Root, engine.Patch, "pki/issuer/mid", `{"issuer_name":"mid"}`) // chains are computed again
 		for path, response := range values.Responses {
 			got := flattenValues(map[string]string{}, path, activetest.Data(t, s.Must(s.Root, engine.Read, path, "")))
-			for at, want := range flattenValues(map[string]string{}, path, response) {
-				if got[at] != want && !slices.Contains(differs, at[strings.LastIndex(at, "/")+1:]) {
-					t.Errorf("%s is %q, want %q", at, got[at], want)
+			for apiPath, want := range flattenValues(map[string]string{}, path, response) {
+				if got[apiPath] != want && !slices.Contains(differs, apiPath[strings.LastIndex(apiPath, "/")+1:]) {
+					t.Errorf("%s is %q, want %q", apiPath, got[apiPath], want)
 				}
 			}
 		}
@@ -127,15 +127,15 @@ func TestACMEAccountsOfVault(t *testing.T) {
 			t.Errorf("register with Vault's EAB key: %v", err)
 		}
 
-		at := "pki/acme/mgmt/account/keyid/" + old.Value(t, "ann")[strings.LastIndex(old.Value(t, "ann"), "/")+1:]
-		if orders := activetest.Data(t, s.Must(s.Root, engine.Read, at, ""))["orders"].([]any); len(orders) != 2 {
+		apiPath := "pki/acme/mgmt/account/keyid/" + old.Value(t, "ann")[strings.LastIndex(old.Value(t, "ann"), "/")+1:]
+		if orders := activetest.Data(t, s.Must(s.Root, engine.Read, apiPath, ""))["orders"].([]any); len(orders) != 2 {
 			t.Errorf("orders: %v", orders)
 		}
-		s.Fails(engine.Denied, "", "", engine.Update, at, `{"status":"revoked"}`)
-		if s.Must(s.Root, engine.Update, at, `{"status":"revoked"}`); order(ann) == nil {
+		s.Fails(engine.Denied, "", "", engine.Update, apiPath, `{"status":"revoked"}`)
+		if s.Must(s.Root, engine.Update, apiPath, `{"status":"revoked"}`); order(ann) == nil {
 			t.Error("a revoked account orders")
 		}
-		if s.Must(s.Root, engine.Update, at, `{"status":"valid"}`); order(ann) != nil {
+		if s.Must(s.Root, engine.Update, apiPath, `{"status":"valid"}`); order(ann) != nil {
 			t.Error("the account stays revoked")
 		}
 	})

@@ -11,21 +11,21 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// home is the namespace of this cluster that takes the old root namespace, and what the cluster has already.
-type home struct {
+// destination is the namespace of this cluster that takes the old root namespace, and what the cluster has already.
+type destination struct {
 	*namespace.Namespace
 	tree   *namespace.Tree
 	mounts map[string]string // paths, by UUIDs
 }
 
-// findHome finds the namespace at path; "" is the root.
-func findHome(ctx context.Context, store storage.Store, path string) (*home, error) {
+// findDestination finds the namespace at path; "" is the root.
+func findDestination(ctx context.Context, store storage.Store, path string) (*destination, error) {
 	tx := storage.Begin(store)
 	tree, err := namespace.Load(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	h := &home{Namespace: tree.Root(), tree: tree, mounts: map[string]string{}}
+	h := &destination{Namespace: tree.Root(), tree: tree, mounts: map[string]string{}}
 	if path = strings.Trim(path, "/"); path != "" {
 		h.Namespace = tree.ByPath(path + "/")
 	}
@@ -44,16 +44,16 @@ func findHome(ctx context.Context, store storage.Store, path string) (*home, err
 	return h, nil
 }
 
-// called is the namespace for people.
-func (h *home) called() string {
+// displayName is the namespace for people.
+func (h *destination) displayName() string {
 	if h.Root() {
 		return "this cluster"
 	}
 	return fmt.Sprintf("the namespace %q", strings.TrimSuffix(h.Path, "/"))
 }
 
-// free refuses a namespace of the old cluster that cannot come along with its ID and at that path.
-func (h *home) free(id, path string) error {
+// checkNamespaceAvailable refuses a namespace of the old cluster that cannot come along with its ID and at that path.
+func (h *destination) checkNamespaceAvailable(id, path string) error {
 	for _, other := range []*namespace.Namespace{h.tree.ByID(id), h.tree.ByPath(path)} {
 		if other != nil {
 			return engine.Invalidf("the namespace %q cannot come along: %q is here already, with the same path or ID; delete it, or import into another cluster", path, other.Path)

@@ -28,31 +28,31 @@ type oldEntity struct {
 	secrets map[string]*mfa.Method
 }
 
-// identityStore imports the mount identity/.
-type identityStore struct{ *run }
+// identityImporter imports the mount identity/.
+type identityImporter struct{ *importRun }
 
-// identities imports the entities and groups of in, and its login MFA. Groups are read first: they say which entities are in them.
+// importIdentities imports the entities and groups of in, and its login MFA. Groups are read first: they say which entities are in them.
 //
 // No entity or group is ever left out. It may be disabled, have a deny policy or need a second factor, and a login would create a new one without that.
-func (r identityStore) identities(ctx context.Context, in *realm) error {
-	w := &writer{store: r.store}
-	if err := (loginMFA{r.run, w}).settings(ctx, in); err != nil {
+func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace) error {
+	w := &batchWriter{store: r.store}
+	if err := (mfaImporter{r.importRun, w}).importConfig(ctx, ns); err != nil {
 		return err
 	}
-	i := slices.IndexFunc(in.mounts, func(m *oldMount) bool { return m.kind() == "identity" })
+	i := slices.IndexFunc(ns.mounts, func(m *oldMount) bool { return m.mountType() == "identity" })
 	if i < 0 {
 		return w.flush(ctx)
 	}
-	below := in.mounts[i].data(in)
-	members, err := r.groups(ctx, in, w, below+"packer/group/buckets/")
+	prefix := ns.mounts[i].storagePrefix(ns)
+	members, err := r.importGroups(ctx, ns, w, prefix+"packer/group/buckets/")
 	if err != nil {
 		return err
 	}
-	local, err := r.localAliases(below + "packer/local-aliases/buckets/")
+	local, err := r.readLocalAliases(prefix + "packer/local-aliases/buckets/")
 	if err != nil {
 		return err
 	}
-	if err := r.packed(typeEntity, below+"packer/buckets/", func(_ string, message []byte) error {
+	if err := r.eachPackedItem(typeEntity, prefix+"packer/buckets/", func(_ string, message []byte) error {
 		e, err := readEntity(message)
 		if err != nil {
 			return err
@@ -63,29 +63,29 @@ func (r identityStore) identities(ctx context.Context, in *realm) error {
 			}
 		}
 		e.Groups = members[e.ID]
-		if err := w.do(ctx, func(tx *storage.Tx) error { return r.entity(ctx, tx, in, e.Entity) }); err != nil {
+		if err := w.do(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
 			return err
 		}
-		return loginMFA{r.run, w}.secrets(ctx, in, e)
+		return mfaImporter{r.importRun, w}.importSecrets(ctx, ns, e)
 	}); err != nil {
 		return err
 	}
-	if err := r.oidc(ctx, in, w, below); err != nil {
+	if err := r.importOIDC(ctx, ns, w, prefix); err != nil {
 		return err
 	}
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
-	if err := r.from.Pass(below + "casesensitivity"); err != nil {
+	if err := r.snapshot.Pass(prefix + "casesensitivity"); err != nil {
 		return err
 	}
-	return r.unknown(below, in.path+"identity/", r.report.Lose)
+	return r.reportUnread(prefix, ns.path+"identity/", r.report.Lose)
 }
 
-// localAliases reads the aliases on local mounts, by the IDs of their entities.
-func (r *source) localAliases(buckets string) (map[string][]identity.Alias, error) {
+// readLocalAliases reads the aliases on local mounts, by the IDs of their entities.
+func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, error) {
 	all := map[string][]identity.Alias{}
-	return all, r.packed(typeLocalAliases, buckets, func(entity string, message []byte) error {
+	return all, r.eachPackedItem(typeLocalAliases, buckets, func(entity string, message []byte) error {
 		return takeover.Message(message, func(f takeover.Field) error {
 			if f.ID != 1 {
 				return nil
@@ -97,44 +97,44 @@ func (r *source) localAliases(buckets string) (map[string][]identity.Alias, erro
 	})
 }
 
-// entity stores e. If its name is not allowed here it gets another, and is disabled, because policy templates may depend on the name.
-func (r identityStore) entity(ctx context.Context, tx *storage.Tx, in *realm, e *identity.Entity) error {
-	in.policies.noteHeld(e.Policies)
+// importEntity stores e. If its name is not allowed here it gets another, and is disabled, because policy templates may depend on the name.
+func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
+	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
-	err := in.identities.Entities.Adopt(ctx, tx, e)
-	if bad, ok := errors.AsType[*identity.NameError](err); ok {
-		r.report.Alert(in.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give it a name, and set disabled=false", e.Name, bad))
+	err := ns.identities.Entities.Adopt(ctx, tx, e)
+	if nameErr, ok := errors.AsType[*identity.NameError](err); ok {
+		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give it a name, and set disabled=false", e.Name, nameErr))
 		e.Name, e.Disabled = "entity_"+e.ID, true
-		err = in.identities.Entities.Adopt(ctx, tx, e)
+		err = ns.identities.Entities.Adopt(ctx, tx, e)
 	}
 	return refuseImport(err, "the entity "+e.ID)
 }
 
-// group stores g. If its name is not allowed here it gets another, unless a policy template may depend on the name.
-func (r identityStore) group(ctx context.Context, tx *storage.Tx, in *realm, g *identity.Group) error {
-	in.policies.noteHeld(g.Policies)
+// importGroup stores g. If its name is not allowed here it gets another, unless a policy template may depend on the name.
+func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
+	ns.policies.recordAssigned(g.Policies)
 	r.report.Counts["groups"]++
-	err := in.identities.Groups.Adopt(ctx, tx, g)
-	if bad, ok := errors.AsType[*identity.NameError](err); ok && !in.policies.namesGroups {
-		r.report.Lose(in.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s, also in identity tokens: %v. It keeps its members and policies", g.Name, g.ID, bad))
+	err := ns.identities.Groups.Adopt(ctx, tx, g)
+	if nameErr, ok := errors.AsType[*identity.NameError](err); ok && !ns.policies.usesGroupNames {
+		r.report.Lose(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s, also in identity tokens: %v. It keeps its members and policies", g.Name, g.ID, nameErr))
 		g.Name = "group_" + g.ID
-		err = in.identities.Groups.Adopt(ctx, tx, g)
+		err = ns.identities.Groups.Adopt(ctx, tx, g)
 	}
 	return refuseImport(err, "the group "+g.ID)
 }
 
 // refuseImport turns the refusal of something that can neither be stored nor left out into the error of the whole import.
-func refuseImport(err error, what string) error {
+func refuseImport(err error, label string) error {
 	if engine.KindOf(err) == engine.Invalid {
-		return engine.Invalidf("nothing was imported, because %s cannot be: %v. Change or delete it in the old server, and import again", what, err)
+		return engine.Invalidf("nothing was imported, because %s cannot be: %v. Change or delete it in the old server, and import again", label, err)
 	}
 	return err
 }
 
-// groups imports the groups, and returns those that each entity is in.
-func (r identityStore) groups(ctx context.Context, in *realm, w *writer, buckets string) (map[string][]string, error) {
+// importGroups imports the groups, and returns those that each entity is in.
+func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
-	if err := r.packed(typeGroup, buckets, func(_ string, message []byte) error {
+	if err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
 		g, ids, err := readGroup(message)
 		all[g.ID] = g
 		for _, id := range ids {
@@ -151,52 +151,52 @@ func (r identityStore) groups(ctx context.Context, in *realm, w *writer, buckets
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
-		if err := w.do(ctx, func(tx *storage.Tx) error { return r.group(ctx, tx, in, all[id]) }); err != nil {
+		if err := w.do(ctx, func(tx *storage.Tx) error { return r.importGroup(ctx, tx, ns, all[id]) }); err != nil {
 			return nil, err
 		}
 	}
 	return members, nil
 }
 
-// count counts an imported object. If err says that this server refuses it, it reports a loss at that path instead.
-func (r *source) count(what, at string, err error) error {
-	if refusal, ok := errors.AsType[*engine.Error](err); ok {
-		r.report.Lose(at, "not imported: "+refusal.Error())
+// countOrReport counts an imported object. If err says that this server refuses it, it reports a loss at that path instead.
+func (r *source) countOrReport(label, apiPath string, err error) error {
+	if rejection, ok := errors.AsType[*engine.Error](err); ok {
+		r.report.Lose(apiPath, "not imported: "+rejection.Error())
 		return nil
 	}
 	if err == nil {
-		r.report.Counts[what]++
+		r.report.Counts[label]++
 	}
 	return err
 }
 
-// packed calls item with the ID and message of each item in the buckets below prefix. All must be of the type kind.
-func (r *source) packed(kind, prefix string, item func(id string, message []byte) error) error {
-	return r.each(prefix, func(_ string, bucket []byte) error {
+// eachPackedItem calls item with the ID and message of each item in the buckets below prefix. All must be of the type kind.
+func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
+	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
 		return takeover.Message(bucket, func(f takeover.Field) error {
 			if f.ID != 2 && f.ID != 3 { // a list, or in newer servers a map
 				return nil
 			}
-			id, packed, err := pair(f.Bytes)
+			id, packed, err := readPair(f.Bytes)
 			if err != nil || packed == nil {
 				return err
 			}
-			name, message, err := pair(packed)
+			name, message, err := readPair(packed)
 			switch {
 			case err != nil:
 				return err
-			case kind == typeLocalAliases && string(name) == typeEntity: // a replica's copy of an entity
+			case typeURL == typeLocalAliases && string(name) == typeEntity: // a replica's copy of an entity
 				return nil
-			case string(name) != kind:
+			case string(name) != typeURL:
 				return engine.Invalidf("nothing was imported: the old identity store holds a %q, which this server cannot read and which may be a restriction", name)
 			}
-			return item(string(id), message)
+			return visit(string(id), message)
 		})
 	})
 }
 
-// pair reads a message of two fields.
-func pair(b []byte) (first, second []byte, err error) {
+// readPair reads a message of two fields.
+func readPair(b []byte) (first, second []byte, err error) {
 	err = takeover.Message(b, func(f takeover.Field) error {
 		switch f.ID {
 		case 1:
@@ -222,7 +222,7 @@ func readEntity(b []byte) (*oldEntity, error) {
 		case 3:
 			e.Name = string(f.Bytes)
 		case 4:
-			err = put(e.Metadata, f)
+			err = putMapEntry(e.Metadata, f)
 		case 5:
 			e.Created, err = f.Nanoseconds()
 		case 6:
@@ -255,7 +255,7 @@ func readAlias(b []byte) (identity.Alias, error) {
 		case 4:
 			a.Accessor = string(f.Bytes)
 		case 6:
-			err = put(a.Metadata, f)
+			err = putMapEntry(a.Metadata, f)
 		case 7:
 			a.Name = string(f.Bytes)
 		case 8:
@@ -265,7 +265,7 @@ func readAlias(b []byte) (identity.Alias, error) {
 		case 10:
 			a.MergedFrom = append(a.MergedFrom, string(f.Bytes))
 		case 12:
-			err = put(a.Custom, f)
+			err = putMapEntry(a.Custom, f)
 		case 16:
 			a.ExternalID = string(f.Bytes)
 		case 17:
@@ -291,7 +291,7 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 		case 5:
 			members = append(members, string(f.Bytes))
 		case 6:
-			err = put(g.Metadata, f)
+			err = putMapEntry(g.Metadata, f)
 		case 7:
 			g.Created, err = f.Nanoseconds()
 		case 8:
@@ -311,8 +311,8 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 	return g, members, err
 }
 
-// put adds an entry of a map from text to text.
-func put(to map[string]string, f takeover.Field) error {
+// putMapEntry adds an entry of a map from text to text.
+func putMapEntry(to map[string]string, f takeover.Field) error {
 	key, value, err := f.Pair()
 	to[key] = value
 	return err

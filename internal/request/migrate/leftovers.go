@@ -19,16 +19,16 @@ type journal struct {
 
 // handleLeftovers refuses a target in which an earlier release has left half an import: nobody can tell its tokens and policies from
 // the cluster's own. For any other target it deletes that import's mount data, which nothing serves.
-func handleLeftovers(ctx context.Context, store storage.Store, h *home, dryRun bool) error {
-	left := journal{Namespace: namespace.RootID}
-	if found, err := storage.GetJSON(ctx, store, journalKey, &left); err != nil || !found {
+func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
+	unfinished := journal{Namespace: namespace.RootID}
+	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {
 		return err
 	}
-	if left.Namespace == h.ID {
-		return engine.Invalidf("nothing was imported: an earlier release left half an import in %s, and its tokens and policies may be in force; import into a new cluster or namespace", h.called())
+	if unfinished.Namespace == h.ID {
+		return engine.Invalidf("nothing was imported: an earlier release left half an import in %s, and its tokens and policies may be in force; import into a new cluster or namespace", h.displayName())
 	}
-	for _, uuid := range left.Mounts {
-		if _, served := h.mounts[uuid]; served || dryRun {
+	for _, uuid := range unfinished.Mounts {
+		if _, mounted := h.mounts[uuid]; mounted || dryRun {
 			continue
 		}
 		if disabled, err := mount.Disabled(ctx, store, uuid); err != nil {

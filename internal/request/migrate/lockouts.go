@@ -15,10 +15,10 @@ import (
 // defaultLockout is how long Vault locks a user out if the mount does not say. The old server's configuration file is not available here.
 const defaultLockout = 15 * time.Minute
 
-// lockouts imports the users who are still locked out. A record's key names namespace, mount accessor and alias, and its value is the last failure.
-func (r serverSettings) lockouts(ctx context.Context, in *realm, w *writer) error {
+// importLockouts imports the users who are still locked out. A record's key names namespace, mount accessor and alias, and its value is the last failure.
+func (r settingsImporter) importLockouts(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var locks []lockout.Lock
-	err := r.each(in.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
+	err := r.eachRecord(ns.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
 		id, name, _ := strings.Cut(name, "/")
 		accessor, alias, _ := strings.Cut(name, "/")
 		owner := r.byID[id]

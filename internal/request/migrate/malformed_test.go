@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/migrate"
 )
 
-// broken are ways in which a record can be wrong.
-var broken = []func(r *rand.Rand, value []byte) []byte{
+// corruptions are ways in which a record can be wrong.
+var corruptions = []func(r *rand.Rand, value []byte) []byte{
 	func(r *rand.Rand, v []byte) []byte { return v[:r.IntN(len(v)+1)] },
 	func(r *rand.Rand, v []byte) []byte { return append(v, byte(r.Uint32())) },
 	func(r *rand.Rand, v []byte) []byte {
@@ -39,7 +39,7 @@ func TestMalformedRecords(t *testing.T) {
 	if err != nil {
 		tries = 12
 	}
-	from := open(t)
+	from := openSnapshot(t)
 	plain := map[string][]byte{}
 	for key, err := range from.Names("") {
 		if err != nil {
@@ -53,10 +53,10 @@ func TestMalformedRecords(t *testing.T) {
 	for seed := range uint64(tries) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		key := keys[r.IntN(len(keys))]
-		value := broken[r.IntN(len(broken))](r, slices.Clone(plain[key]))
+		value := corruptions[r.IntN(len(corruptions))](r, slices.Clone(plain[key]))
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			onTheDay(t, func(t *testing.T, s *activetest.Server) {
-				_, err := s.Session.Import(t.Context(), changed(t, map[string][]byte{key: value}), migrate.Options{})
+			runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
+				_, err := s.Session.Import(t.Context(), patchedSnapshot(t, map[string][]byte{key: value}), migrate.Options{})
 				if err == nil {
 					return
 				}

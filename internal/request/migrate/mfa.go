@@ -13,29 +13,29 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// loginMFA imports second factors. Enforcements are always imported: one whose methods are missing refuses its logins.
-type loginMFA struct {
-	*run
-	to *writer
+// mfaImporter imports second factors. Enforcements are always imported: one whose methods are missing refuses its logins.
+type mfaImporter struct {
+	*importRun
+	writer *batchWriter
 }
 
-// settings imports the methods and enforcements that are stored in the namespace in. Each names the namespace that it belongs to.
-func (r loginMFA) settings(ctx context.Context, in *realm) error {
-	if err := r.each(in.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.method(ctx, in, value) }); err != nil {
+// importConfig imports the methods and enforcements that are stored in the namespace in. Each names the namespace that it belongs to.
+func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
+	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
 	}
-	return r.each(in.prefix+"sys/login-mfa/enforcement/", func(_ string, value []byte) error { return r.enforcement(ctx, in, value) })
+	return r.eachRecord(ns.prefix+"sys/login-mfa/enforcement/", func(_ string, value []byte) error { return r.importEnforcement(ctx, ns, value) })
 }
 
 // owner is the imported namespace with the old ID id, or nil. A record without an ID belongs to in.
-func (r loginMFA) owner(in *realm, id string) *realm {
+func (r mfaImporter) owner(ns *oldNamespace, id string) *oldNamespace {
 	if id == "" {
-		return in
+		return ns
 	}
 	return r.byID[id]
 }
 
-func (r loginMFA) method(ctx context.Context, in *realm, value []byte) error {
+func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value []byte) error {
 	var kind, namespaceID string
 	m := mfa.Known{TOTP: new(mfa.Method)}
 	if err := takeover.Message(value, func(f takeover.Field) (err error) {
@@ -55,16 +55,16 @@ func (r loginMFA) method(ctx context.Context, in *realm, value []byte) error {
 	}); err != nil {
 		return err
 	}
-	if in = r.owner(in, namespaceID); in == nil {
+	if ns = r.owner(ns, namespaceID); ns == nil {
 		return nil
 	}
-	at := in.path + "identity/mfa/method/" + kind + "/" + m.ID
+	apiPath := ns.path + "identity/mfa/method/" + kind + "/" + m.ID
 	if kind != mfa.TOTP {
-		r.report.Lose(at, fmt.Sprintf("not imported: this server has no %q MFA. Use TOTP or passkeys", kind))
+		r.report.Lose(apiPath, fmt.Sprintf("not imported: this server has no %q MFA. Use TOTP or passkeys", kind))
 		return nil
 	}
-	m.Namespace, m.TOTP.Name = in.id, m.Name
-	return r.count("MFA methods", at, r.to.do(ctx, func(tx *storage.Tx) error {
+	m.Namespace, m.TOTP.Name = ns.id, m.Name
+	return r.countOrReport("MFA methods", apiPath, r.writer.do(ctx, func(tx *storage.Tx) error {
 		if err := m.TOTP.Usable(); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (r loginMFA) method(ctx context.Context, in *realm, value []byte) error {
 }
 
 // readTOTP reads the settings of a method, or those that an entity's secret was generated with. Their first six fields are the same.
-func readTOTP(b []byte, ofMethod bool) (*mfa.Method, error) {
+func readTOTP(b []byte, isMethod bool) (*mfa.Method, error) {
 	m := &mfa.Method{Algorithm: "SHA1"}
 	err := takeover.Message(b, func(f takeover.Field) error {
 		n := int64(f.Number)
@@ -91,9 +91,9 @@ func readTOTP(b []byte, ofMethod bool) (*mfa.Method, error) {
 			m.Skew = n
 		case f.ID == 6:
 			m.KeySize = n
-		case f.ID == 7 && ofMethod:
+		case f.ID == 7 && isMethod:
 			m.QRSize = n
-		case f.ID == 8 && ofMethod:
+		case f.ID == 8 && isMethod:
 			m.MaxAttempts = n
 		}
 		return nil
@@ -102,39 +102,39 @@ func readTOTP(b []byte, ofMethod bool) (*mfa.Method, error) {
 	return m, err
 }
 
-func (r loginMFA) enforcement(ctx context.Context, in *realm, value []byte) error {
+func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, value []byte) error {
 	e, namespaceID, err := readEnforcement(value)
 	if err != nil {
 		return err
 	}
-	if in = r.owner(in, namespaceID); in == nil {
+	if ns = r.owner(ns, namespaceID); ns == nil {
 		return nil
 	}
-	at := in.path + "identity/mfa/login-enforcement/" + e.Name
+	apiPath := ns.path + "identity/mfa/login-enforcement/" + e.Name
 	if slices.ContainsFunc(e.Methods, func(id string) bool { return r.mfaMethods[id].TOTP == nil }) {
-		r.report.Alert(at, "it asks for an MFA method that is not imported, so logins that depend on that method are refused. Give it a TOTP or passkey method")
+		r.report.Alert(apiPath, "it asks for an MFA method that is not imported, so logins that depend on that method are refused. Give it a TOTP or passkey method")
 	}
 	r.report.Counts["MFA enforcements"]++
-	return r.to.do(ctx, func(tx *storage.Tx) error {
+	return r.writer.do(ctx, func(tx *storage.Tx) error {
 		guard := mfa.NewGuard()
-		have, err := guard.Enforcements(ctx, tx, in.id)
+		existing, err := guard.Enforcements(ctx, tx, ns.id)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(have, func(other mfa.Enforcement) bool { return other.Name == e.Name }) {
-			return engine.Invalidf("nothing was imported: %s exists here already; delete it, or import into a new cluster", at)
+		if slices.ContainsFunc(existing, func(other mfa.Enforcement) bool { return other.Name == e.Name }) {
+			return engine.Invalidf("nothing was imported: %s exists here already; delete it, or import into a new cluster", apiPath)
 		}
-		return guard.Enforce(ctx, tx, in.id, e.Name, e)
+		return guard.Enforce(ctx, tx, ns.id, e.Name, e)
 	})
 }
 
 // readEnforcement refuses a field that it does not know: that could name more logins that need a second factor.
 func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err error) {
 	e = new(mfa.Enforcement)
-	texts := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}
-	lists := map[int]*[]string{3: &e.Methods, 4: &e.Accessors, 5: &e.Types, 6: &e.Groups, 7: &e.Entities}
+	stringFields := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}
+	listFields := map[int]*[]string{3: &e.Methods, 4: &e.Accessors, 5: &e.Types, 6: &e.Groups, 7: &e.Entities}
 	err = takeover.Message(b, func(f takeover.Field) error {
-		switch text, list := texts[f.ID], lists[f.ID]; {
+		switch text, list := stringFields[f.ID], listFields[f.ID]; {
 		case text != nil:
 			*text = string(f.Bytes)
 		case list != nil:
@@ -150,26 +150,26 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 	return e, namespaceID, err
 }
 
-// secrets imports the TOTP secrets of an entity. Only those that the entity lists are valid: the old server may keep the key of a destroyed one.
-func (r loginMFA) secrets(ctx context.Context, in *realm, e *oldEntity) error {
+// importSecrets imports the TOTP secrets of an entity. Only those that the entity lists are valid: the old server may keep the key of a destroyed one.
+func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *oldEntity) error {
 	for id, settings := range e.secrets {
 		m, ok := r.mfaMethods[id]
 		if !ok {
 			continue // the method was deleted, or is reported
 		}
 		var stored struct{ Key string }
-		for _, n := range r.realms { // it is stored with the entity or in a namespace above
-			if stored.Key == "" && strings.HasPrefix(in.path, n.path) {
-				if _, err := r.json(n.prefix+"sys/mfa/totpkeys/"+id+"/"+e.ID, &stored); err != nil {
+		for _, n := range r.namespaces { // it is stored with the entity or in a namespace above
+			if stored.Key == "" && strings.HasPrefix(ns.path, n.path) {
+				if _, err := r.readJSON(n.prefix+"sys/mfa/totpkeys/"+id+"/"+e.ID, &stored); err != nil {
 					return err
 				}
 			}
 		}
-		err := r.to.do(ctx, func(tx *storage.Tx) error { return mfa.AdoptSecret(tx, m, e.ID, stored.Key, settings) })
+		err := r.writer.do(ctx, func(tx *storage.Tx) error { return mfa.AdoptSecret(tx, m, e.ID, stored.Key, settings) })
 		if engine.KindOf(err) == engine.Invalid {
 			err = engine.Invalidf("%v, so logins that need a code are refused. Generate another with identity/mfa/method/totp/admin-generate", err)
 		}
-		if err := r.count("MFA secrets", in.path+"identity/entity/id/"+e.ID, err); err != nil {
+		if err := r.countOrReport("MFA secrets", ns.path+"identity/entity/id/"+e.ID, err); err != nil {
 			return err
 		}
 	}
@@ -178,11 +178,11 @@ func (r loginMFA) secrets(ctx context.Context, in *realm, e *oldEntity) error {
 
 // readSecret reads an entry of an entity's secrets: the method's ID, and the secret's settings.
 func readSecret(entry []byte) (method string, settings *mfa.Method, err error) {
-	id, secret, err := pair(entry)
+	id, secret, err := readPair(entry)
 	if err != nil {
 		return "", nil, err
 	}
-	_, totp, err := pair(secret)
+	_, totp, err := readPair(secret)
 	if err != nil {
 		return "", nil, err
 	}

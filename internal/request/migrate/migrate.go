@@ -45,27 +45,27 @@ type Options struct {
 	InPlace bool
 }
 
-// run is one import.
-type run struct {
+// importRun is one import.
+type importRun struct {
 	Config
 	*source
-	options Options
-	store   storage.Store             // what it writes to: staging, or else Config.Store
-	staging *stage.Store              // nil without Config.Scratch
-	lenders map[string]*mount.Mounted // engines that read leases and logins, by the UUIDs of their mounts
+	options  Options
+	store    storage.Store             // what it writes to: staging, or else Config.Store
+	staging  *stage.Store              // nil without Config.Scratch
+	prepared map[string]*mount.Mounted // engines that read leases and logins, by the UUIDs of their mounts
 }
 
 // Run imports the opened snapshot from. After an error the cluster is unchanged.
-func Run(ctx context.Context, c Config, from *foreign.Snapshot, o Options) (*takeover.Report, error) {
+func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (*takeover.Report, error) {
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
 	}
-	report, err := atomically(ctx, c, o, func(r *run) error {
-		r.from = from
+	report, err := runAtomically(ctx, c, o, func(r *importRun) error {
+		r.snapshot = snapshot
 		if err := r.plan(ctx); err != nil {
 			return err
 		}
-		return r.work(ctx)
+		return r.importAll(ctx)
 	})
 	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // it names the record, so the step that read it adds nothing
 		return nil, damage
@@ -73,27 +73,27 @@ func Run(ctx context.Context, c Config, from *foreign.Snapshot, o Options) (*tak
 	return report, err
 }
 
-// work does all that plan has found.
-func (r *run) work(ctx context.Context) error {
-	for _, in := range r.realms {
-		for _, m := range in.mounts {
-			err := r.mount(ctx, in, m)
-			if refusal, ok := errors.AsType[*engine.Error](err); ok && refusal.Kind == engine.Invalid {
-				err = r.leaveOut(ctx, in, m, refusal.Error())
+// importAll does all that plan has found.
+func (r *importRun) importAll(ctx context.Context) error {
+	for _, ns := range r.namespaces {
+		for _, m := range ns.mounts {
+			err := r.importMount(ctx, ns, m)
+			if rejection, ok := errors.AsType[*engine.Error](err); ok && rejection.Kind == engine.Invalid {
+				err = r.withholdMount(ctx, ns, m, rejection.Error())
 			}
 			if err != nil {
-				return fmt.Errorf("import %s%s: %w", in.path, m.apiPath(), err)
+				return fmt.Errorf("import %s%s: %w", ns.path, m.apiPath(), err)
 			}
 		}
 	}
-	for _, in := range r.realms {
-		for _, part := range []func(context.Context, *realm) error{r.policies, identityStore{r}.identities, identityStore{r}.checkTemplates, holders{r}.tokens, holders{r}.leases, r.quotas} {
-			if err := part(ctx, in); err != nil {
-				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(in.path, "/"), "root"), err)
+	for _, ns := range r.namespaces {
+		for _, step := range []func(context.Context, *oldNamespace) error{r.importPolicies, identityImporter{r}.importIdentities, identityImporter{r}.checkTemplates, tokenImporter{r}.importTokensAndRoles, tokenImporter{r}.importLeases, r.importQuotas} {
+			if err := step(ctx, ns); err != nil {
+				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(ns.path, "/"), "root"), err)
 			}
 		}
 	}
-	if err := r.rest(ctx); err != nil {
+	if err := r.importSettings(ctx); err != nil {
 		return err
 	}
 	return r.saveTables(ctx)

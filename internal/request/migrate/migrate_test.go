@@ -35,11 +35,11 @@ import (
 )
 
 // The snapshot in testdata was taken of OpenBao 2.6.2. answers.json is what its API answered by path, and given.json what clients had got before.
-const data = "testdata/openbao-2.6.2/"
+const testdataDir = "testdata/openbao-2.6.2/"
 
-func read[T any](t testing.TB, name string) (out T) {
+func readTestdata[T any](t testing.TB, name string) (out T) {
 	t.Helper()
-	text, err := os.ReadFile(data + name)
+	text, err := os.ReadFile(testdataDir + name)
 	if err == nil {
 		err = json.Unmarshal(text, &out)
 	}
@@ -49,7 +49,7 @@ func read[T any](t testing.TB, name string) (out T) {
 	return out
 }
 
-func types() map[string]mount.Type {
+func mountTypes() map[string]mount.Type {
 	return map[string]mount.Type{
 		"database": {Factory: database.Factory}, "kv": {Factory: kv.Factory}, "pki": {Factory: pki.Factory}, "transit": {Factory: transit.Factory},
 		"approle": {Factory: approle.Factory, Auth: true}, "cert": {Factory: cert.Factory, Auth: true}, "jwt": {Factory: jwt.Factory, Auth: true},
@@ -57,19 +57,19 @@ func types() map[string]mount.Type {
 	}
 }
 
-// open is the snapshot, unsealed.
-func open(t testing.TB) *foreign.Snapshot {
+// openSnapshot is the snapshot, unsealed.
+func openSnapshot(t testing.TB) *foreign.Snapshot {
 	t.Helper()
-	file, err := os.Open(data + "old.snap")
+	file, err := os.Open(testdataDir + "old.snap")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	return unsealed(t, file)
+	return unsealSnapshot(t, file)
 }
 
-// unsealed is the snapshot in r, which the old unseal keys open.
-func unsealed(t testing.TB, r io.Reader) *foreign.Snapshot {
+// unsealSnapshot is the snapshot in r, which the old unseal keys open.
+func unsealSnapshot(t testing.TB, r io.Reader) *foreign.Snapshot {
 	t.Helper()
 	from, err := foreign.Open(r, t.TempDir())
 	if err != nil {
@@ -77,7 +77,7 @@ func unsealed(t testing.TB, r io.Reader) *foreign.Snapshot {
 	}
 	t.Cleanup(func() { from.Close() })
 	var shares [][]byte
-	for _, text := range read[struct {
+	for _, text := range readTestdata[struct {
 		Keys []string `json:"unseal_keys_b64"`
 	}](t, "init.json").Keys[1:4] {
 		share, err := base64.StdEncoding.DecodeString(text)
@@ -92,19 +92,19 @@ func unsealed(t testing.TB, r io.Reader) *foreign.Snapshot {
 	return from
 }
 
-// onTheDay runs test an hour after the snapshot was taken, when its tokens and certificates were valid.
-func onTheDay(t *testing.T, test func(t *testing.T, s *activetest.Server)) {
+// runAtSnapshotTime runs test an hour after the snapshot was taken, when its tokens and certificates were valid.
+func runAtSnapshotTime(t *testing.T, test func(t *testing.T, s *activetest.Server)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 20, 17, 0, 0, 0, time.UTC)))
-		s := activetest.StartWith(t, types())
+		s := activetest.StartWith(t, mountTypes())
 		defer s.Session.Close()
 		test(t, s)
 	})
 }
 
-func imported(t *testing.T, s *activetest.Server) *takeover.Report {
+func importSnapshot(t *testing.T, s *activetest.Server) *takeover.Report {
 	t.Helper()
-	report, err := s.Session.Import(t.Context(), open(t), migrate.Options{})
+	report, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,15 +113,15 @@ func imported(t *testing.T, s *activetest.Server) *takeover.Report {
 
 // Every answer is what it was.
 func TestAnswersStay(t *testing.T) {
-	onTheDay(t, func(t *testing.T, s *activetest.Server) {
-		report := imported(t, s)
+	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
+		report := importSnapshot(t, s)
 		if !report.Whole() {
 			t.Errorf("lost:\n%s", report.Losses(100))
 		}
-		answers := read[map[string]any](t, "answers.json")
-		for _, path := range slices.Sorted(maps.Keys(answers)) {
-			at, version, _ := strings.Cut(path, "?version=")
-			req := &gateway.Request{Operation: engine.Read, Path: at, Token: s.Root}
+		responses := readTestdata[map[string]any](t, "answers.json")
+		for _, path := range slices.Sorted(maps.Keys(responses)) {
+			apiPath, version, _ := strings.Cut(path, "?version=")
+			req := &gateway.Request{Operation: engine.Read, Path: apiPath, Token: s.Root}
 			if version != "" {
 				req.Query = map[string][]string{"version": {version}}
 			}
@@ -130,14 +130,14 @@ func TestAnswersStay(t *testing.T) {
 				t.Errorf("%s: %v", path, err)
 				continue
 			}
-			for _, fault := range differences(path, answers[path], decoded(t, resp.Data)) {
-				t.Error(fault)
+			for _, diff := range differences(path, responses[path], roundTripJSON(t, resp.Data)) {
+				t.Error(diff)
 			}
 		}
 	})
 }
 
-func decoded(t *testing.T, v any) (out any) {
+func roundTripJSON(t *testing.T, v any) (out any) {
 	t.Helper()
 	text, err := json.Marshal(v)
 	if err == nil {
@@ -149,61 +149,61 @@ func decoded(t *testing.T, v any) (out any) {
 	return out
 }
 
-// unknown are parameters of the old server that this one does not have; they were not set.
-var unknown = []string{
+// unsupportedParameters are parameters of the old server that this one does not have; they were not set.
+var unsupportedParameters = []string{
 	"current_metadata_version", "metadata_cas_required", "oauth2_metadata", "oidc_disable_confirmation", "token_policies_template_claims",
 	"token_strictly_bind_ip", "override_allowed_server_names", "status", "ocsp_ca_certificates", "ocsp_enabled", "ocsp_fail_open", "ocsp_query_all_servers", "ocsp_servers_override", "use_pre111_group_cn_behavior",
 }
 
 // differences are the ways in which the answer now lacks what it had. Nothing, an empty list and an empty object are alike.
-func differences(at string, was, is any) []string {
-	old, ok := was.(map[string]any)
-	if now, both := is.(map[string]any); ok && both {
+func differences(apiPath string, before, after any) []string {
+	old, ok := before.(map[string]any)
+	if now, both := after.(map[string]any); ok && both {
 		var found []string
 		for name, value := range old {
-			if !slices.Contains(unknown, name) {
-				found = append(found, differences(at+" "+name, value, now[name])...)
+			if !slices.Contains(unsupportedParameters, name) {
+				found = append(found, differences(apiPath+" "+name, value, now[name])...)
 			}
 		}
 		return found
 	}
 	blank := func(v any) bool { text := fmt.Sprint(v); return text == "<nil>" || text == "[]" || text == "map[]" }
-	if fmt.Sprint(was) == fmt.Sprint(is) || blank(was) && blank(is) {
+	if fmt.Sprint(before) == fmt.Sprint(after) || blank(before) && blank(after) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s: was %v, is %v", at, was, is)}
+	return []string{fmt.Sprintf("%s: was %v, is %v", apiPath, before, after)}
 }
 
 // What clients hold goes on working.
 func TestClientsNoticeNothing(t *testing.T) {
-	onTheDay(t, func(t *testing.T, s *activetest.Server) {
-		imported(t, s)
-		given := read[map[string]string](t, "given.json")
+	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
+		importSnapshot(t, s)
+		issued := readTestdata[map[string]string](t, "given.json")
 		text := func(plain string) string { return base64.StdEncoding.EncodeToString([]byte(plain)) }
 		for name, check := range map[string]struct{ token, path, body, want string }{
-			"a ciphertext":                  {s.Root, "transit/decrypt/aes256-gcm96", `{"ciphertext":"` + given["c1"] + `"}`, text("one")},
-			"a ciphertext after a rotation": {s.Root, "transit/decrypt/aes256-gcm96", `{"ciphertext":"` + given["c2"] + `"}`, text("two")},
-			"a ciphertext in a context":     {s.Root, "transit/decrypt/derived", `{"ciphertext":"` + given["c3"] + `","context":"` + text("ctx") + `"}`, text("three")},
-			"an RSA ciphertext":             {s.Root, "transit/decrypt/rsa-2048", `{"ciphertext":"` + given["c4"] + `"}`, text("four")},
-			"an Ed25519 signature":          {s.Root, "transit/verify/ed25519", `{"input":"` + text("msg") + `","signature":"` + given["s1"] + `"}`, "true"},
-			"an ECDSA signature":            {s.Root, "transit/verify/ecdsa-p256", `{"input":"` + text("msg") + `","signature":"` + given["s2"] + `"}`, "true"},
-			"an HMAC":                       {s.Root, "transit/verify/hmac", `{"input":"` + text("msg") + `","hmac":"` + given["h1"] + `"}`, "true"},
+			"a ciphertext":                  {s.Root, "transit/decrypt/aes256-gcm96", `{"ciphertext":"` + issued["c1"] + `"}`, text("one")},
+			"a ciphertext after a rotation": {s.Root, "transit/decrypt/aes256-gcm96", `{"ciphertext":"` + issued["c2"] + `"}`, text("two")},
+			"a ciphertext in a context":     {s.Root, "transit/decrypt/derived", `{"ciphertext":"` + issued["c3"] + `","context":"` + text("ctx") + `"}`, text("three")},
+			"an RSA ciphertext":             {s.Root, "transit/decrypt/rsa-2048", `{"ciphertext":"` + issued["c4"] + `"}`, text("four")},
+			"an Ed25519 signature":          {s.Root, "transit/verify/ed25519", `{"input":"` + text("msg") + `","signature":"` + issued["s1"] + `"}`, "true"},
+			"an ECDSA signature":            {s.Root, "transit/verify/ecdsa-p256", `{"input":"` + text("msg") + `","signature":"` + issued["s2"] + `"}`, "true"},
+			"an HMAC":                       {s.Root, "transit/verify/hmac", `{"input":"` + text("msg") + `","hmac":"` + issued["h1"] + `"}`, "true"},
 			"a password":                    {"", "auth/userpass/login/ann", `{"password":"tr0ub4dor"}`, "reader"},
-			"a secret id":                   {"", "auth/approle/login", `{"role_id":"` + given["role"] + `","secret_id":"` + given["secret"] + `"}`, "reader"},
-			"a wrapping token":              {given["wrapped"], "sys/wrapping/unwrap", "", "third"},
+			"a secret id":                   {"", "auth/approle/login", `{"role_id":"` + issued["role"] + `","secret_id":"` + issued["secret"] + `"}`, "reader"},
+			"a wrapping token":              {issued["wrapped"], "sys/wrapping/unwrap", "", "third"},
 		} {
 			resp, err := s.Do(check.token, engine.Update, check.path, check.body)
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
 				continue
 			}
-			answer, err := json.Marshal([]any{resp.Data, resp.Auth})
-			if err != nil || !strings.Contains(string(answer), check.want) {
-				t.Errorf("%s: %q is not in %s (%v)", name, check.want, answer, err)
+			response, err := json.Marshal([]any{resp.Data, resp.Auth})
+			if err != nil || !strings.Contains(string(response), check.want) {
+				t.Errorf("%s: %q is not in %s (%v)", name, check.want, response, err)
 			}
 		}
 		for name, check := range map[string]struct{ namespace, path string }{"periodic": {"", "secret/data/app/config"}, "batch": {"", "secret/data/app/config"}, "nstoken": {"team", "kv/data/x"}} {
-			if _, err := s.In(check.namespace, given[name], engine.Read, check.path, ""); err != nil {
+			if _, err := s.In(check.namespace, issued[name], engine.Read, check.path, ""); err != nil {
 				t.Errorf("the token %s: %v", name, err)
 			}
 		}
@@ -212,21 +212,21 @@ func TestClientsNoticeNothing(t *testing.T) {
 
 // A dry run says the same, and writes nothing. What is here already is not overwritten.
 func TestDryRunAndRefusals(t *testing.T) {
-	onTheDay(t, func(t *testing.T, s *activetest.Server) {
+	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		before := s.CountKeys("")
-		dry, err := s.Session.Import(t.Context(), open(t), migrate.Options{DryRun: true})
+		dry, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{DryRun: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if after := s.CountKeys(""); after != before {
 			t.Errorf("the dry run left %d keys more", after-before)
 		}
-		real := imported(t, s)
+		real := importSnapshot(t, s)
 		dry.DryRun = false
 		if a, b := fmt.Sprint(*dry), fmt.Sprint(*real); a != b {
 			t.Errorf("the dry run said\n%s\nand the import\n%s", a, b)
 		}
-		if _, err := s.Session.Import(t.Context(), open(t), migrate.Options{}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "received an import already") {
+		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "received an import already") {
 			t.Errorf("a second import: %v", err)
 		}
 	})
@@ -234,13 +234,13 @@ func TestDryRunAndRefusals(t *testing.T) {
 
 // Certificates are known, the next list has the old revocations under a higher number, and the old authority signs new ones.
 func TestCertificates(t *testing.T) {
-	onTheDay(t, func(t *testing.T, s *activetest.Server) {
-		imported(t, s)
-		given := read[map[string]string](t, "given.json")
+	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
+		importSnapshot(t, s)
+		issued := readTestdata[map[string]string](t, "given.json")
 		certificate := func(op engine.Operation, path, body string) *x509.Certificate {
 			t.Helper()
-			answer := decoded(t, s.Must(s.Root, op, path, body).Data).(map[string]any)
-			block, _ := pem.Decode([]byte(answer["certificate"].(string)))
+			response := roundTripJSON(t, s.Must(s.Root, op, path, body).Data).(map[string]any)
+			block, _ := pem.Decode([]byte(response["certificate"].(string)))
 			cert, err := x509.ParseCertificate(block.Bytes)
 			if err != nil {
 				t.Fatal(err)
@@ -248,13 +248,13 @@ func TestCertificates(t *testing.T) {
 			return cert
 		}
 		root := certificate(engine.Read, "pki/cert/ca", "")
-		if old := certificate(engine.Read, "pki/cert/"+given["serial"], ""); old.CheckSignatureFrom(root) != nil || old.Subject.CommonName != "a.example.com" {
+		if old := certificate(engine.Read, "pki/cert/"+issued["serial"], ""); old.CheckSignatureFrom(root) != nil || old.Subject.CommonName != "a.example.com" {
 			t.Errorf("the old certificate is %s", old.Subject)
 		}
 		if fresh := certificate(engine.Update, "pki/issue/web", `{"common_name":"new.example.com"}`); fresh.CheckSignatureFrom(root) != nil {
 			t.Error("the old authority did not sign a new certificate")
 		}
-		s.Must(s.Root, engine.Update, "pki/revoke", `{"serial_number":"`+given["serial"]+`"}`)
+		s.Must(s.Root, engine.Update, "pki/revoke", `{"serial_number":"`+issued["serial"]+`"}`)
 		list, err := x509.ParseRevocationList(s.Must(s.Root, engine.Read, "pki/crl", "").Raw.Body)
 		if err != nil {
 			t.Fatal(err)

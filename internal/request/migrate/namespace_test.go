@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// records are those that an export of s has.
-func records(t *testing.T, s *activetest.Server) migrate.Records {
+// exportRecords are those that an export of s has.
+func exportRecords(t *testing.T, s *activetest.Server) migrate.Records {
 	return func(visit func(key string, value []byte) error) error {
 		for key, err := range s.Store.Keys(t.Context(), "", "") {
 			if err != nil {
@@ -37,16 +37,16 @@ func records(t *testing.T, s *activetest.Server) migrate.Records {
 	}
 }
 
-// inOrg holds the answers in the namespace org against those that the old root gave.
-func inOrg(t *testing.T, s *activetest.Server, report *takeover.Report) {
+// checkOrgNamespace holds the answers in the namespace org against those that the old root gave.
+func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Report) {
 	t.Helper()
-	answers := read[map[string]any](t, "answers.json")
-	for _, path := range slices.Sorted(maps.Keys(answers)) {
-		at, version, _ := strings.Cut(path, "?version=")
-		if strings.HasPrefix(at, "sys/quotas") {
+	responses := readTestdata[map[string]any](t, "answers.json")
+	for _, path := range slices.Sorted(maps.Keys(responses)) {
+		apiPath, version, _ := strings.Cut(path, "?version=")
+		if strings.HasPrefix(apiPath, "sys/quotas") {
 			continue
 		}
-		req := &gateway.Request{Operation: engine.Read, Path: at, Token: s.Root, Namespace: "org"}
+		req := &gateway.Request{Operation: engine.Read, Path: apiPath, Token: s.Root, Namespace: "org"}
 		if version != "" {
 			req.Query = map[string][]string{"version": {version}}
 		}
@@ -55,20 +55,20 @@ func inOrg(t *testing.T, s *activetest.Server, report *takeover.Report) {
 			t.Errorf("%s: %v", path, err)
 			continue
 		}
-		for _, fault := range differences(path, answers[path], decoded(t, resp.Data)) {
-			if !strings.Contains(fault, "namespace") {
-				t.Error(fault)
+		for _, diff := range differences(path, responses[path], roundTripJSON(t, resp.Data)) {
+			if !strings.Contains(diff, "namespace") {
+				t.Error(diff)
 			}
 		}
 	}
-	given := read[map[string]string](t, "given.json")
+	issued := readTestdata[map[string]string](t, "given.json")
 	if _, err := s.In("org", "", engine.Update, "auth/userpass/login/ann", `{"password":"tr0ub4dor"}`); err != nil {
 		t.Errorf("an old password: %v", err)
 	}
-	if _, err := s.In("org/team", given["nstoken"], engine.Read, "kv/data/x", ""); err != nil {
+	if _, err := s.In("org/team", issued["nstoken"], engine.Read, "kv/data/x", ""); err != nil {
 		t.Errorf("the token of a namespace below: %v", err)
 	}
-	if _, err := s.In("org", given["periodic"], engine.Read, "secret/data/app/config", ""); engine.KindOf(err) != engine.Denied {
+	if _, err := s.In("org", issued["periodic"], engine.Read, "secret/data/app/config", ""); engine.KindOf(err) != engine.Denied {
 		t.Errorf("a token of the old root: %v", err)
 	}
 	if lost := report.Losses(100); !strings.Contains(lost, "org/auth/token/") || !strings.Contains(lost, "sys/quotas") || len(report.Lost) != 2 {
@@ -78,21 +78,21 @@ func inOrg(t *testing.T, s *activetest.Server, report *takeover.Report) {
 
 // A snapshot comes into a namespace of a cluster that is in use, once.
 func TestSnapshotIntoNamespace(t *testing.T) {
-	onTheDay(t, func(t *testing.T, s *activetest.Server) {
+	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		s.Prepare()
 		into := migrate.Options{Namespace: "org"}
-		if _, err := s.Session.Import(t.Context(), open(t), into); err == nil || !strings.Contains(err.Error(), `there is no namespace "org"`) {
+		if _, err := s.Session.Import(t.Context(), openSnapshot(t), into); err == nil || !strings.Contains(err.Error(), `there is no namespace "org"`) {
 			t.Errorf("into no namespace: %v", err)
 		}
 		s.Must(s.Root, engine.Update, "sys/namespaces/org", "")
-		report, err := s.Session.Import(t.Context(), open(t), into)
+		report, err := s.Session.Import(t.Context(), openSnapshot(t), into)
 		if err != nil {
 			t.Fatal(err)
 		}
-		inOrg(t, s, report)
+		checkOrgNamespace(t, s, report)
 		s.Must(s.Root, engine.Read, "secret/data/app/db", "") // what was here
 		s.Must(s.Root, engine.Update, "sys/namespaces/again", "")
-		if _, err := s.Session.Import(t.Context(), open(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "is here already") {
+		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "is here already") {
 			t.Errorf("the same once more: %v", err)
 		}
 	})
@@ -100,12 +100,12 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 
 // An export does too, with what was lent.
 func TestExportIntoNamespace(t *testing.T) {
-	onTheDay(t, func(t *testing.T, old *activetest.Server) {
+	runAtSnapshotTime(t, func(t *testing.T, old *activetest.Server) {
 		accounts := activetest.NewAccounts()
 		old.Types["db"] = accounts.Lender()
 		old.Session.Close()
 		old.Reopen()
-		imported(t, old)
+		importSnapshot(t, old)
 		old.Must(old.Root, engine.Update, "sys/mounts/db", `{"type":"db","config":{"default_lease_ttl":"1m"}}`)
 		lease := old.Must(old.Root, engine.Read, "db/creds/app", "").LeaseID
 		old.Session.Close()
@@ -115,19 +115,19 @@ func TestExportIntoNamespace(t *testing.T) {
 		s.Prepare()
 		s.Must(s.Root, engine.Update, "sys/namespaces/org", "")
 		before := s.CountKeys("")
-		dry, err := s.Session.Place(t.Context(), records(t, old), migrate.Options{Namespace: "org", DryRun: true})
+		dry, err := s.Session.Place(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org", DryRun: true})
 		if err != nil || s.CountKeys("") != before {
 			t.Errorf("a dry run has left %d keys more (%v)", s.CountKeys("")-before, err)
 		}
-		report, err := s.Session.Place(t.Context(), records(t, old), migrate.Options{Namespace: "org"})
+		report, err := s.Session.Place(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(report.Mounts) != len(dry.Mounts) || report.Counts["leases"] != 1 {
 			t.Errorf("the dry run has %d mounts, and the import %d; %v", len(dry.Mounts), len(report.Mounts), report.Counts)
 		}
-		inOrg(t, s, report)
-		id := decoded(t, s.Must(s.Root, engine.Read, "sys/namespaces/org", "").Data).(map[string]any)["id"].(string)
+		checkOrgNamespace(t, s, report)
+		id := roundTripJSON(t, s.Must(s.Root, engine.Read, "sys/namespaces/org", "").Data).(map[string]any)["id"].(string)
 		if _, err := s.In("org", s.Root, engine.Update, "sys/leases/lookup", `{"lease_id":"`+lease+"."+id+`"}`); err != nil {
 			t.Errorf("the lease: %v", err)
 		}

@@ -28,8 +28,8 @@ type oldOIDC struct {
 	TokenTTL          time.Duration `json:"token_ttl"`          // of a role
 }
 
-// oldSigner is a named key. Its former pairs stand with the public keys.
-type oldSigner struct {
+// oldSigningKey is a named key. Its former pairs stand with the public keys.
+type oldSigningKey struct {
 	Algorithm       string           `json:"signing_algorithm"`
 	VerificationTTL time.Duration    `json:"verification_ttl"`
 	RotationPeriod  time.Duration    `json:"rotation_period"`
@@ -43,32 +43,32 @@ type oldSigner struct {
 	} `json:"key_ring"`
 }
 
-// oidc takes over the identity tokens of in and its OpenID providers, which stand below a prefix.
-func (r identityStore) oidc(ctx context.Context, in *realm, w *writer, below string) error {
-	e, ok := in.table.Find("identity/")
+// importOIDC takes over the identity tokens of in and its OpenID providers, which stand below a prefix.
+func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
+	e, ok := ns.table.Find("identity/")
 	if !ok {
 		return nil
 	}
-	mounted, err := r.Mounts.Prepare(in.id, *e)
+	mounted, err := r.Mounts.Prepare(ns.id, *e)
 	if err != nil {
 		return err
 	}
 	defer mounted.Release()
 	adopt := func(kind, name string, do func(req *engine.Request) error) error {
-		err := w.do(ctx, func(tx *storage.Tx) error { return do(gateway.EngineRequest(tx, in.id, mounted)) })
-		return r.count("OpenID "+kind+"s", in.path+"identity/oidc/"+kind+"/"+name, err)
+		err := w.do(ctx, func(tx *storage.Tx) error { return do(gateway.EngineRequest(tx, ns.id, mounted)) })
+		return r.countOrReport("OpenID "+kind+"s", ns.path+"identity/oidc/"+kind+"/"+name, err)
 	}
-	for key, err := range r.from.Names(below + "oidc_tokens/named_keys/") {
+	for key, err := range r.snapshot.Names(identityPrefix + "oidc_tokens/named_keys/") {
 		if err != nil {
 			return err
 		}
-		name := strings.TrimPrefix(key, below+"oidc_tokens/named_keys/")
-		k, err := r.signer(key, below)
+		name := strings.TrimPrefix(key, identityPrefix+"oidc_tokens/named_keys/")
+		k, err := r.readSigningKey(key, identityPrefix)
 		if err != nil {
 			if name == "default" { // the built-in one would take its place, and allow every client
-				return refuseImport(engine.Invalidf("%v", err), in.path+"identity/oidc/key/default")
+				return refuseImport(engine.Invalidf("%v", err), ns.path+"identity/oidc/key/default")
 			}
-			r.report.Lose(in.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
+			r.report.Lose(ns.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
 			continue
 		}
 		if k == nil {
@@ -78,14 +78,14 @@ func (r identityStore) oidc(ctx context.Context, in *realm, w *writer, below str
 			return err
 		}
 	}
-	for kind, folder := range map[string]string{"config": "oidc_tokens/config/", "role": "oidc_tokens/roles/", "assignment": "oidc_provider/assignment/", "scope": "oidc_provider/scope/",
+	for kind, subPrefix := range map[string]string{"config": "oidc_tokens/config/", "role": "oidc_tokens/roles/", "assignment": "oidc_provider/assignment/", "scope": "oidc_provider/scope/",
 		"client": "oidc_provider/client/", "provider": "oidc_provider/provider/"} {
-		for key, err := range r.from.Names(below + folder) {
+		for key, err := range r.snapshot.Names(identityPrefix + subPrefix) {
 			if err != nil {
 				return err
 			}
-			name := strings.TrimPrefix(key, below+folder)
-			old, err := r.oldOIDC(in, kind, name, key)
+			name := strings.TrimPrefix(key, identityPrefix+subPrefix)
+			old, err := r.readOIDCObject(ns, kind, name, key)
 			if err != nil {
 				return err
 			}
@@ -97,41 +97,41 @@ func (r identityStore) oidc(ctx context.Context, in *realm, w *writer, below str
 			}
 		}
 	}
-	return r.from.Pass(below + "oidc_tokens/public_keys/")
+	return r.snapshot.Pass(identityPrefix + "oidc_tokens/public_keys/")
 }
 
-// oldOIDC reads one of these, with durations as they are stored here. It returns nil for one that is withheld.
-func (r identityStore) oldOIDC(in *realm, kind, name, key string) (*oldOIDC, error) {
-	at, old, members := in.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
-	for _, into := range []any{old, &members} {
-		if _, err := r.json(key, into); err != nil {
+// readOIDCObject reads one of these, with durations as they are stored here. It returns nil for one that is withheld.
+func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key string) (*oldOIDC, error) {
+	apiPath, old, fields := ns.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
+	for _, into := range []any{old, &fields} {
+		if _, err := r.readJSON(key, into); err != nil {
 			return nil, err
 		}
 	}
-	unknown := unknownMembers[oldOIDC](members.Drop("name", "namespace_id"))
+	unknown := unknownFields[oldOIDC](fields.Drop("name", "namespace_id"))
 	if old.AuthorizationCode != nil && !*old.AuthorizationCode {
 		unknown = append(unknown, "authorization_code=false")
 	}
 	if len(unknown) > 0 && kind == "provider" && name == "default" { // the built-in one would take its place
-		return nil, refuseImport(engine.Invalidf("it sets %s", strings.Join(unknown, ", ")), at)
+		return nil, refuseImport(engine.Invalidf("it sets %s", strings.Join(unknown, ", ")), apiPath)
 	}
 	if len(unknown) > 0 {
-		r.report.Alert(at, takeover.UnknownParameters(unknown))
+		r.report.Alert(apiPath, takeover.UnknownParameters(unknown))
 		return nil, nil
 	}
 	old.TTL, old.Public = seconds(old.TokenTTL), old.Type == 1
 	old.IDTokenTTL, old.AccessTokenTTL = seconds(time.Duration(old.IDTokenTTL)), seconds(time.Duration(old.AccessTokenTTL))
 	if old.ClientCredentials {
-		r.report.Lose(at, "its flow client_credentials is not imported: this server does not support it")
+		r.report.Lose(apiPath, "its flow client_credentials is not imported: this server does not support it")
 	}
 	return old, nil
 }
 
-// signer is the named key at key, as it is stored here. One that was never used gets its first pairs.
+// readSigningKey is the named key at key, as it is stored here. One that was never used gets its first pairs.
 // It returns nil for an unused default key without restrictions, which every server has.
-func (r identityStore) signer(key, below string) (*oidc.Key, error) {
-	var old oldSigner
-	if _, err := r.json(key, &old); err != nil {
+func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
+	var old oldSigningKey
+	if _, err := r.readJSON(key, &old); err != nil {
 		return nil, err
 	}
 	if old.Signs == nil && strings.HasSuffix(key, "/named_keys/default") && slices.Contains(old.Clients, "*") {
@@ -139,44 +139,44 @@ func (r identityStore) signer(key, below string) (*oidc.Key, error) {
 	}
 	k := &oidc.Key{Algorithm: old.Algorithm, RotationPeriod: seconds(old.RotationPeriod), VerificationTTL: seconds(old.VerificationTTL), AllowedClients: old.Clients, Rotates: old.Rotates.Unix()}
 	var err error
-	if k.Signs, err = pairOrNew(old.Signs, old.Algorithm); err != nil {
+	if k.Signs, err = convertOrGenerateKeyPair(old.Signs, old.Algorithm); err != nil {
 		return nil, err
 	}
-	if k.Next, err = pairOrNew(old.Next, old.Algorithm); err != nil {
+	if k.Next, err = convertOrGenerateKeyPair(old.Next, old.Algorithm); err != nil {
 		return nil, err
 	}
 	if old.Signs == nil {
 		k.Rotates = time.Now().Unix() + k.RotationPeriod
 	}
-	for _, former := range old.Ring {
-		if former.ID == k.Signs.ID || former.ID == k.Next.ID || former.Expires.IsZero() || !former.Expires.After(time.Now()) {
+	for _, previous := range old.Ring {
+		if previous.ID == k.Signs.ID || previous.ID == k.Next.ID || previous.Expires.IsZero() || !previous.Expires.After(time.Now()) {
 			continue
 		}
 		public := new(jose.JSONWebKey)
-		if found, err := r.json(below+"oidc_tokens/public_keys/"+former.ID, public); err != nil {
+		if found, err := r.readJSON(identityPrefix+"oidc_tokens/public_keys/"+previous.ID, public); err != nil {
 			return nil, err
 		} else if !found {
 			continue
 		}
-		p, err := pairOf(public, old.Algorithm)
+		p, err := convertKeyPair(public, old.Algorithm)
 		if err != nil {
 			return nil, err
 		}
-		p.Until = former.Expires.Unix()
+		p.Until = previous.Expires.Unix()
 		k.Old = append(k.Old, p)
 	}
 	return k, nil
 }
 
-func pairOrNew(k *jose.JSONWebKey, algorithm string) (oidc.Pair, error) {
+func convertOrGenerateKeyPair(k *jose.JSONWebKey, algorithm string) (oidc.Pair, error) {
 	if k == nil {
 		return oidc.NewPair(algorithm)
 	}
-	return pairOf(k, algorithm)
+	return convertKeyPair(k, algorithm)
 }
 
-// pairOf is a key pair, or its public half alone if k is that.
-func pairOf(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err error) {
+// convertKeyPair is a key pair, or its public half alone if k is that.
+func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err error) {
 	if k.Algorithm != "" {
 		algorithm = k.Algorithm
 	}

@@ -30,17 +30,17 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// entries are the records of the snapshot in testdata, as they are stored.
-func entries(t *testing.T) map[string][]byte {
+// storedRecords are the records of the snapshot in testdata, as they are stored.
+func storedRecords(t *testing.T) map[string][]byte {
 	t.Helper()
-	file, err := os.ReadFile(data + "old.snap")
+	file, err := os.ReadFile(testdataDir + "old.snap")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return entriesOf(t, file)
+	return parseStoredRecords(t, file)
 }
 
-func entriesOf(t *testing.T, snapshot []byte) map[string][]byte {
+func parseStoredRecords(t *testing.T, snapshot []byte) map[string][]byte {
 	t.Helper()
 	gz, err := gzip.NewReader(bytes.NewReader(snapshot))
 	if err != nil {
@@ -73,13 +73,13 @@ func entriesOf(t *testing.T, snapshot []byte) map[string][]byte {
 	}
 }
 
-// with is the snapshot in testdata with further records, which the old server's identity store has.
-func with(t *testing.T, more map[string]any) *foreign.Snapshot {
+// snapshotWithIdentityRecords is the snapshot in testdata with further records, which the old server's identity store has.
+func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *foreign.Snapshot {
 	t.Helper()
-	below := ""
-	for key := range entries(t) {
+	prefix := ""
+	for key := range storedRecords(t) {
 		if before, _, ok := strings.Cut(key, "packer/buckets/"); ok && strings.HasPrefix(key, "logical/") {
-			below = before
+			prefix = before
 		}
 	}
 	values := map[string][]byte{}
@@ -88,15 +88,15 @@ func with(t *testing.T, more map[string]any) *foreign.Snapshot {
 		if err != nil {
 			t.Fatal(err)
 		}
-		values[below+name] = text
+		values[prefix+name] = text
 	}
-	return changed(t, values)
+	return patchedSnapshot(t, values)
 }
 
-// changed is the snapshot in testdata with other values.
-func changed(t *testing.T, values map[string][]byte) *foreign.Snapshot {
+// patchedSnapshot is the snapshot in testdata with other values.
+func patchedSnapshot(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 	t.Helper()
-	return unsealed(t, repack(t, entries(t), open(t), values))
+	return unsealSnapshot(t, repack(t, storedRecords(t), openSnapshot(t), values))
 }
 
 // repack is a snapshot of the stored records all, and of values, which it encrypts with a key of from.
@@ -145,7 +145,7 @@ func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values 
 
 // The keys of identity tokens go on verifying old ones and sign new ones; applications keep their IDs and secrets.
 func TestOpenID(t *testing.T) {
-	onTheDay(t, func(t *testing.T, s *activetest.Server) {
+	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		pair := func(id string) (private, public jose.JSONWebKey) {
 			key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 			if err != nil {
@@ -158,7 +158,7 @@ func TestOpenID(t *testing.T) {
 		next, _ := pair("k3")
 		_, former := pair("k1")
 		soon := time.Now().Add(time.Hour)
-		report, err := s.Session.Import(t.Context(), with(t, map[string]any{
+		report, err := s.Session.Import(t.Context(), snapshotWithIdentityRecords(t, map[string]any{
 			"oidc_tokens/config/": map[string]any{"issuer": "https://id.example.com"},
 			"oidc_tokens/named_keys/apps": map[string]any{"signing_algorithm": "ES256", "verification_ttl": 24 * time.Hour, "rotation_period": 24 * time.Hour, "signing_key": signs, "next_signing_key": next,
 				"next_rotation": soon, "allowed_client_ids": []string{"*"}, "key_ring": []any{map[string]any{"key_id": "k1", "expire_at": soon}, map[string]any{"key_id": "k2"}}},
@@ -185,14 +185,14 @@ func TestOpenID(t *testing.T) {
 			"identity/oidc/provider/main":   `"scopes_supported":["groups"]`,
 			"identity/oidc/client/app":      `"access_token_ttl":7200,"assignments":["team"],"client_id":"APP","client_secret":"hvo_secret_x","client_type":"confidential"`,
 		} {
-			if answer, err := json.Marshal(s.Must(s.Root, engine.Read, path, "").Data); err != nil || !strings.Contains(string(answer), want) {
-				t.Errorf("%s is %s", path, answer)
+			if response, err := json.Marshal(s.Must(s.Root, engine.Read, path, "").Data); err != nil || !strings.Contains(string(response), want) {
+				t.Errorf("%s is %s", path, response)
 			}
 		}
 		login := s.Must("", engine.Update, "auth/userpass/login/ann", `{"password":"tr0ub4dor"}`).Auth.ClientToken
 		s.Must(s.Root, engine.Update, "sys/policies/acl/default", `{"policy":"path \"identity/oidc/token/*\" { capabilities = [\"read\"] }"}`)
-		answer := decoded(t, s.Must(login, engine.Read, "identity/oidc/token/web", "").Data).(map[string]any)
-		token, err := jose.ParseSignedCompact(answer["token"].(string), []jose.SignatureAlgorithm{jose.ES256})
+		response := roundTripJSON(t, s.Must(login, engine.Read, "identity/oidc/token/web", "").Data).(map[string]any)
+		token, err := jose.ParseSignedCompact(response["token"].(string), []jose.SignatureAlgorithm{jose.ES256})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,18 +22,18 @@ import (
 
 // source is the old cluster.
 type source struct {
-	from      *foreign.Snapshot
-	home      *home
-	report    *takeover.Report
-	realms    []*realm
-	tokenTree tokenTree
-	byID      map[string]*realm // by the IDs that they had
+	snapshot   *foreign.Snapshot
+	dest       *destination
+	report     *takeover.Report
+	namespaces []*oldNamespace
+	tokenTree  tokenTree
+	byID       map[string]*oldNamespace // by the IDs that they had
 
 	mfaMethods map[string]mfa.Known // those that are imported, by ID
 }
 
-// realm is a namespace of the old cluster, on its way here.
-type realm struct {
+// oldNamespace is a namespace of the old cluster, on its way here.
+type oldNamespace struct {
 	id, path string // "root" and "", or "a1b2C3" and "team/"
 	prefix   string // of its records: "", or "namespaces/<uuid>/"
 	adopted  *namespace.Adopted
@@ -65,7 +65,7 @@ type oldMount struct {
 	NamespaceID string            `json:"namespace_id"`
 	Version     string            `json:"plugin_version"`
 
-	lost string // why it is not imported; "" if it is
+	lossReason string // why it is not imported; "" if it is
 }
 
 // oldConfig is what tuning changes. Durations are nanoseconds.
@@ -100,14 +100,14 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	}
 	// These only allow features that this server does not have.
 	all.Drop("allowed_managed_keys", "delegated_auth_accessors", "identity_token_key", "override_pinned_version")
-	if c.unknown = unknownMembers[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tuned) {
+	if c.unknown = unknownFields[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tunableTokenTypes) {
 		c.unknown = append(c.unknown, "token_type")
 	}
 	return nil
 }
 
-// unknownMembers lists the non-zero members of r that the struct T has no JSON field for.
-func unknownMembers[T any](r takeover.Record) (names []string) {
+// unknownFields lists the non-zero members of r that the struct T has no JSON field for.
+func unknownFields[T any](r takeover.Record) (names []string) {
 	fields := reflect.VisibleFields(reflect.TypeFor[T]())
 	for name := range r {
 		if !r.Blank(name) && !slices.ContainsFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("json") == name }) {
@@ -126,16 +126,16 @@ func (m *oldMount) apiPath() string {
 	return m.Path
 }
 
-// data is where the old server keeps what the mount's engine stores.
-func (m *oldMount) data(in *realm) string {
+// storagePrefix is where the old server keeps what the mount's engine stores.
+func (m *oldMount) storagePrefix(ns *oldNamespace) string {
 	if m.Table == "auth" {
-		return in.prefix + "auth/" + m.UUID + "/"
+		return ns.prefix + "auth/" + m.UUID + "/"
 	}
-	return in.prefix + "logical/" + m.UUID + "/"
+	return ns.prefix + "logical/" + m.UUID + "/"
 }
 
-// kind is the mount's type by its name here.
-func (m *oldMount) kind() string {
+// mountType is the mount's type by its name here.
+func (m *oldMount) mountType() string {
 	kind, _ := m.resolve()
 	return kind
 }
@@ -156,8 +156,8 @@ func (m *oldMount) resolve() (kind string, options map[string]string) {
 	return kind, m.Options
 }
 
-// tuned are the types of tokens that a mount can be tuned to, by their stored numbers.
-var tuned = []string{"", "service", "batch", "default-service", "default-batch"}
+// tunableTokenTypes are the types of tokens that a mount can be tuned to, by their stored numbers.
+var tunableTokenTypes = []string{"", "service", "batch", "default-service", "default-batch"}
 
 // entry is the mount as the table here has it.
 func (m *oldMount) entry() mount.Entry {
@@ -172,8 +172,8 @@ func (m *oldMount) entry() mount.Entry {
 		},
 		Generic: m.Type == "generic",
 	}
-	if c.TokenType > 0 && c.TokenType < len(tuned) {
-		e.Config.TokenType = tuned[c.TokenType]
+	if c.TokenType > 0 && c.TokenType < len(tunableTokenTypes) {
+		e.Config.TokenType = tunableTokenTypes[c.TokenType]
 	}
 	if l := c.Lockout; l != nil {
 		e.Config.UserLockout = &mount.UserLockout{Disable: l.Disable, Threshold: l.Threshold, Duration: seconds(l.Duration), Reset: seconds(l.Reset)}
@@ -189,9 +189,9 @@ func seconds(d time.Duration) int64 {
 	return int64((d-1)/time.Second) + 1
 }
 
-// json reads the record at key into out, and says whether there is one.
-func (r *source) json(key string, out any) (bool, error) {
-	value, err := r.from.Get(key)
+// readJSON reads the record at key into out, and says whether there is one.
+func (r *source) readJSON(key string, out any) (bool, error) {
+	value, err := r.snapshot.Get(key)
 	if err != nil || value == nil {
 		return false, err
 	}
@@ -201,14 +201,14 @@ func (r *source) json(key string, out any) (bool, error) {
 	return true, nil
 }
 
-// readRealms reads the namespaces, those below others too, and what is mounted in them.
-func (r *source) readRealms() error {
-	root := &realm{id: r.home.ID, path: r.home.Path, moved: !r.home.Root()}
+// readNamespaces reads the namespaces, those below others too, and what is mounted in them.
+func (r *source) readNamespaces() error {
+	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
 	r.mfaMethods = map[string]mfa.Known{}
-	r.realms, r.byID = []*realm{root}, map[string]*realm{namespace.RootID: root}
-	for i := 0; i < len(r.realms); i++ { // it grows
-		below := r.realms[i].prefix + "core/namespaces/"
-		for key, err := range r.from.Names(below) {
+	r.namespaces, r.byID = []*oldNamespace{root}, map[string]*oldNamespace{namespace.RootID: root}
+	for i := 0; i < len(r.namespaces); i++ { // it grows
+		prefix := r.namespaces[i].prefix + "core/namespaces/"
+		for key, err := range r.snapshot.Names(prefix) {
 			if err != nil {
 				return err
 			}
@@ -218,30 +218,30 @@ func (r *source) readRealms() error {
 				CustomMetadata map[string]string `json:"custom_metadata"`
 				UnlockKey      string            `json:"unlock_key"`
 			}
-			if _, err := r.json(key, &n); err != nil {
+			if _, err := r.readJSON(key, &n); err != nil {
 				return err
 			}
-			path := r.home.Path + n.Path
-			next := &realm{id: n.ID, path: path, prefix: "namespaces/" + n.UUID + "/"}
+			path := r.dest.Path + n.Path
+			child := &oldNamespace{id: n.ID, path: path, prefix: "namespaces/" + n.UUID + "/"}
 			if n.Tainted {
 				r.report.Note(path, "not imported: the old server was deleting this namespace")
-				if err := r.from.Pass(next.prefix); err != nil {
+				if err := r.snapshot.Pass(child.prefix); err != nil {
 					return err
 				}
 				continue
 			}
-			next.adopted = &namespace.Adopted{Namespace: namespace.Namespace{ID: n.ID, Path: path}, Record: namespace.Record{UUID: n.UUID, CustomMetadata: n.CustomMetadata}}
+			child.adopted = &namespace.Adopted{Namespace: namespace.Namespace{ID: n.ID, Path: path}, Record: namespace.Record{UUID: n.UUID, CustomMetadata: n.CustomMetadata}}
 			if n.UnlockKey != "" {
 				sum := sha256.Sum256([]byte(n.UnlockKey))
-				next.adopted.Locked, next.adopted.UnlockKey = true, sum[:]
+				child.adopted.Locked, child.adopted.UnlockKey = true, sum[:]
 				r.report.Note(path, "the namespace is still locked, and its unlock key is the same")
 			}
-			r.realms, r.byID[n.ID] = append(r.realms, next), next
+			r.namespaces, r.byID[n.ID] = append(r.namespaces, child), child
 		}
 	}
-	for _, in := range r.realms {
+	for _, ns := range r.namespaces {
 		for _, table := range []string{"mounts", "local-mounts", "auth", "local-auth"} {
-			if err := r.readTable(in, in.prefix+"core/"+table); err != nil {
+			if err := r.readTable(ns, ns.prefix+"core/"+table); err != nil {
 				return err
 			}
 		}
@@ -254,12 +254,12 @@ func (r *source) readRealms() error {
 
 // requireTable fails if there are records below prefix, but no mount table at key. They would pass for the remains of disabled mounts.
 func (r *source) requireTable(key, prefix string) error {
-	for name, err := range r.from.Names(key) {
+	for name, err := range r.snapshot.Names(key) {
 		if err != nil || name == key || strings.HasPrefix(name, key+"/") {
 			return err
 		}
 	}
-	for _, err := range r.from.Names(prefix) {
+	for _, err := range r.snapshot.Names(prefix) {
 		if err != nil {
 			return err
 		}
@@ -268,13 +268,13 @@ func (r *source) requireTable(key, prefix string) error {
 	return nil
 }
 
-// each calls visit with the value of every record below prefix, and the rest of its key.
-func (r *source) each(prefix string, visit func(name string, value []byte) error) error {
-	for key, err := range r.from.Names(prefix) {
+// eachRecord calls visit with the value of every record below prefix, and the rest of its key.
+func (r *source) eachRecord(prefix string, visit func(name string, value []byte) error) error {
+	for key, err := range r.snapshot.Names(prefix) {
 		if err != nil {
 			return err
 		}
-		value, err := r.from.Get(key)
+		value, err := r.snapshot.Get(key)
 		if err != nil {
 			return err
 		}
@@ -285,18 +285,18 @@ func (r *source) each(prefix string, visit func(name string, value []byte) error
 	return nil
 }
 
-// tableEntries reads a table of mounts or audit devices: one record with all entries, or one record for each.
-func tableEntries[T any](r *source, key string) ([]*T, error) {
+// readTableEntries reads a table of mounts or audit devices: one record with all entries, or one record for each.
+func readTableEntries[T any](r *source, key string) ([]*T, error) {
 	var table struct{ Entries []*T }
-	if _, err := r.json(key, &table); err != nil {
+	if _, err := r.readJSON(key, &table); err != nil {
 		return nil, err
 	}
-	for one, err := range r.from.Names(key + "/") {
+	for entryKey, err := range r.snapshot.Names(key + "/") {
 		if err != nil {
 			return nil, err
 		}
 		entry := new(T)
-		if _, err := r.json(one, entry); err != nil {
+		if _, err := r.readJSON(entryKey, entry); err != nil {
 			return nil, err
 		}
 		table.Entries = append(table.Entries, entry)
@@ -305,15 +305,15 @@ func tableEntries[T any](r *source, key string) ([]*T, error) {
 }
 
 // readTable reads a mount table.
-func (r *source) readTable(in *realm, key string) error {
-	entries, err := tableEntries[oldMount](r, key)
+func (r *source) readTable(ns *oldNamespace, key string) error {
+	entries, err := readTableEntries[oldMount](r, key)
 	if err != nil {
 		return err
 	}
 	for _, m := range entries {
-		at := in
+		owner := ns
 		if n := r.byID[m.NamespaceID]; n != nil {
-			at = n
+			owner = n
 		}
 		if !strings.HasSuffix(m.Path, "/") {
 			m.Path += "/"
@@ -321,8 +321,8 @@ func (r *source) readTable(in *realm, key string) error {
 		if m.Table == "" {
 			m.Table = strings.TrimPrefix(key[strings.LastIndexByte(key, '/')+1:], "local-")
 		}
-		at.mounts = append(at.mounts, m)
+		owner.mounts = append(owner.mounts, m)
 	}
-	slices.SortFunc(in.mounts, func(a, b *oldMount) int { return strings.Compare(a.apiPath(), b.apiPath()) })
+	slices.SortFunc(ns.mounts, func(a, b *oldMount) int { return strings.Compare(a.apiPath(), b.apiPath()) })
 	return nil
 }

@@ -75,12 +75,12 @@ type storedToken struct {
 }
 
 // eachToken calls visit with every token of in.
-func (r *source) eachToken(in *realm, visit func(*storedToken) error) error {
-	for key, err := range r.from.Names(in.prefix + "sys/token/id/") {
+func (r *source) eachToken(ns *oldNamespace, visit func(*storedToken) error) error {
+	for key, err := range r.snapshot.Names(ns.prefix + "sys/token/id/") {
 		if err != nil {
 			return err
 		}
-		t, err := r.readToken(in, key)
+		t, err := r.readToken(ns, key)
 		if err != nil {
 			return err
 		}
@@ -91,8 +91,8 @@ func (r *source) eachToken(in *realm, visit func(*storedToken) error) error {
 	return nil
 }
 
-func (r *source) readToken(in *realm, key string) (*storedToken, error) {
-	value, err := r.from.Get(key)
+func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
+	value, err := r.snapshot.Get(key)
 	if err != nil {
 		return nil, err
 	}
@@ -102,17 +102,17 @@ func (r *source) readToken(in *realm, key string) (*storedToken, error) {
 		return nil, takeover.Malformed("the record at %s", key)
 	}
 	t.DisplayName, t.Created = cmp.Or(t.DisplayName, t.LegacyDisplayName), cmp.Or(t.Created, t.LegacyCreated)
-	t.NumUses, t.ExplicitMaxTTL = tighter(t.NumUses, t.LegacyNumUses), tighter(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
+	t.NumUses, t.ExplicitMaxTTL = stricterLimit(t.NumUses, t.LegacyNumUses), stricterLimit(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
 	id := path.Join(t.Path, t.name)
-	if in.adopted != nil {
-		id += "." + in.id
+	if ns.adopted != nil {
+		id += "." + ns.id
 	}
-	t.leased, err = r.json(in.prefix+"sys/expire/id/"+id, &t.lease)
+	t.leased, err = r.readJSON(ns.prefix+"sys/expire/id/"+id, &t.lease)
 	return t, err
 }
 
-// tighter returns the lower of two limits, where 0 means no limit.
-func tighter[T ~int | ~int64](a, b T) T {
+// stricterLimit returns the lower of two limits, where 0 means no limit.
+func stricterLimit[T ~int | ~int64](a, b T) T {
 	if a == 0 || b == 0 {
 		return cmp.Or(a, b)
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 // registeredPlugin returns the plugin that serves m here, or nil if none has its name. at is the mount's path in the report.
-func registeredPlugin(ctx context.Context, r *run, m *oldMount, at string) (*mount.Plugin, error) {
-	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.kind()}
+func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath string) (*mount.Plugin, error) {
+	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.mountType()}
 	e, err := r.Plugins.Get(ctx, r.Store, id)
 	if err != nil || len(e.Versions) == 0 {
 		return nil, err
@@ -22,7 +22,7 @@ func registeredPlugin(ctx context.Context, r *run, m *oldMount, at string) (*mou
 		return p, nil
 	}
 	if p.Version, err = r.Plugins.Choose(ctx, r.Store, id, ""); err == nil && m.Version != "" {
-		r.report.Note(at, fmt.Sprintf("the old server ran version %s of the %s, and this one runs another: check that it reads that data", m.Version, id))
+		r.report.Note(apiPath, fmt.Sprintf("the old server ran version %s of the %s, and this one runs another: check that it reads that data", m.Version, id))
 	}
 	return p, err
 }

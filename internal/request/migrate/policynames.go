@@ -11,37 +11,37 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// checkOwnPolicies refuses the import if something in it names a policy that only this cluster has. In the old server, that name granted nothing.
+// checkExistingPolicies refuses the import if something in it names a policy that only this cluster has. In the old server, that name granted nothing.
 // It reads records again, so it runs after the unread ones are reported.
-func (r *run) checkOwnPolicies(ctx context.Context, in *realm) error {
-	own, err := acl.Open(in.id, in.identities).Names(ctx, storage.Begin(r.store))
+func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace) error {
+	existing, err := acl.Open(ns.id, ns.identities).Names(ctx, storage.Begin(r.store))
 	if err != nil {
 		return err
 	}
-	own = slices.DeleteFunc(own, func(name string) bool { return name == "root" || name == "default" || in.policies.stored[name] })
-	if len(own) == 0 {
+	existing = slices.DeleteFunc(existing, func(name string) bool { return name == "root" || name == "default" || ns.policies.stored[name] })
+	if len(existing) == 0 {
 		return nil
 	}
 	check := func(holder string, named []string) error {
-		for _, name := range own {
+		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
 				return engine.Invalidf("nothing was imported: %s names the policy %q, which the old server does not have but %s has. It would gain that policy's rights: rename or delete the policy here",
-					holder, name, r.home.called())
+					holder, name, r.dest.displayName())
 			}
 		}
 		return nil
 	}
-	if err := check("an entity or group", in.policies.ofIdentities); err != nil {
+	if err := check("an entity or group", ns.policies.assigned); err != nil {
 		return err
 	}
 	holders := map[string]string{"sys/token/id/": "a token", "sys/token/roles/": "a token role"}
-	for _, m := range in.mounts {
-		if e, ok := in.table.Find(m.apiPath()); ok && e.Auth() && e.UUID == m.UUID {
-			holders[m.data(in)] = "a role or user of " + m.apiPath()
+	for _, m := range ns.mounts {
+		if e, ok := ns.table.Find(m.apiPath()); ok && e.Auth() && e.UUID == m.UUID {
+			holders[m.storagePrefix(ns)] = "a role or user of " + m.apiPath()
 		}
 	}
 	for prefix, holder := range holders {
-		if err := r.each(prefix, func(_ string, value []byte) error { return check(holder, grantedPolicies(value)) }); err != nil {
+		if err := r.eachRecord(prefix, func(_ string, value []byte) error { return check(holder, grantedPolicies(value)) }); err != nil {
 			return err
 		}
 	}
@@ -50,9 +50,9 @@ func (r *run) checkOwnPolicies(ctx context.Context, in *realm) error {
 
 // grantedPolicies returns the policy names and patterns in a stored JSON object. It knows no auth method: they all call such lists "…policies…".
 func grantedPolicies(record []byte) (names []string) {
-	var members map[string]json.RawMessage
-	_ = json.Unmarshal(record, &members) // anything else names no policy
-	for key, value := range members {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(record, &fields) // anything else names no policy
+	for key, value := range fields {
 		var list []string
 		if key = strings.ToLower(key); strings.Contains(key, "policies") && !strings.HasPrefix(key, "disallowed") && json.Unmarshal(value, &list) == nil {
 			names = append(names, list...)

@@ -48,35 +48,35 @@ func (q *oldQuota) rule() quota.Rule {
 	return rule
 }
 
-// leaveQuotas reports the quotas of an import into a namespace.
-func (r *run) leaveQuotas() error {
-	for key, err := range r.from.Names("sys/quotas/") {
+// reportQuotas reports the quotas of an import into a namespace.
+func (r *importRun) reportQuotas() error {
+	for key, err := range r.snapshot.Names("sys/quotas/") {
 		if err != nil {
 			return err
 		}
 		if strings.Count(key, "/") > 2 { // a quota, whose key is its API path
-			r.report.Lose(key, clusterWide)
+			r.report.Lose(key, reasonClusterWide)
 		}
 	}
-	return r.from.Pass("sys/quotas/")
+	return r.snapshot.Pass("sys/quotas/")
 }
 
-// quotas imports the quotas of the cluster, which the root namespace has.
-func (r *run) quotas(ctx context.Context, in *realm) error {
-	if in.adopted != nil {
+// importQuotas imports the quotas of the cluster, which the root namespace has.
+func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
+	if ns.adopted != nil {
 		return nil
 	}
-	if in.moved {
-		return r.leaveQuotas()
+	if ns.moved {
+		return r.reportQuotas()
 	}
 	var all []quota.Rule
 	for _, kind := range []string{quota.RateLimit, quota.LeaseCount} {
-		for key, err := range r.from.Names("sys/quotas/" + kind + "/") {
+		for key, err := range r.snapshot.Names("sys/quotas/" + kind + "/") {
 			if err != nil {
 				return err
 			}
 			var q oldQuota
-			if _, err := r.json(key, &q); err != nil {
+			if _, err := r.readJSON(key, &q); err != nil {
 				return err
 			}
 			q.Type = kind
@@ -89,15 +89,15 @@ func (r *run) quotas(ctx context.Context, in *realm) error {
 		Audit    bool     `json:"enable_rate_limit_audit_logging"`
 		Headers  bool     `json:"enable_rate_limit_response_headers"`
 	}
-	configured, err := r.json("sys/quotas/config", &config)
+	configured, err := r.readJSON("sys/quotas/config", &config)
 	if err != nil || !configured && len(all) == 0 {
 		return err
 	}
-	if err := r.from.Pass("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
+	if err := r.snapshot.Pass("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
 		return err
 	}
 	tx := storage.Begin(r.store)
-	if err := quota.Open(in.id).Change(ctx, tx, func(rules *quota.Rules) error {
+	if err := quota.Open(ns.id).Change(ctx, tx, func(rules *quota.Rules) error {
 		old := quota.Config{ExemptPaths: append(config.Exempt, config.Absolute...), AuditLogging: config.Audit, ResponseHeaders: config.Headers}
 		switch {
 		case !configured:
@@ -108,7 +108,7 @@ func (r *run) quotas(ctx context.Context, in *realm) error {
 		}
 		for _, q := range all {
 			other := q.Name
-			if !slices.ContainsFunc(rules.All, func(have quota.Rule) bool { return have.Type == q.Type && have.Name == q.Name }) {
+			if !slices.ContainsFunc(rules.All, func(existing quota.Rule) bool { return existing.Type == q.Type && existing.Name == q.Name }) {
 				other = rules.Put(q)
 			}
 			if other != "" {

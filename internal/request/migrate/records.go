@@ -19,40 +19,40 @@ type Records func(visit func(key string, value []byte) error) error
 
 // Place imports an export into a namespace of a running cluster, which becomes what the root was there.
 func Place(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
-	return atomically(ctx, c, o, func(r *run) error {
-		p := &placement{run: r, mounts: map[string]*takeover.Mount{}, renamed: map[string]string{}, parents: map[string]string{}}
-		if err := p.survey(ctx, from); err != nil {
+	return runAtomically(ctx, c, o, func(r *importRun) error {
+		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{}}
+		if err := p.planExport(ctx, from); err != nil {
 			return err
 		}
-		w := &writer{store: p.store}
-		if err := from(func(key string, value []byte) error { return p.write(ctx, w, key, value) }); err != nil {
+		w := &batchWriter{store: p.store}
+		if err := from(func(key string, value []byte) error { return p.importRecord(ctx, w, key, value) }); err != nil {
 			return err
 		}
 		if err := w.flush(ctx); err != nil {
 			return err
 		}
-		p.conclude()
+		p.finishReport()
 		return p.saveTables(ctx)
 	})
 }
 
-// placement is one import of an export into a namespace.
-type placement struct {
-	*run
-	uuids   []string                   // of the mounts that come along
-	mounts  map[string]*takeover.Mount // the same, for the report
-	renamed map[string]string          // UUIDs of the server's own mounts in the old root: those here
-	parents map[string]string          // of tokens of the other namespaces: ID.namespace, both
-	tokens  int                        // of the old root
+// exportImporter is one import of an export into a namespace.
+type exportImporter struct {
+	*importRun
+	uuids         []string                   // of the mounts that come along
+	mounts        map[string]*takeover.Mount // the same, for the report
+	builtinUUIDs  map[string]string          // UUIDs of the server's own mounts in the old root: those here
+	parents       map[string]string          // of tokens of the other namespaces: ID.namespace, both
+	droppedTokens int                        // of the old root
 }
 
-// survey reads the namespaces and mount tables, and sees that there is room for them.
-func (p *placement) survey(ctx context.Context, from Records) error {
+// planExport reads the namespaces and mount tables, and sees that there is room for them.
+func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 	var tree struct{ Namespaces []namespace.Namespace }
 	records, tables := map[string]namespace.Record{}, map[string]mount.Table{}
 	err := from(func(key string, value []byte) error {
 		var into any
-		ns, rest, _ := strings.Cut(strings.TrimPrefix(key, "ns/"), "/")
+		nsID, rest, _ := strings.Cut(strings.TrimPrefix(key, "ns/"), "/")
 		switch {
 		case key == namespace.Key:
 			into = &tree
@@ -60,12 +60,12 @@ func (p *placement) survey(ctx context.Context, from Records) error {
 			var r namespace.Record
 			defer func() { records[strings.TrimPrefix(key, recordPrefix)] = r }()
 			into = &r
-		case key == mount.Key(ns):
+		case key == mount.Key(nsID):
 			var t mount.Table
-			defer func() { tables[ns] = t }()
+			defer func() { tables[nsID] = t }()
 			into = &t
-		case ns != namespace.RootID && strings.HasPrefix(key, "ns/") && strings.HasPrefix(rest, "token/id/"):
-			return p.parent(ns, value)
+		case nsID != namespace.RootID && strings.HasPrefix(key, "ns/") && strings.HasPrefix(rest, "token/id/"):
+			return p.recordParent(nsID, value)
 		default:
 			return nil
 		}
@@ -77,21 +77,21 @@ func (p *placement) survey(ctx context.Context, from Records) error {
 	if err != nil {
 		return err
 	}
-	p.realms = []*realm{{id: p.home.ID, path: p.home.Path, moved: true}}
-	old := map[*realm]mount.Table{p.realms[0]: tables[namespace.RootID]}
+	p.namespaces = []*oldNamespace{{id: p.dest.ID, path: p.dest.Path, moved: true}}
+	old := map[*oldNamespace]mount.Table{p.namespaces[0]: tables[namespace.RootID]}
 	for _, n := range tree.Namespaces {
 		if n.Root() || n.Deleting {
 			continue
 		}
-		n.Path = p.home.Path + n.Path
-		in := &realm{id: n.ID, path: n.Path, adopted: &namespace.Adopted{Namespace: n, Record: records[n.ID]}}
-		if err := p.home.free(n.ID, n.Path); err != nil {
+		n.Path = p.dest.Path + n.Path
+		ns := &oldNamespace{id: n.ID, path: n.Path, adopted: &namespace.Adopted{Namespace: n, Record: records[n.ID]}}
+		if err := p.dest.checkNamespaceAvailable(n.ID, n.Path); err != nil {
 			return err
 		}
-		p.realms, old[in] = append(p.realms, in), tables[n.ID]
+		p.namespaces, old[ns] = append(p.namespaces, ns), tables[n.ID]
 	}
-	for _, in := range p.realms {
-		if err := p.table(ctx, in, old[in]); err != nil {
+	for _, ns := range p.namespaces {
+		if err := p.planMountTable(ctx, ns, old[ns]); err != nil {
 			return err
 		}
 	}
@@ -101,81 +101,81 @@ func (p *placement) survey(ctx context.Context, from Records) error {
 // recordPrefix is where the records of namespaces stand.
 const recordPrefix = "core/namespace/record/"
 
-// parent notes which token has made another.
-func (p *placement) parent(ns string, value []byte) error {
+// recordParent notes which token has made another.
+func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	var t token.Token
 	if err := json.Unmarshal(value, &t); err != nil {
 		return engine.Invalidf("a token of the export is malformed")
 	}
 	if t.Parent != "" && !strings.Contains(t.Parent, ".") {
-		t.Parent += "." + ns
+		t.Parent += "." + nsID
 	}
-	p.parents[t.ID+"."+ns] = t.Parent
+	p.parents[t.ID+"."+nsID] = t.Parent
 	return nil
 }
 
-// table fills the mount table of in with the entries of old.
-func (p *placement) table(ctx context.Context, in *realm, old mount.Table) (err error) {
-	if in.moved {
-		if err := p.openHome(ctx, in); err != nil {
+// planMountTable fills the mount table of in with the entries of old.
+func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) (err error) {
+	if ns.moved {
+		if err := p.openDestination(ctx, ns); err != nil {
 			return err
 		}
 	}
 	for _, e := range old.Entries {
-		if own, ok := in.table.Find(e.Path); ok && e.Fixed() {
-			p.renamed[e.UUID] = own.UUID
+		if existing, ok := ns.table.Find(e.Path); ok && e.Fixed() {
+			p.builtinUUIDs[e.UUID] = existing.UUID
 			continue
 		}
-		if err := p.makeRoom(ctx, in, e); err != nil {
+		if err := p.clearMountPath(ctx, ns, e); err != nil {
 			return err
 		}
-		if in.moved {
-			err = in.table.Add(e)
+		if ns.moved {
+			err = ns.table.Add(e)
 		} else {
-			in.table.Entries = append(in.table.Entries, e)
+			ns.table.Entries = append(ns.table.Entries, e)
 		}
 		if err != nil {
 			return err
 		}
 		p.uuids = append(p.uuids, e.UUID)
-		p.mounts[e.UUID] = &takeover.Mount{Path: in.path + e.Path, Type: e.Type}
+		p.mounts[e.UUID] = &takeover.Mount{Path: ns.path + e.Path, Type: e.Type}
 	}
 	return nil
 }
 
-// gone says whether the token of that ID and namespace does not come along: it, or what has made it, is of the old root.
-func (p *placement) gone(id, ns string) bool {
-	if ns == namespace.RootID {
+// isTokenDropped says whether the token of that ID and namespace does not come along: it, or what has made it, is of the old root.
+func (p *exportImporter) isTokenDropped(id, nsID string) bool {
+	if nsID == namespace.RootID {
 		return true
 	}
-	parent, there := p.parents[id+"."+ns]
-	if !there || parent == "" {
-		return !there
+	parent, found := p.parents[id+"."+nsID]
+	if !found || parent == "" {
+		return !found
 	}
-	above, of, _ := strings.Cut(parent, ".")
-	return p.gone(above, of)
+	parentID, parentNS, _ := strings.Cut(parent, ".")
+	return p.isTokenDropped(parentID, parentNS)
 }
 
-// conclude completes the report.
-func (p *placement) conclude() {
+// finishReport completes the report.
+func (p *exportImporter) finishReport() {
 	for _, uuid := range p.uuids {
 		if m := p.mounts[uuid]; m.Records > 0 || m.Type != "cubbyhole" && m.Type != "identity" && m.Type != "system" && m.Type != "token" {
 			p.report.Mounts = append(p.report.Mounts, *m)
 		}
 	}
-	if p.tokens > 0 {
-		p.report.Lose(p.home.Path+"auth/token/", fmt.Sprintf("%d tokens of the root namespace, or made by one: a token says by its form which namespace it is of; clients log in again", p.tokens))
+	if p.droppedTokens > 0 {
+		p.report.Lose(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens of the root namespace, or made by one: a token says by its form which namespace it is of; clients log in again", p.droppedTokens))
 	}
 }
 
-// owned is l without what is not here: an owner that does not come along, and a place in the old quotas.
-func (p *placement) owned(l *lease.Lease, ns string) {
+// detachLease is l without what is not here: an owner that does not come along, and a place in the old quotas.
+func (p *exportImporter) detachLease(l *lease.Lease, nsID string) {
 	l.Quota = ""
-	id, of, ok := strings.Cut(l.Owner, ".")
+	id, ownerNS, ok := strings.Cut(l.Owner, ".")
 	if !ok {
-		of = ns
+		ownerNS = nsID
 	}
-	if l.Owner != "" && p.gone(id, of) {
+	if l.Owner != "" && p.isTokenDropped(id, ownerNS) {
 		l.Owner = ""
 	}
 }

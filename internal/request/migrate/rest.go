@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// bookkeeping are the records about the old servers themselves and their keys, and copies of other records. None is a loss.
-var bookkeeping = []string{
+// internalPrefixes are the records about the old servers themselves and their keys, and copies of other records. None is a loss.
+var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
 	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
@@ -18,15 +18,15 @@ var bookkeeping = []string{
 	"auth/", "logical/",
 }
 
-// serverSettings imports what belongs to no mount and no client: audit, CORS, lockouts.
-type serverSettings struct{ *run }
+// settingsImporter imports what belongs to no mount and no client: audit, CORS, lockouts.
+type settingsImporter struct{ *importRun }
 
-// rest imports the server's own settings, and reports the records that nothing has read. It runs last.
-func (r *run) rest(ctx context.Context) error {
-	w, s := &writer{store: r.store}, serverSettings{r}
-	for _, in := range r.realms {
-		for _, part := range []func(context.Context, *realm, *writer) error{s.auditDevices, s.auditedHeaders, s.cors, s.uiHeaders, s.lockouts, s.leftBehind} {
-			if err := part(ctx, in, w); err != nil {
+// importSettings imports the server's own settings, and reports the records that nothing has read. It runs last.
+func (r *importRun) importSettings(ctx context.Context) error {
+	w, s := &batchWriter{store: r.store}, settingsImporter{r}
+	for _, ns := range r.namespaces {
+		for _, step := range []func(context.Context, *oldNamespace, *batchWriter) error{s.importAuditDevices, s.importAuditedHeaders, s.importCORS, s.importUIHeaders, s.importLockouts, s.reportUnsupported} {
+			if err := step(ctx, ns, w); err != nil {
 				return err
 			}
 		}
@@ -34,16 +34,16 @@ func (r *run) rest(ctx context.Context) error {
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
-	if err := r.unknown("", "sys/", r.report.Lose); err != nil {
+	if err := r.reportUnread("", "sys/", r.report.Lose); err != nil {
 		return err
 	}
 	r.reportEmpty()
-	return r.checkOwnPolicies(ctx, r.realms[0])
+	return r.checkExistingPolicies(ctx, r.namespaces[0])
 }
 
 // reportEmpty reports the empty files of the file backend. A crash or a full disk leaves them, in place of a record or as a temporary file.
 func (r *source) reportEmpty() {
-	for _, key := range r.from.Empty() {
+	for _, key := range r.snapshot.Empty() {
 		report := r.report.Lose
 		if strings.HasPrefix(key, "sys/policy/") { // it may have denied something
 			report = r.report.Alert
@@ -52,8 +52,8 @@ func (r *source) reportEmpty() {
 	}
 }
 
-// leftBehind reports the settings that are known and never imported, and skips the bookkeeping.
-func (r serverSettings) leftBehind(_ context.Context, in *realm, _ *writer) error {
+// reportUnsupported reports the settings that are known and never imported, and skips the bookkeeping.
+func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	for _, known := range []struct {
 		prefix, path, text string
 		report             func(path, text string)
@@ -63,42 +63,42 @@ func (r serverSettings) leftBehind(_ context.Context, in *realm, _ *writer) erro
 		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI shows no custom messages", r.report.Lose},
 		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them: vault operator raft autopilot set-config", r.report.Note},
 	} {
-		for _, err := range r.from.Names(in.prefix + known.prefix) {
+		for _, err := range r.snapshot.Names(ns.prefix + known.prefix) {
 			if err != nil {
 				return err
 			}
-			known.report(in.path+known.path, known.text)
+			known.report(ns.path+known.path, known.text)
 			break
 		}
-		if err := r.from.Pass(in.prefix + known.prefix); err != nil {
+		if err := r.snapshot.Pass(ns.prefix + known.prefix); err != nil {
 			return err
 		}
 	}
-	for _, prefix := range bookkeeping {
-		if err := r.from.Pass(in.prefix + prefix); err != nil {
+	for _, prefix := range internalPrefixes {
+		if err := r.snapshot.Pass(ns.prefix + prefix); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// unknown reports the unread records below prefix at the API path at, one line for each feature, and marks them as read.
-func (r *source) unknown(prefix, at string, report func(path, reason string)) error {
+// reportUnread reports the unread records below prefix at the API path at, one line for each feature, and marks them as read.
+func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
 	counts := map[string]int{}
-	for key, err := range r.from.Unread(prefix) {
+	for key, err := range r.snapshot.Unread(prefix) {
 		if err != nil {
 			return err
 		}
-		counts[feature(strings.TrimPrefix(key, prefix))]++
+		counts[featureName(strings.TrimPrefix(key, prefix))]++
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		report(at, fmt.Sprintf("not imported: data of %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
+		report(apiPath, fmt.Sprintf("not imported: data of %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
 	}
-	return r.from.Pass(prefix)
+	return r.snapshot.Pass(prefix)
 }
 
-// feature is the first segment of a storage key that says what it is about.
-func feature(key string) string {
+// featureName is the first segment of a storage key that says what it is about.
+func featureName(key string) string {
 	const uuidLength = 36
 	segments := strings.Split(key, "/")
 	for len(segments) > 1 && (slices.Contains([]string{"core", "sys", "config", "namespaces"}, segments[0]) || len(segments[0]) == uuidLength) {

@@ -27,8 +27,8 @@ import (
 // patch replaces old with new in the records whose keys begin with prefix. With old == "" it stores new at prefix.
 type patch struct{ prefix, old, new string }
 
-// restricted loads the Vault with restrictions. Patches add what a Vault without a licence or a cloud account cannot store.
-func restricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
+// loadRestricted loads the Vault with restrictions. Patches add what a Vault without a licence or a cloud account cannot store.
+func loadRestricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 	t.Helper()
 	c := vaultdata.Load(t, "restricted")
 	from, values := c.Open(t), map[string][]byte{}
@@ -47,7 +47,7 @@ func restricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 			t.Fatalf("no record below %s has %q", p.prefix, p.old)
 		}
 	}
-	c.Snapshot = repack(t, entriesOf(t, c.Snapshot), from, values).Bytes()
+	c.Snapshot = repack(t, parseStoredRecords(t, c.Snapshot), from, values).Bytes()
 	return c
 }
 
@@ -64,7 +64,7 @@ func passwordLogin(s *activetest.Server, mount, user string) string {
 	return resp.Auth.ClientToken
 }
 
-func readable(s *activetest.Server, token string) []string {
+func readableKeys(s *activetest.Server, token string) []string {
 	return slices.DeleteFunc([]string{"open", "closed", "coded", "deep/closed", "star/*/x", "star/a/x"}, func(key string) bool {
 		_, err := s.Do(token, engine.Read, "kv/"+key, "")
 		return err != nil
@@ -91,13 +91,13 @@ func TestPolicyHoldersGetNoMore(t *testing.T) {
 		"an expiry":           {[]patch{{"sys/policy/odd", `"Type":0`, `"Expiration":"2999-01-01T00:00:00Z"`}}, []string{"coded"}, "would expire at 2999"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := restricted(t, tc.patches...)
+			c := loadRestricted(t, tc.patches...)
 			c.Run(t, func(t *testing.T, s *activetest.Server) {
 				wantDangerous(t, c.Import(t, s), "sys/policies/acl/odd", tc.alert)
 				inVault := strings.Split(c.Value(t, "readable"), "\n")
 				for i, token := range []string{c.Value(t, "service"), c.Value(t, "batch"), c.Value(t, "starred"), passwordLogin(s, "userpass", "nested")} {
 					want := slices.DeleteFunc(strings.Fields(inVault[i]), func(key string) bool { return i != 2 && slices.Contains(tc.denied, key) })
-					if got := readable(s, token); token == "" || !slices.Equal(got, want) {
+					if got := readableKeys(s, token); token == "" || !slices.Equal(got, want) {
 						t.Errorf("token %d reads %q, want %q", i, got, want)
 					}
 				}
@@ -110,10 +110,10 @@ func TestPolicyHoldersGetNoMore(t *testing.T) {
 
 func TestExpiringPolicyGrantsNothing(t *testing.T) {
 	for _, year := range []string{"2001", "2999"} {
-		c := restricted(t, patch{"sys/policy/starred", `"Type":0`, `"Expiration":"` + year + `-01-01T00:00:00Z"`})
+		c := loadRestricted(t, patch{"sys/policy/starred", `"Type":0`, `"Expiration":"` + year + `-01-01T00:00:00Z"`})
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			c.Import(t, s)
-			if got := readable(s, c.Value(t, "starred")); len(got) > 0 {
+			if got := readableKeys(s, c.Value(t, "starred")); len(got) > 0 {
 				t.Errorf("a policy that expires in %s grants %q", year, got)
 			}
 		})
@@ -122,7 +122,7 @@ func TestExpiringPolicyGrantsNothing(t *testing.T) {
 
 // A policy of the new cluster never reaches imported tokens, users, roles, entities or groups.
 func TestOwnPoliciesGrantNothing(t *testing.T) {
-	c := restricted(t)
+	c := loadRestricted(t)
 	for name, want := range map[string]string{"wide": "another policy named", "of-token": "a token names", "of-user": "user of auth/userpass/ names",
 		"of-role-x": "a token role names", "of-entity": "entity or group names", "of-group": "entity or group names", "unrelated": ""} {
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -146,7 +146,7 @@ func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 		"the group":                {policyRecord("groups", `path "kv/{{identity.groups.names.x.id}}" { capabilities = ["deny"] }`), {"logical/", "/org/outer", "\norg/outer"}},
 		"provider/default":         {{"logical/", `"allowed_client_ids":["*"],"scopes`, `"only_mondays":true,"allowed_client_ids":["*"],"scopes`}},
 	} {
-		c := restricted(t, patches...)
+		c := loadRestricted(t, patches...)
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("the import returns %v, want %q", err, want)
@@ -155,8 +155,8 @@ func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	}
 }
 
-// validate logs in with the password and a code of the secret in the otpauth URL.
-func validate(t *testing.T, s *activetest.Server, mount, user, method, url string) error {
+// loginWithTOTP logs in with the password and a code of the secret in the otpauth URL.
+func loginWithTOTP(t *testing.T, s *activetest.Server, mount, user, method, url string) error {
 	t.Helper()
 	key, err := otp.NewKeyFromURL(url)
 	if err != nil {
@@ -173,14 +173,14 @@ func validate(t *testing.T, s *activetest.Server, mount, user, method, url strin
 	if resp.MFA == nil {
 		return errors.New("the login asks for no code")
 	}
-	id := decoded(t, resp.MFA).(map[string]any)["mfa_request_id"]
+	id := roundTripJSON(t, resp.MFA).(map[string]any)["mfa_request_id"]
 	_, err = s.Do("", engine.Update, "sys/mfa/validate", fmt.Sprintf(`{"mfa_request_id":%q,"mfa_payload":{%q:[%q]}}`, id, method, code))
 	return err
 }
 
 func TestLoginMFAIsImported(t *testing.T) {
 	for kind, patches := range map[string][]patch{"totp": nil, "okta": {{"sys/login-mfa/method/", "totp", "okta"}}} {
-		c := restricted(t, patches...)
+		c := loadRestricted(t, patches...)
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			report, method := c.Import(t, s), c.Value(t, "method")
 			for user, mount := range map[string]string{"ada": "strict", "bob": "userpass", "cy": "userpass"} { // by mount, by entity, by group
@@ -188,10 +188,10 @@ func TestLoginMFAIsImported(t *testing.T) {
 					t.Errorf("%s: the password of %s is enough", kind, user)
 				}
 			}
-			if err := validate(t, s, "strict", "ada", method, c.Value(t, "ada_url")); (err == nil) != (kind == "totp") {
+			if err := loginWithTOTP(t, s, "strict", "ada", method, c.Value(t, "ada_url")); (err == nil) != (kind == "totp") {
 				t.Errorf("%s: Ada's code: %v", kind, err)
 			}
-			if validate(t, s, "userpass", "bob", method, c.Value(t, "bob_url")) == nil {
+			if loginWithTOTP(t, s, "userpass", "bob", method, c.Value(t, "bob_url")) == nil {
 				t.Errorf("%s: Bob's destroyed secret works again", kind)
 			}
 			if kind != "totp" {
@@ -202,7 +202,7 @@ func TestLoginMFAIsImported(t *testing.T) {
 }
 
 func TestRefusedUsersStayRefused(t *testing.T) {
-	c := restricted(t)
+	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		c.Import(t, s)
 		time.Sleep(30 * time.Minute) // longer than the default lockout
@@ -219,7 +219,7 @@ func TestRefusedUsersStayRefused(t *testing.T) {
 }
 
 func TestLockedNamespaceStaysLocked(t *testing.T) {
-	c := restricted(t, patch{"core/namespaces/u", "", `{"id":"abcde","uuid":"u","path":"team/","unlock_key":"sesame"}`})
+	c := loadRestricted(t, patch{"core/namespaces/u", "", `{"id":"abcde","uuid":"u","path":"team/","unlock_key":"sesame"}`})
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		c.Import(t, s)
 		if _, err := s.In("team", s.Root, engine.Read, "sys/mounts", ""); err == nil || !strings.Contains(err.Error(), "locked") {
@@ -230,7 +230,7 @@ func TestLockedNamespaceStaysLocked(t *testing.T) {
 }
 
 func TestMountTypes(t *testing.T) {
-	c := restricted(t,
+	c := loadRestricted(t,
 		patch{"core/mounts/1", "", `{"table":"mounts","path":"plugged/","type":"plugin","uuid":"1","config":{"plugin_name":"kv"}}`},
 		patch{"core/mounts/2", "", `{"table":"mounts","path":"two/","type":"kv-v2","uuid":"2"}`},
 		patch{"core/mounts/3", "", `{"table":"mounts","path":"plugged-ldap/","type":"plugin","uuid":"3","config":{"plugin_name":"ldap"}}`},
@@ -257,7 +257,7 @@ func TestMountTypes(t *testing.T) {
 
 // A role with a parameter that this server does not know is not imported.
 func TestUnknownParameterWithholdsItsObject(t *testing.T) {
-	c := restricted(t, patch{"auth/", `"token_policies":["wide"]`, `"only_mondays":true,"token_policies":["wide"]`},
+	c := loadRestricted(t, patch{"auth/", `"token_policies":["wide"]`, `"only_mondays":true,"token_policies":["wide"]`},
 		patch{"logical/", `"issuer":"https://vault.example.com"`, `"only_mondays":true`})
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		report := c.Import(t, s)
@@ -271,7 +271,7 @@ func TestUnknownParameterWithholdsItsObject(t *testing.T) {
 }
 
 func TestSettingsReadAsInVault(t *testing.T) {
-	c := restricted(t, patch{"logical/", "H\x01R\x18packer/group", "H\x07R\x18packer/group"})
+	c := loadRestricted(t, patch{"logical/", "H\x01R\x18packer/group", "H\x07R\x18packer/group"})
 	var recorded struct{ Responses map[string]any }
 	if err := json.Unmarshal(c.Values, &recorded); err != nil || len(recorded.Responses) == 0 {
 		t.Fatal(err)
@@ -282,8 +282,8 @@ func TestSettingsReadAsInVault(t *testing.T) {
 			if aliases, ok := want.(map[string]any)["aliases"].([]any); ok {
 				aliases[0].(map[string]any)["custom_metadata"] = nil // Vault says {}
 			}
-			for _, fault := range differences(path, want, decoded(t, s.Must(s.Root, engine.Read, path, "").Data)) {
-				t.Error(fault)
+			for _, diff := range differences(path, want, roundTripJSON(t, s.Must(s.Root, engine.Read, path, "").Data)) {
+				t.Error(diff)
 			}
 		}
 		if got := s.Must("", engine.Update, "auth/site/login/eve", `{"password":"pw"}`).Auth.EntityID; got != c.Value(t, "local_entity") {
@@ -315,7 +315,7 @@ func withAuditLog(t *testing.T, s *activetest.Server) func() {
 }
 
 func TestAuditDevices(t *testing.T) {
-	c := restricted(t)
+	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		report := c.Import(t, s)
 		want := takeover.Note{Path: "sys/audit/plain", Text: `enable the audit device on this cluster: vault audit enable -path=plain -description='it'\''s ours' file file_path=discard hmac_accessor=false`}
@@ -359,7 +359,7 @@ func TestUnknownRecordsAreFolded(t *testing.T) {
 	for i := range 50 {
 		patches = append(patches, patch{fmt.Sprintf("sys/novelty/%x", sha256.Sum256([]byte{byte(i)})), "", "{}"})
 	}
-	c := restricted(t, patches...)
+	c := loadRestricted(t, patches...)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		lost := c.Import(t, s).Losses(100)
 		if strings.Count(lost, "cannot read") != 1 || !strings.Contains(lost, `"novelty", which this server cannot read (records: 50)`) || regexp.MustCompile(`[0-9a-f]{40}`).MatchString(lost) {
@@ -369,7 +369,7 @@ func TestUnknownRecordsAreFolded(t *testing.T) {
 }
 
 func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
-	c := restricted(t, patch{"core/mounts/1", "", `{"table":"mounts","path":"lost/","type":"unknown","uuid":"1"}`})
+	c := loadRestricted(t, patch{"core/mounts/1", "", `{"table":"mounts","path":"lost/","type":"unknown","uuid":"1"}`})
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		s.Must(s.Root, engine.Update, "sys/mounts/lost", `{"type":"kv"}`)
 		s.Must(s.Root, engine.Update, "lost/creds/app", `{"a":"b"}`)
@@ -381,7 +381,7 @@ func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
 
 // A takeover in place has no active node yet. The first one loads the lockouts, and no later one locks an unlocked user again.
 func TestLockoutsSurviveATakeoverInPlace(t *testing.T) {
-	c := restricted(t)
+	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		s.Session.Close()
 		if _, err := active.ImportFounding(t.Context(), s.Config(), c.Open(t), migrate.Options{}); err != nil {

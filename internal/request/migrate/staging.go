@@ -12,22 +12,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
-// shownLosses is how many losses an error lists; a dry run lists all.
-const shownLosses = 100
+// maxListedLosses is how many losses an error lists; a dry run lists all.
+const maxListedLosses = 100
 
-// atomically has convert write an import to the staging store, and then commits all of it at once.
-func atomically(ctx context.Context, c Config, o Options, convert func(r *run) error) (*takeover.Report, error) {
+// runAtomically has convert write an import to the staging store, and then commits all of it at once.
+func runAtomically(ctx context.Context, c Config, o Options, convert func(r *importRun) error) (*takeover.Report, error) {
 	if o.DryRun && c.Scratch == nil {
 		return nil, errors.New("migrate: a dry run needs a scratch store")
 	}
-	home, err := findHome(ctx, c.Store, o.Namespace)
+	dest, err := findDestination(ctx, c.Store, o.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	if err := handleLeftovers(ctx, c.Store, home, o.DryRun); err != nil {
+	if err := handleLeftovers(ctx, c.Store, dest, o.DryRun); err != nil {
 		return nil, err
 	}
-	r := &run{Config: c, source: &source{home: home, report: takeover.NewReport(o.DryRun)}, options: o, store: c.Store, lenders: map[string]*mount.Mounted{}}
+	r := &importRun{Config: c, source: &source{dest: dest, report: takeover.NewReport(o.DryRun)}, options: o, store: c.Store, prepared: map[string]*mount.Mounted{}}
 	if c.Scratch != nil {
 		r.staging = stage.New(c.Store, c.Scratch)
 		r.store = r.staging
@@ -36,15 +36,15 @@ func atomically(ctx context.Context, c Config, o Options, convert func(r *run) e
 		err = r.commit(ctx)
 	}
 	if err != nil {
-		return nil, explain(err, home)
+		return nil, explainError(err, dest)
 	}
 	return r.report, nil
 }
 
 // commit makes the staged import visible, unless the options say otherwise.
-func (r *run) commit(ctx context.Context) error {
+func (r *importRun) commit(ctx context.Context) error {
 	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Whole() {
-		return engine.Invalidf("nothing was imported: fail_on_loss is set, and this would be lost:\n%s", r.report.Losses(shownLosses))
+		return engine.Invalidf("nothing was imported: fail_on_loss is set, and this would be lost:\n%s", r.report.Losses(maxListedLosses))
 	}
 	if r.staging == nil {
 		return nil
@@ -60,10 +60,10 @@ func (r *run) commit(ctx context.Context) error {
 	return nil
 }
 
-// explain turns the errors of staging and committing into errors that tell the user what to do.
-func explain(err error, h *home) error {
+// explainError turns the errors of staging and committing into errors that tell the user what to do.
+func explainError(err error, h *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
-		return engine.Invalidf("nothing was imported: %s has %s already, and an import overwrites nothing; delete it, or import into a new cluster or namespace", h.called(), describeKey(exists.Key))
+		return engine.Invalidf("nothing was imported: %s has %s already, and an import overwrites nothing; delete it, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
 	}
 	if full, ok := errors.AsType[*stage.NoRoomError](err); ok {
 		return engine.Invalidf("nothing was imported: on the server's data volume, %v; enlarge it, and run the import again", full)
@@ -73,13 +73,13 @@ func explain(err error, h *home) error {
 		text := "the leader was lost while it committed the import, so either all of it was imported or nothing: run the import again, which is refused if it succeeded"
 		return &engine.Error{Kind: engine.Unavailable, Text: text, Err: fmt.Errorf("%v", err)}
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run it again", h.called())
+		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run it again", h.displayName())
 	}
 	return err
 }
 
 // requireEmpty reports whether the cluster has no key below prefix. If so, the import is only committed if that is still true.
-func (r *run) requireEmpty(ctx context.Context, prefix string) (bool, error) {
+func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
 		return false, err
 	}
@@ -89,8 +89,8 @@ func (r *run) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	return true, nil
 }
 
-// erase deletes what this import has written for the mounts with these UUIDs.
-func (r *run) erase(ctx context.Context, mounts []string) error {
+// eraseMounts deletes what this import has written for the mounts with these UUIDs.
+func (r *importRun) eraseMounts(ctx context.Context, mounts []string) error {
 	for _, uuid := range mounts {
 		if err := mount.Erase(ctx, r.store, uuid); err != nil {
 			return err

@@ -15,16 +15,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// slice is the part of the snapshot that belongs to one mount.
-type slice struct {
-	from    *foreign.Snapshot
-	prefix  string
-	backend string
+// mountSource is the part of the snapshot that belongs to one mount.
+type mountSource struct {
+	snapshot *foreign.Snapshot
+	prefix   string
+	backend  string
 }
 
-func (s *slice) Keys(prefix string) iter.Seq2[string, error] {
+func (s *mountSource) Keys(prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		for key, err := range s.from.Names(s.prefix + prefix) {
+		for key, err := range s.snapshot.Names(s.prefix + prefix) {
 			if !yield(strings.TrimPrefix(key, s.prefix), err) {
 				return
 			}
@@ -32,13 +32,13 @@ func (s *slice) Keys(prefix string) iter.Seq2[string, error] {
 	}
 }
 
-func (s *slice) Get(key string) ([]byte, error) { return s.from.Get(s.prefix + key) }
-func (s *slice) Pass(prefix string) error       { return s.from.Pass(s.prefix + prefix) }
-func (s *slice) Return(key string) error        { return s.from.Return(s.prefix + key) }
-func (s *slice) Backend() string                { return s.backend }
+func (s *mountSource) Get(key string) ([]byte, error) { return s.snapshot.Get(s.prefix + key) }
+func (s *mountSource) Pass(prefix string) error       { return s.snapshot.Pass(s.prefix + prefix) }
+func (s *mountSource) Return(key string) error        { return s.snapshot.Return(s.prefix + key) }
+func (s *mountSource) Backend() string                { return s.backend }
 
-// writer commits many small writes together.
-type writer struct {
+// batchWriter commits many small writes together.
+type batchWriter struct {
 	store storage.Store
 	tx    *storage.Tx
 }
@@ -46,7 +46,7 @@ type writer struct {
 // commitBytes is how much a commit holds, give or take one write. It bounds the memory that an import takes, several times over.
 const commitBytes = 2 << 20
 
-func (w *writer) do(ctx context.Context, do func(tx *storage.Tx) error) error {
+func (w *batchWriter) do(ctx context.Context, do func(tx *storage.Tx) error) error {
 	if w.tx == nil {
 		w.tx = storage.Begin(w.store)
 	}
@@ -59,7 +59,7 @@ func (w *writer) do(ctx context.Context, do func(tx *storage.Tx) error) error {
 	return w.flush(ctx)
 }
 
-func (w *writer) flush(ctx context.Context) error {
+func (w *batchWriter) flush(ctx context.Context) error {
 	tx := w.tx
 	if w.tx = nil; tx == nil {
 		return ctx.Err()
@@ -69,17 +69,17 @@ func (w *writer) flush(ctx context.Context) error {
 
 // target is the takeover.Target of one mount.
 type target struct {
-	run   *run
-	in    *realm
-	mount *mount.Mounted
-	at    string // path of the mount, with its namespace
-	to    *writer
+	run       *importRun
+	ns        *oldNamespace
+	mount     *mount.Mounted
+	mountPath string // path of the mount, with its namespace
+	writer    *batchWriter
 }
 
 // Do implements takeover.Target.
 func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error {
-	return t.to.do(ctx, func(tx *storage.Tx) error {
-		req := gateway.EngineRequest(tx, t.in.id, t.mount)
+	return t.writer.do(ctx, func(tx *storage.Tx) error {
+		req := gateway.EngineRequest(tx, t.ns.id, t.mount)
 		req.Committer = committer{req}
 		return do(ctx, req)
 	})
@@ -94,13 +94,13 @@ func (c committer) Commit(ctx context.Context, do func(ctx context.Context, req 
 }
 
 // Lost implements takeover.Target.
-func (t *target) Lost(path, reason string) { t.run.report.Lose(t.at+path, reason) }
+func (t *target) Lost(path, reason string) { t.run.report.Lose(t.mountPath+path, reason) }
 
 // Alert implements takeover.Target.
-func (t *target) Alert(path, reason string) { t.run.report.Alert(t.at+path, reason) }
+func (t *target) Alert(path, reason string) { t.run.report.Alert(t.mountPath+path, reason) }
 
 // Note implements takeover.Target.
-func (t *target) Note(path, text string) { t.run.report.Note(t.at+path, text) }
+func (t *target) Note(path, text string) { t.run.report.Note(t.mountPath+path, text) }
 
 // Write implements takeover.Target.
 func (t *target) Write(ctx context.Context, path string, r takeover.Record) error {

@@ -13,29 +13,29 @@ import (
 )
 
 // checkTemplates reports templated policies that grant an entity less than in the old server. There, a value may contain a slash.
-func (r identityStore) checkTemplates(ctx context.Context, in *realm) error {
+func (r identityImporter) checkTemplates(ctx context.Context, ns *oldNamespace) error {
 	affected, example := map[string]int{}, map[string]string{}
-	below := "ns/" + in.id + "/identity/entity/id/"
-	for key, err := range r.store.Keys(ctx, below, "") {
+	prefix := "ns/" + ns.id + "/identity/entity/id/"
+	for key, err := range r.store.Keys(ctx, prefix, "") {
 		if err != nil {
 			return err
 		}
-		caller, err := in.identities.Caller(ctx, storage.Begin(r.store), strings.TrimPrefix(key, below))
+		caller, err := ns.identities.Caller(ctx, storage.Begin(r.store), strings.TrimPrefix(key, prefix))
 		if errors.Is(err, identity.ErrDisabled) || errors.Is(err, identity.ErrGone) {
 			continue
 		} else if err != nil {
 			return err
 		}
-		for _, p := range in.policies.templated {
+		for _, p := range ns.policies.templated {
 			if slices.ContainsFunc(p.Fill(caller.Value).Limits, func(rule policy.Rule) bool { return rule.Capabilities&policy.Deny == 0 }) {
 				affected[p.Name]++
 				example[p.Name] = caller.Entity.Name
 			}
 		}
 	}
-	for _, p := range in.policies.templated {
+	for _, p := range ns.policies.templated {
 		if n := affected[p.Name]; n > 0 {
-			r.report.Lose(in.path+"sys/policies/acl/"+p.Name, fmt.Sprintf("a template grants nothing here if its value is empty or contains /, * or +. Entities with such a value: %d, such as %q. "+
+			r.report.Lose(ns.path+"sys/policies/acl/"+p.Name, fmt.Sprintf("a template grants nothing here if its value is empty or contains /, * or +. Entities with such a value: %d, such as %q. "+
 				"If they hold this policy, use one template for each segment of the path", n, example[p.Name]))
 		}
 	}

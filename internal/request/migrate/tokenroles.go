@@ -12,13 +12,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// tokenRoles imports the roles of auth/token/.
-func (r holders) tokenRoles(ctx context.Context, in *realm, w *writer, below string) error {
-	for key, err := range r.from.Names(below) {
+// importTokenRoles imports the roles of auth/token/.
+func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string) error {
+	for key, err := range r.snapshot.Names(prefix) {
 		if err != nil {
 			return err
 		}
-		value, err := r.from.Get(key)
+		value, err := r.snapshot.Get(key)
 		if err != nil {
 			return err
 		}
@@ -26,23 +26,23 @@ func (r holders) tokenRoles(ctx context.Context, in *realm, w *writer, below str
 		if err != nil {
 			return err
 		}
-		name := strings.TrimPrefix(key, below)
-		at := in.path + "auth/token/roles/" + name
+		name := strings.TrimPrefix(key, prefix)
+		apiPath := ns.path + "auth/token/roles/" + name
 		auth.ImportToken(old.Drop("name"), "period", "period", "explicit_max_ttl", "explicit_max_ttl", "bound_cidrs", "bound_cidrs")
 		fields := param.Fields[token.Role]()
 		body, unknown := old.Fill(fields)
 		if len(unknown) > 0 {
-			r.report.Alert(at, takeover.UnknownParameters(unknown))
+			r.report.Alert(apiPath, takeover.UnknownParameters(unknown))
 			continue
 		}
 		role, err := decodeTokenRole(fields, body)
 		if err != nil {
-			r.report.Lose(at, "not imported: "+err.Error())
+			r.report.Lose(apiPath, "not imported: "+err.Error())
 			continue
 		}
 		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"
 		r.report.Counts["token roles"]++
-		if err := w.do(ctx, func(tx *storage.Tx) error { return in.tokens.PutRole(tx, name, role) }); err != nil {
+		if err := w.do(ctx, func(tx *storage.Tx) error { return ns.tokens.PutRole(tx, name, role) }); err != nil {
 			return err
 		}
 	}

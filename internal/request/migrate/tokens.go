@@ -13,29 +13,29 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// holders imports tokens and their leases.
-type holders struct{ *run }
+// tokenImporter imports tokens and their leases.
+type tokenImporter struct{ *importRun }
 
-// tokens imports the valid tokens of in with their cubbyholes, and the roles of auth/token/.
-func (r holders) tokens(ctx context.Context, in *realm) error {
+// importTokensAndRoles imports the valid tokens of in with their cubbyholes, and the roles of auth/token/.
+func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
 	if err := r.readTokenTree(); err != nil {
 		return err
 	}
 	defer r.releasePrepared()
-	below, w := in.prefix+"sys/token/", &writer{store: r.store}
-	importAll := r.importTokens
-	if in.moved {
-		importAll = r.reportMovedTokens
+	prefix, w := ns.prefix+"sys/token/", &batchWriter{store: r.store}
+	importOrReport := r.importTokens
+	if ns.moved {
+		importOrReport = r.reportMovedTokens
 	}
-	if err := importAll(ctx, in, w); err != nil {
+	if err := importOrReport(ctx, ns, w); err != nil {
 		return err
 	}
-	if err := r.tokenRoles(ctx, in, w, below+"roles/"); err != nil {
+	if err := r.importTokenRoles(ctx, ns, w, prefix+"roles/"); err != nil {
 		return err
 	}
 	// Indexes are rebuilt, and the remaining cubbyholes belong to tokens that are not imported.
-	for _, prefix := range []string{below + "accessor/", below + "parent/", below + "salt", in.cubbyholes()} {
-		if err := r.from.Pass(prefix); err != nil {
+	for _, prefix := range []string{prefix + "accessor/", prefix + "parent/", prefix + "salt", ns.cubbyholeRoot()} {
+		if err := r.snapshot.Pass(prefix); err != nil {
 			return err
 		}
 	}
@@ -43,94 +43,94 @@ func (r holders) tokens(ctx context.Context, in *realm) error {
 }
 
 // oldKeys are the keys that open the batch tokens of in.
-func (r holders) oldKeys(in *realm) token.OldKeys {
-	keys := token.OldKeys{Keys: map[uint32][]byte{}, Issuers: in.issuers}
-	for term, key := range r.from.Keys() {
+func (r tokenImporter) oldKeys(ns *oldNamespace) token.OldKeys {
+	keys := token.OldKeys{Keys: map[uint32][]byte{}, Issuers: ns.issuers}
+	for term, key := range r.snapshot.Keys() {
 		keys.Keys[term] = slices.Clone(key)
 	}
 	return keys
 }
 
-func (r holders) importTokens(ctx context.Context, in *realm, w *writer) error {
-	if err := w.do(ctx, func(tx *storage.Tx) error { return in.tokens.AdoptKeys(tx, r.oldKeys(in)) }); err != nil {
+func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+	if err := w.do(ctx, func(tx *storage.Tx) error { return ns.tokens.AdoptKeys(tx, r.oldKeys(ns)) }); err != nil {
 		return err
 	}
-	return r.eachToken(in, func(old *storedToken) error {
-		at, node := in.path+"auth/token/accessors/"+old.Accessor, r.tokenTree[r.tokenKey(old.ID)]
+	return r.eachToken(ns, func(old *storedToken) error {
+		apiPath, node := ns.path+"auth/token/accessors/"+old.Accessor, r.tokenTree[r.tokenKey(old.ID)]
 		switch {
 		case node.state == tokenImported:
-			return r.importToken(ctx, in, w, old, node)
+			return r.importToken(ctx, ns, w, old, node)
 		case node.state == tokenRevoked:
 			r.report.Counts["tokens that had ended"]++
 		case len(old.unknown) > 0:
-			r.report.Alert(at, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. Its client must log in again")
+			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. Its client must log in again")
 		default:
-			r.report.Lose(at, "the token is not imported, because its parent is not. Its client must log in again")
+			r.report.Lose(apiPath, "the token is not imported, because its parent is not. Its client must log in again")
 		}
 		return nil
 	})
 }
 
 // reportMovedTokens reports the tokens of an old root namespace that is not the root here. A token's ID encodes its namespace.
-func (r holders) reportMovedTokens(_ context.Context, in *realm, _ *writer) error {
+func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	valid := 0
-	err := r.eachToken(in, func(old *storedToken) error {
+	err := r.eachToken(ns, func(old *storedToken) error {
 		if r.tokenTree[r.tokenKey(old.ID)].state != tokenRevoked {
 			valid++
 		}
 		return nil
 	})
 	if valid > 0 {
-		r.report.Lose(in.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: their IDs belong to the root namespace. Their clients must log in again", valid))
+		r.report.Lose(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: their IDs belong to the root namespace. Their clients must log in again", valid))
 	}
 	return err
 }
 
-func (r holders) importToken(ctx context.Context, in *realm, w *writer, old *storedToken, node *tokenNode) error {
+func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, node *tokenNode) error {
 	t := &token.Token{
-		ID: in.tokens.IDOf(old.ID), Accessor: old.Accessor, Policies: old.Policies, Path: old.Path, DisplayName: old.DisplayName, Meta: old.Meta,
+		ID: ns.tokens.IDOf(old.ID), Accessor: old.Accessor, Policies: old.Policies, Path: old.Path, DisplayName: old.DisplayName, Meta: old.Meta,
 		Role: old.Role, FollowsRole: old.Role != "", EntityID: old.EntityID, BoundCIDRs: old.BoundCIDRs, Uses: old.NumUses, MaxUses: old.NumUses,
 		Created: old.Created, Expires: unixOrZero(old.lease.Expires), Renewed: unixOrZero(old.lease.Renewed), Renewable: old.lease.Auth.Renewable,
 		TTL: seconds(old.TTL), ExplicitMaxTTL: seconds(old.ExplicitMaxTTL), Period: seconds(old.Period), Wraps: old.wraps(), HasChildren: node.hasChildren,
 	}
 	if !t.FollowsRole {
-		t.ExplicitMaxTTL = tighter(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
+		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
 	}
-	issuer, ok := in.mounted(old.Path), true
+	issuer, ok := ns.findMount(old.Path), true
 	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token has the path of the wrapped request
-		if issuer, ok = in.table.Find("auth/token/"); !ok {
-			return fmt.Errorf("nothing is mounted at %sauth/token/", in.path)
+		if issuer, ok = ns.table.Find("auth/token/"); !ok {
+			return fmt.Errorf("nothing is mounted at %sauth/token/", ns.path)
 		}
 		if t.Renewable && !t.Wraps { // nothing here could repeat the method's checks
 			t.Renewable = false
-			r.report.Lose(in.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
+			r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
 		}
 	}
 	if t.Mount = issuer.UUID; t.Expires != 0 {
 		t.Max = r.maxTTL(issuer, t.Expires-t.Created, seconds(old.lease.Auth.MaxTTL))
 	}
-	if ok, err := r.importCubbyhole(ctx, in, w, old, t); err != nil || !ok {
+	if ok, err := r.importCubbyhole(ctx, ns, w, old, t); err != nil || !ok {
 		return err
 	}
-	parent, parents := "", in.tokens
+	parent, parents := "", ns.tokens
 	if node.parent != (tokenKey{}) {
-		parent, parents = old.Parent, r.tokenTree[node.parent].realm.tokens
+		parent, parents = old.Parent, r.tokenTree[node.parent].ns.tokens
 	}
 	r.report.Counts["tokens"]++
 	return w.do(ctx, func(tx *storage.Tx) error {
-		if err := r.importProof(ctx, tx, in, issuer, old, t); err != nil {
+		if err := r.importProof(ctx, tx, ns, issuer, old, t); err != nil {
 			return err
 		}
-		return in.tokens.Adopt(tx, old.ID, t, parent, parents)
+		return ns.tokens.Adopt(tx, old.ID, t, parent, parents)
 	})
 }
 
 // importProof gives t what its auth method needs to renew it.
-func (r holders) importProof(ctx context.Context, tx *storage.Tx, in *realm, issuer *mount.Entry, old *storedToken, t *token.Token) error {
+func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token) error {
 	if !t.Renewable || issuer.Fixed() {
 		return nil
 	}
-	m, err := r.prepare(in, issuer)
+	m, err := r.prepareEngine(ns, issuer)
 	if err != nil {
 		return err
 	}
@@ -143,9 +143,9 @@ func (r holders) importProof(ctx context.Context, tx *storage.Tx, in *realm, iss
 	if !ok {
 		return nil
 	}
-	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, in.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
+	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, ns.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
 		t.Renewable = false
-		r.report.Lose(in.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its login cannot be checked again")
+		r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its login cannot be checked again")
 	}
 	return err
 }
@@ -154,10 +154,10 @@ func (r holders) importProof(ctx context.Context, tx *storage.Tx, in *realm, iss
 //
 // An untuned mount has the limit of the server's configuration, and the old server's is not in its data. It was at least what has
 // been granted, so a renewal does not cut that short.
-func (r holders) maxTTL(e *mount.Entry, granted, own int64) int64 {
+func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
 	limit := e.Config.MaxLeaseTTL
 	if limit == 0 {
 		limit = max(seconds(r.Mounts.Limits().Max), granted)
 	}
-	return tighter(limit, own)
+	return stricterLimit(limit, ownLimit)
 }

@@ -75,8 +75,8 @@ func (v *vaultClients) renew(name, cert string) (*gateway.Response, error) {
 
 func tokenBody(token string) string { return fmt.Sprintf(`{"token":%q}`, token) }
 
-// sameMembers compares the members of want with those of got. Missing, null and empty are the same.
-func sameMembers(t *testing.T, what string, want, got map[string]any, except ...string) {
+// compareFields compares the members of want with those of got. Missing, null and empty are the same.
+func compareFields(t *testing.T, what string, want, got map[string]any, except ...string) {
 	t.Helper()
 	empty := func(v any) bool {
 		return slices.Contains([]string{"<nil>", "", "0", "false", "[]", "map[]"}, fmt.Sprint(v))
@@ -98,9 +98,9 @@ func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
 			if name == "parent's record missing" {
 				except = append(except, "orphan")
 			}
-			sameMembers(t, name, c.Lookup, got, except...)
-			if was, is := c.Lookup["expire_time"].(string), got["expire_time"].(string); was[:len("2006-01-02T15:04:05")]+"Z" != is {
-				t.Errorf("%s expires at %s, and did at %s in Vault", name, is, was)
+			compareFields(t, name, c.Lookup, got, except...)
+			if before, after := c.Lookup["expire_time"].(string), got["expire_time"].(string); before[:len("2006-01-02T15:04:05")]+"Z" != after {
+				t.Errorf("%s expires at %s, and did at %s in Vault", name, after, before)
 			}
 			resp, err := v.renew(name, c.Cert)
 			if (err == nil) != (c.Renewal != 0) {
@@ -114,8 +114,8 @@ func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
 			if granted := int64(resp.Auth.LeaseDuration.Seconds()); granted > c.Renewal || granted < c.Renewal-age || resp.Auth.ClientToken != c.Token {
 				t.Errorf("%s: renewed by %d s as %s, and Vault granted %d s", name, granted, resp.Auth.ClientToken, c.Renewal)
 			}
-			if was := c.Lookup["identity_policies"]; was != nil && fmt.Sprint(was) != fmt.Sprint(resp.Auth.IdentityPolicies) {
-				t.Errorf("%s: the renewal leaves the identity policies %v of %v", name, resp.Auth.IdentityPolicies, was)
+			if before := c.Lookup["identity_policies"]; before != nil && fmt.Sprint(before) != fmt.Sprint(resp.Auth.IdentityPolicies) {
+				t.Errorf("%s: the renewal leaves the identity policies %v of %v", name, resp.Auth.IdentityPolicies, before)
 			}
 		}
 	})
@@ -203,7 +203,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 		}
 		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // a wrapping token does not belong to the mount whose response it wraps
 		for name, c := range v.Wrapped {
-			sameMembers(t, name, c.Lookup, activetest.Data(t, v.s.Must("", engine.Update, "sys/wrapping/lookup", tokenBody(c.Token))), "creation_time")
+			compareFields(t, name, c.Lookup, activetest.Data(t, v.s.Must("", engine.Update, "sys/wrapping/lookup", tokenBody(c.Token))), "creation_time")
 			again := v.s.Must(v.s.Root, engine.Update, "sys/wrapping/rewrap", tokenBody(c.Token)).WrapInfo.Token
 			v.s.Fails(engine.Invalid, "not valid", c.Token, engine.Update, "sys/wrapping/unwrap", "")
 			resp := v.s.Must(again, engine.Update, "sys/wrapping/unwrap", "")
@@ -217,7 +217,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 					t.Errorf("%s: the token inside lasts %v, and its renewal gives %v", name, resp.Auth.LeaseDuration, err)
 				}
 			default:
-				sameMembers(t, name, c.Response, map[string]any{"data": activetest.Data(t, resp), "mount_type": resp.MountType}, "request_id", "lease_duration")
+				compareFields(t, name, c.Response, map[string]any{"data": activetest.Data(t, resp), "mount_type": resp.MountType}, "request_id", "lease_duration")
 			}
 		}
 	})

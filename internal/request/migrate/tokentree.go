@@ -16,7 +16,7 @@ type tokenKey [16]byte
 
 // tokenNode is what children and leases need to know of a token.
 type tokenNode struct {
-	realm       *realm
+	ns          *oldNamespace
 	parent      tokenKey // zero: an orphan
 	expires     int64    // Unix seconds; 0: never. After resolve, the earliest among the token and its ancestors
 	state       tokenState
@@ -30,7 +30,7 @@ type tokenTree map[tokenKey]*tokenNode
 
 func (r *source) tokenKey(raw string) (key tokenKey) {
 	if raw != "" {
-		copy(key[:], r.realms[0].tokens.IDOf(raw))
+		copy(key[:], r.namespaces[0].tokens.IDOf(raw))
 	}
 	return key
 }
@@ -41,13 +41,13 @@ func (r *source) readTokenTree() error {
 		return nil
 	}
 	tree, now := tokenTree{}, time.Now()
-	for _, in := range r.realms {
-		err := r.eachToken(in, func(t *storedToken) error {
-			n := &tokenNode{realm: in, parent: r.tokenKey(t.Parent), expires: unixOrZero(t.lease.Expires)}
+	for _, ns := range r.namespaces {
+		err := r.eachToken(ns, func(t *storedToken) error {
+			n := &tokenNode{ns: ns, parent: r.tokenKey(t.Parent), expires: unixOrZero(t.lease.Expires)}
 			switch {
-			case t.revoked(now), !t.wraps() && in.withholdToken(t.Path) != "":
+			case t.revoked(now), !t.wraps() && ns.tokenWithholdReason(t.Path) != "":
 				n.state = tokenRevoked
-			case in.moved, len(t.unknown) > 0:
+			case ns.moved, len(t.unknown) > 0:
 				n.state = tokenWithheld
 			}
 			tree[r.tokenKey(t.ID)] = n
@@ -78,7 +78,7 @@ func (tree tokenTree) resolve(n *tokenNode) {
 		n.parent = tokenKey{} // Vault accepts a token whose parent's record is missing, and its tidy makes it an orphan
 	} else {
 		tree.resolve(parent)
-		n.state, n.expires = max(n.state, parent.state), tighter(n.expires, parent.expires)
+		n.state, n.expires = max(n.state, parent.state), stricterLimit(n.expires, parent.expires)
 		parent.hasChildren = true
 	}
 	n.resolved = true

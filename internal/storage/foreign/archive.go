@@ -20,10 +20,10 @@ import (
 
 // Limits of what is read into memory at once.
 const (
-	maxSmall  = 1 << 20  // bytes of each file beside the state
-	maxRecord = 32 << 20 // bytes of one record; Vault takes 1 MiB unless told otherwise
-	maxKey    = 32 << 10
-	maxEmpty  = 1000 // keys without a value
+	maxMetadataFile = 1 << 20  // bytes of each file beside the state
+	maxRecord       = 32 << 20 // bytes of one record; Vault takes 1 MiB unless told otherwise
+	maxKey          = 32 << 10
+	maxEmptyKeys    = 1000 // keys without a value
 )
 
 // A block of the index ends after so many records or bytes.
@@ -32,27 +32,27 @@ const (
 	blockBytes   = 16 << 10
 )
 
-// ours is how the state of this server's own snapshots begins.
-const ours = "SRSTATE"
+// nativeSnapshotMagic is how the state of this server's own snapshots begins.
+const nativeSnapshotMagic = "SRSTATE"
 
-// damagedBy is what gzip and tar say of the bytes.
-func damagedBy(err error) error {
+// archiveError is what gzip and tar say of the bytes.
+func archiveError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return damaged("it is cut short")
+		return damagedSnapshot("it is cut short")
 	}
-	return damaged("%v", err)
+	return damagedSnapshot("%v", err)
 }
 
-var errOurs = damaged("Strongroom made it: use 'vault operator raft snapshot restore'")
+var errNativeSnapshot = damagedSnapshot("Strongroom made it: use 'vault operator raft snapshot restore'")
 
-// source remembers its own failure, so that it is not taken for damage.
-type source struct {
-	from io.Reader
-	err  error
+// errorTrackingReader remembers its own failure, so that it is not taken for damage.
+type errorTrackingReader struct {
+	reader io.Reader
+	err    error
 }
 
-func (s *source) Read(p []byte) (int, error) {
-	n, err := s.from.Read(p)
+func (s *errorTrackingReader) Read(p []byte) (int, error) {
+	n, err := s.reader.Read(p)
 	if err != nil && err != io.EOF {
 		s.err = err
 	}
@@ -63,13 +63,13 @@ func (s *source) Read(p []byte) (int, error) {
 // system's folder), and checks all of it. What is wrong with it is an ErrDamaged.
 // Its values stay encrypted, on the disk too, until Unseal.
 func Open(r io.Reader, dir string) (*Snapshot, error) {
-	from := &source{from: r}
-	s, err := open(from, dir)
+	src := &errorTrackingReader{reader: r}
+	s, err := openArchive(src, dir)
 	switch {
-	case from.err != nil:
-		err = fmt.Errorf("foreign: receive a snapshot: %w", from.err)
+	case src.err != nil:
+		err = fmt.Errorf("foreign: receive a snapshot: %w", src.err)
 	case err != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
-		err = damaged("it is cut short")
+		err = damagedSnapshot("it is cut short")
 	}
 	if err != nil && s != nil {
 		s.Close()
@@ -78,10 +78,10 @@ func Open(r io.Reader, dir string) (*Snapshot, error) {
 	return s, err
 }
 
-func open(r io.Reader, dir string) (*Snapshot, error) {
+func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	gz, err := gzip.NewReader(bufio.NewReaderSize(r, 64<<10))
 	if err != nil {
-		return nil, damagedBy(err)
+		return nil, archiveError(err)
 	}
 	file, err := os.CreateTemp(dir, ".import-*") // mode 0600
 	if err != nil {
@@ -91,43 +91,43 @@ func open(r io.Reader, dir string) (*Snapshot, error) {
 	if err := os.Remove(file.Name()); err != nil {
 		return s, fmt.Errorf("foreign: receive a snapshot: %w", err)
 	}
-	sums, stated, err := s.receive(tar.NewReader(gz))
+	sums, declared, err := s.readArchive(tar.NewReader(gz))
 	if err != nil {
 		return s, err
 	}
-	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxSmall)); err != nil { // the compression's own checksum ends the file
-		return s, damagedBy(err)
+	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // the compression's own checksum ends the file
+		return s, archiveError(err)
 	}
 	for _, name := range []string{"meta.json", "state.bin"} {
 		if sums[name] == "" {
-			return s, damaged("%s is missing", name)
+			return s, damagedSnapshot("%s is missing", name)
 		}
-		if stated[name] != sums[name] {
-			return s, damaged("the checksum of %s does not match", name)
+		if declared[name] != sums[name] {
+			return s, damagedSnapshot("the checksum of %s does not match", name)
 		}
 	}
 	return s, nil
 }
 
-// receive reads the files of the archive, and returns their checksums and those that it states.
-func (s *Snapshot) receive(files *tar.Reader) (sums, stated map[string]string, err error) {
-	sums, stated = map[string]string{}, map[string]string{}
+// readArchive reads the files of the archive, and returns their checksums and those that it states.
+func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]string, err error) {
+	sums, declared = map[string]string{}, map[string]string{}
 	for {
 		h, err := files.Next()
 		if err == io.EOF {
-			return sums, stated, nil
+			return sums, declared, nil
 		}
 		if err != nil {
-			return nil, nil, damagedBy(err)
+			return nil, nil, archiveError(err)
 		}
 		if sums[h.Name] != "" || len(sums) > 8 {
-			return nil, nil, damaged("it holds more files than it should")
+			return nil, nil, damagedSnapshot("it holds more files than it should")
 		}
 		sum := sha256.New()
 		if h.Name == "state.bin" {
-			err = s.index(bufio.NewReaderSize(io.TeeReader(files, sum), 64<<10))
+			err = s.copyAndIndex(bufio.NewReaderSize(io.TeeReader(files, sum), 64<<10))
 		} else {
-			err = s.small(h, files, sum, stated)
+			err = s.readMetadataFile(h, files, sum, declared)
 		}
 		if err != nil {
 			return nil, nil, err
@@ -136,36 +136,36 @@ func (s *Snapshot) receive(files *tar.Reader) (sums, stated map[string]string, e
 	}
 }
 
-// small reads a file that is not the state.
-func (s *Snapshot) small(h *tar.Header, files io.Reader, sum hash.Hash, stated map[string]string) error {
-	if h.Size > maxSmall {
-		return damaged("%q has %d bytes", h.Name, h.Size)
+// readMetadataFile reads a file that is not the state.
+func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Hash, declared map[string]string) error {
+	if h.Size > maxMetadataFile {
+		return damagedSnapshot("%q has %d bytes", h.Name, h.Size)
 	}
-	text, err := io.ReadAll(io.TeeReader(files, sum))
+	content, err := io.ReadAll(io.TeeReader(files, sum))
 	if err != nil {
-		return damagedBy(err)
+		return archiveError(err)
 	}
 	switch h.Name {
 	case "meta.json":
 		var meta struct{ Version int }
-		if err := json.Unmarshal(text, &meta); err != nil || meta.Version != 1 {
-			return damaged("meta.json is of another format")
+		if err := json.Unmarshal(content, &meta); err != nil || meta.Version != 1 {
+			return damagedSnapshot("meta.json is of another format")
 		}
 		s.Taken = h.ModTime
 	case "SHA256SUMS":
-		for line := range strings.Lines(string(text)) {
+		for line := range strings.Lines(string(content)) {
 			if sum, name, ok := strings.Cut(strings.TrimSpace(line), "  "); ok {
-				stated[name] = sum
+				declared[name] = sum
 			}
 		}
 	}
 	return nil
 }
 
-// index copies the records of the state into the file, and notes where they are.
-func (s *recordFile) index(state *bufio.Reader) error {
-	if head, _ := state.Peek(len(ours)); string(head) == ours {
-		return errOurs
+// copyAndIndex copies the records of the state into the file, and notes where they are.
+func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
+	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
+		return errNativeSnapshot
 	}
 	out := bufio.NewWriterSize(s.file, 256<<10)
 	var message, head []byte
@@ -179,9 +179,9 @@ func (s *recordFile) index(state *bufio.Reader) error {
 			return err
 		}
 		if size > maxRecord {
-			return damaged("a record of %d bytes is in it; at most %d are read", size, maxRecord)
+			return damagedSnapshot("a record of %d bytes is in it; at most %d are read", size, maxRecord)
 		}
-		if message, err = readAll(state, message[:0], int(size)); err != nil {
+		if message, err = appendN(state, message[:0], int(size)); err != nil {
 			return err
 		}
 		key, value, err := parseEntry(message)
@@ -189,16 +189,16 @@ func (s *recordFile) index(state *bufio.Reader) error {
 			return err
 		}
 		if key <= last {
-			return damaged("its records are not in order")
+			return damagedSnapshot("its records are not in order")
 		}
 		last = key
 		if len(value) == 0 {
-			if s.empty = append(s.empty, key); len(s.empty) > maxEmpty {
-				return damagedRecord("over %d records are empty, such as %s", maxEmpty, key)
+			if s.empty = append(s.empty, key); len(s.empty) > maxEmptyKeys {
+				return damagedRecord("over %d records are empty, such as %s", maxEmptyKeys, key)
 			}
 			continue
 		}
-		s.note(key)
+		s.indexRecord(key)
 		head = binary.AppendUvarint(head[:0], uint64(len(key)))
 		head = append(head, key...)
 		head = binary.AppendUvarint(head, uint64(len(value)))
@@ -208,31 +208,31 @@ func (s *recordFile) index(state *bufio.Reader) error {
 		}
 		s.size += int64(len(head) + len(value))
 	}
-	s.seen = make([]uint64, s.count/64+1)
+	s.readBits = make([]uint64, s.count/64+1)
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("foreign: receive a snapshot: %w", err)
 	}
 	return nil
 }
 
-// note counts a record, and begins a block with it if that is due.
-func (s *recordFile) note(key string) {
+// indexRecord counts a record, and begins a block with it if that is due.
+func (s *recordFile) indexRecord(key string) {
 	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})
 	}
 	s.count++
 }
 
-// readAll appends n bytes of r to b, which grows with what is there and not with what is promised.
-func readAll(r io.Reader, b []byte, n int) ([]byte, error) {
+// appendN appends n bytes of r to b, which grows with what is there and not with what is promised.
+func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 	const step = 1 << 20
 	for n > 0 {
-		at, part := len(b), min(n, step)
-		for cap(b) < at+part {
+		offset, part := len(b), min(n, step)
+		for cap(b) < offset+part {
 			b = append(b[:cap(b)], 0)
 		}
-		b = b[:at+part]
-		if _, err := io.ReadFull(r, b[at:]); err != nil {
+		b = b[:offset+part]
+		if _, err := io.ReadFull(r, b[offset:]); err != nil {
 			return b, io.ErrUnexpectedEOF
 		}
 		n -= part
@@ -243,21 +243,21 @@ func readAll(r io.Reader, b []byte, n int) ([]byte, error) {
 // parseEntry reads a record of the state: a message of Protocol Buffers with the key as field 1 and the value as field 2.
 func parseEntry(b []byte) (key string, value []byte, err error) {
 	for len(b) > 0 {
-		number, kind, n := protowire.ConsumeTag(b)
+		number, wireType, n := protowire.ConsumeTag(b)
 		if n < 0 {
-			return "", nil, damaged("a record is malformed")
+			return "", nil, damagedSnapshot("a record is malformed")
 		}
 		b = b[n:]
-		if kind != protowire.BytesType || number > 2 {
-			if n = protowire.ConsumeFieldValue(number, kind, b); n < 0 {
-				return "", nil, damaged("a record is malformed")
+		if wireType != protowire.BytesType || number > 2 {
+			if n = protowire.ConsumeFieldValue(number, wireType, b); n < 0 {
+				return "", nil, damagedSnapshot("a record is malformed")
 			}
 			b = b[n:]
 			continue
 		}
 		field, n := protowire.ConsumeBytes(b)
 		if n < 0 {
-			return "", nil, damaged("a record is malformed")
+			return "", nil, damagedSnapshot("a record is malformed")
 		}
 		b = b[n:]
 		if number == 1 {
@@ -267,13 +267,13 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 		}
 	}
 	if key == "" || len(key) > maxKey {
-		return "", nil, damaged("a record has a key of %d bytes", len(key))
+		return "", nil, damagedSnapshot("a record has a key of %d bytes", len(key))
 	}
 	return key, value, nil
 }
 
-// cutPair reads a record as index has written it.
-func cutPair(b []byte) (key, value, rest []byte) {
+// cutRecord reads a record as index has written it.
+func cutRecord(b []byte) (key, value, rest []byte) {
 	size, n := binary.Uvarint(b)
 	key, b = b[n:n+int(size)], b[n+int(size):]
 	size, n = binary.Uvarint(b)

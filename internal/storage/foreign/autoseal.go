@@ -42,12 +42,12 @@ func (w Wrapped) Accepts(unwrapped []byte) bool {
 	return err == nil
 }
 
-// byAutoSeal tells the value from one under an unseal key, which has nothing but a ciphertext.
-func (w Wrapped) byAutoSeal() bool {
+// isAutoSealed tells the value from one under an unseal key, which has nothing but a ciphertext.
+func (w Wrapped) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
 
-var errMigrating = fmt.Errorf("%w: its root key is not under the seal that its configuration names, so a seal migration was interrupted. "+
+var errInterruptedMigration = fmt.Errorf("%w: its root key is not under the seal that its configuration names, so a seal migration was interrupted. "+
 	"Finish the migration in Vault and copy the data again, or use a snapshot from before it", ErrSeal)
 
 // ErrMultiSeal refuses the data of a Vault Enterprise cluster with several seals, whose format is not public.
@@ -135,18 +135,18 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 		if len(w.DataKey) == 0 {
 			return append(secret.Bytes{}, unwrapped...), nil
 		}
-		plain, err := openBox(unwrapped, append(append([]byte{}, w.IV...), w.Ciphertext...), nil)
+		plain, err := decryptGCM(unwrapped, append(append([]byte{}, w.IV...), w.Ciphertext...), nil)
 		if err != nil {
-			return nil, errUnwrapped
+			return nil, errWrongUnwrappedKey
 		}
 		return plain, nil
 	}
 }
 
-var errUnwrapped = fmt.Errorf("%w: the unwrapped key is not the one of this data. Unwrap the key that 'vault operator import' prints for it", ErrSeal)
+var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key is not the one of this data. Unwrap the key that 'vault operator import' prints for it", ErrSeal)
 
-// wrapped reads the record at path, which the seal has encrypted.
-func (s *Snapshot) wrapped(path string) (Wrapped, error) {
+// readWrapped reads the record at path, which the seal has encrypted.
+func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
 	c, err := s.Seal()
 	if err != nil {
 		return Wrapped{}, err
@@ -154,7 +154,7 @@ func (s *Snapshot) wrapped(path string) (Wrapped, error) {
 	if c.Shamir() {
 		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Give %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
 	}
-	r, found, err := s.raw(path)
+	r, found, err := s.getRaw(path)
 	if err != nil {
 		return Wrapped{}, err
 	}
@@ -167,7 +167,7 @@ func (s *Snapshot) wrapped(path string) (Wrapped, error) {
 
 // UnsealAuto opens a snapshot that is under an auto seal.
 func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
-	w, err := s.wrapped(storedPath)
+	w, err := s.readWrapped(storedKeysPath)
 	if err != nil {
 		return err
 	}
@@ -178,18 +178,18 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	defer plain.Zero()
 	root, err := parseStoredKeys(plain)
 	if err != nil {
-		return errUnwrapped
+		return errWrongUnwrappedKey
 	}
 	defer root.Zero()
-	if err = s.openRing(root); errors.Is(err, ErrKeys) {
-		return errUnwrapped
+	if err = s.openKeyring(root); errors.Is(err, ErrKeys) {
+		return errWrongUnwrappedKey
 	}
 	return err
 }
 
 // Recovery returns the number and threshold of an auto seal's recovery shares. It is zero if the cluster has none.
 func (s *Snapshot) Recovery() (Seal, error) {
-	r, found, err := s.raw(recoveryConfigPath)
+	r, found, err := s.getRaw(recoveryConfigPath)
 	if err != nil || !found {
 		return Seal{}, err
 	}
@@ -198,7 +198,7 @@ func (s *Snapshot) Recovery() (Seal, error) {
 
 // RecoveryKey returns the key that the recovery shares combine to. The caller zeroes it.
 func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.Bytes, error) {
-	w, err := s.wrapped(recoveryKeyPath)
+	w, err := s.readWrapped(recoveryKeyPath)
 	if err != nil {
 		return nil, err
 	}
@@ -214,16 +214,16 @@ func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares 
 	if c.Threshold == 0 {
 		return nil, fmt.Errorf("%w: the old cluster has no recovery keys", ErrSeal)
 	}
-	given, err := c.combine(shares)
+	combined, err := c.combine(shares)
 	if err != nil {
 		return nil, err
 	}
-	defer given.Zero()
+	defer combined.Zero()
 	key, err := s.RecoveryKey(ctx, unwrap)
 	if err != nil {
 		return nil, err
 	}
-	if subtle.ConstantTimeCompare(key, given) != 1 {
+	if subtle.ConstantTimeCompare(key, combined) != 1 {
 		key.Zero()
 		return nil, ErrKeys
 	}

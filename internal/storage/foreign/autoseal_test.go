@@ -24,11 +24,11 @@ func transitKey(t testing.TB, name string) Unwrapper {
 			Keys map[string]struct{ Key []byte }
 		}
 	}
-	check(t, json.Unmarshal(recorded(t, "transit-key-"+name).Backup, &backup))
+	check(t, json.Unmarshal(loadRecording(t, "transit-key-"+name).Backup, &backup))
 	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
 		box, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(w.Sealed()), "vault:v1:"))
 		check(t, err)
-		return openBox(backup.Policy.Keys["1"].Key, box, nil)
+		return decryptGCM(backup.Policy.Keys["1"].Key, box, nil)
 	}
 }
 
@@ -49,12 +49,12 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 		"transit-again": {recordedSnapshot(t, "transit-again"), "second", 4},
 		"1.1.3-transit": {openDir(t, recordedDir(t, "1.1.3-transit")), "first", 3},
 	} {
-		unwrap, shares := transitKey(t, c.key), recorded(t, name).Keys
+		unwrap, shares := transitKey(t, c.key), loadRecording(t, name).Keys
 		if err := c.s.Unseal(shares); !errors.Is(err, ErrSeal) || !strings.Contains(err.Error(), "recovery keys cannot open") {
 			t.Errorf("%s with recovery keys: %v", name, err)
 		}
 		check(t, c.s.UnsealAuto(t.Context(), unwrap))
-		if secrets(t, c.s)["a"] == "" || c.s.UnsealKey() != nil {
+		if readSecrets(t, c.s)["a"] == "" || c.s.UnsealKey() != nil {
 			t.Errorf("%s: no secret, or an unseal key", name)
 		}
 		if recovery, err := c.s.Recovery(); err != nil || recovery.Shares != c.shares || recovery.Threshold != 2 {
@@ -63,7 +63,7 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 		if key, err := c.s.VerifyRecovery(t.Context(), unwrap, shares); err != nil || len(key) != 32 {
 			t.Errorf("%s: the recovery keys are refused: %v", name, err)
 		}
-		for _, wrong := range [][][]byte{nil, shares[:1], recorded(t, "raft").Keys} {
+		for _, wrong := range [][][]byte{nil, shares[:1], loadRecording(t, "raft").Keys} {
 			if _, err := c.s.VerifyRecovery(t.Context(), unwrap, wrong); !errors.Is(err, ErrKeys) {
 				t.Errorf("%s with %d wrong keys: %v", name, len(wrong), err)
 			}
@@ -73,36 +73,36 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 	if err := back.UnsealAuto(t.Context(), transitKey(t, "second")); !errors.Is(err, ErrSeal) || !strings.Contains(err.Error(), "unseal keys") {
 		t.Errorf("the former seal: %v", err)
 	}
-	check(t, back.Unseal(recorded(t, "shamir-again").Keys))
+	check(t, back.Unseal(loadRecording(t, "shamir-again").Keys))
 }
 
-// resealed is the recorded snapshot called name, with some records replaced.
-func resealed(t testing.TB, name string, replaced map[string][]byte) []byte {
+// patchedSnapshot is the recorded snapshot called name, with some records replaced.
+func patchedSnapshot(t testing.TB, name string, replaced map[string][]byte) []byte {
 	all := map[string][]byte{}
-	for r, err := range recordedSnapshot(t, name).from("") {
+	for r, err := range recordedSnapshot(t, name).recordsFrom("") {
 		check(t, err)
 		all[r.key] = r.value
 	}
 	maps.Copy(all, replaced)
 	var state []byte
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		state = append(state, entry(key, all[key])...)
+		state = append(state, encodeRecord(key, all[key])...)
 	}
-	return archive(t, state)
+	return buildArchive(t, state)
 }
 
 // Vault writes the root key under the new seal first, and the seal's configuration after it.
 func TestInterruptedSealMigration(t *testing.T) {
 	for _, names := range [][2]string{{"shamir-again", "transit"}, {"transit", "shamir-again"}} {
-		root, _, err := recordedSnapshot(t, names[1]).raw(storedPath)
+		root, _, err := recordedSnapshot(t, names[1]).getRaw(storedKeysPath)
 		check(t, err)
-		file := resealed(t, names[0], map[string][]byte{storedPath: root.value})
+		file := patchedSnapshot(t, names[0], map[string][]byte{storedKeysPath: root.value})
 		s, err := Open(bytes.NewReader(file), t.TempDir())
 		check(t, err)
 		if _, err = ReadSeal(bytes.NewReader(file)); err == nil {
-			err = s.Unseal(recorded(t, names[0]).Keys)
+			err = s.Unseal(loadRecording(t, names[0]).Keys)
 		}
-		if !errors.Is(err, errMigrating) {
+		if !errors.Is(err, errInterruptedMigration) {
 			t.Errorf("from %s: %v", names[0], err)
 		}
 		s.Close()
@@ -136,7 +136,7 @@ func TestStaticAndCloudSeals(t *testing.T) {
 			[]Unwrapper{WithKey(key), WithKey([]byte(`["` + base64.StdEncoding.EncodeToString(key) + `"]`))},
 		},
 	} {
-		s, err := Open(bytes.NewReader(resealed(t, "transit", map[string][]byte{storedPath: c.stored, sealPath: []byte(`{"type":"` + sealType + `"}`)})), t.TempDir())
+		s, err := Open(bytes.NewReader(patchedSnapshot(t, "transit", map[string][]byte{storedKeysPath: c.stored, sealPath: []byte(`{"type":"` + sealType + `"}`)})), t.TempDir())
 		check(t, err)
 		for n, wrong := range c.wrong {
 			if err := s.UnsealAuto(t.Context(), wrong); !errors.Is(err, ErrSeal) {
@@ -144,7 +144,7 @@ func TestStaticAndCloudSeals(t *testing.T) {
 			}
 		}
 		check(t, s.UnsealAuto(t.Context(), c.right))
-		if secrets(t, s)["a"] != "2" {
+		if readSecrets(t, s)["a"] != "2" {
 			t.Errorf("%s: the secret is missing", sealType)
 		}
 		s.Close()

@@ -29,7 +29,7 @@ var le = binary.LittleEndian
 // boltFile is a bbolt database at its last commit.
 type boltFile struct {
 	name     string // for errors
-	from     io.ReaderAt
+	reader   io.ReaderAt
 	pageSize uint64
 	pages    uint64
 	root     uint64
@@ -40,10 +40,10 @@ type boltFile struct {
 type pairFunc func(key, value []byte) (bool, error)
 
 // openBolt picks the newer valid one of the two meta pages, as bbolt does.
-func openBolt(name string, from io.ReaderAt, size int64) (*boltFile, error) {
-	db := readBoltMeta(from, 0)
-	for at := uint64(boltMinPage); at <= boltLargePage; at *= 2 {
-		if second := readBoltMeta(from, at); second != nil && second.pageSize == at {
+func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
+	db := readBoltMeta(reader, 0)
+	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {
+		if second := readBoltMeta(reader, offset); second != nil && second.pageSize == offset {
 			if db == nil || second.txid > db.txid {
 				db = second
 			}
@@ -61,9 +61,9 @@ func openBolt(name string, from io.ReaderAt, size int64) (*boltFile, error) {
 }
 
 // readBoltMeta returns nil if there is no valid meta page at offset.
-func readBoltMeta(from io.ReaderAt, offset uint64) *boltFile {
+func readBoltMeta(reader io.ReaderAt, offset uint64) *boltFile {
 	m := make([]byte, boltMetaSize)
-	if _, err := from.ReadAt(m, int64(offset)+boltHeader); err != nil {
+	if _, err := reader.ReadAt(m, int64(offset)+boltHeader); err != nil {
 		return nil
 	}
 	sum := fnv.New64a()
@@ -72,18 +72,18 @@ func readBoltMeta(from io.ReaderAt, offset uint64) *boltFile {
 	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() || pageSize < boltMinPage || pageSize > boltLargePage {
 		return nil
 	}
-	return &boltFile{from: from, pageSize: pageSize, root: le.Uint64(m[16:]), pages: le.Uint64(m[40:]), txid: le.Uint64(m[48:])}
+	return &boltFile{reader: reader, pageSize: pageSize, root: le.Uint64(m[16:]), pages: le.Uint64(m[40:]), txid: le.Uint64(m[48:])}
 }
 
 func (db *boltFile) malformed() error { return damagedDir("%s has a malformed page", db.name) }
 
-// page reads a page with its overflow pages.
-func (db *boltFile) page(id uint64) ([]byte, error) {
+// readPage reads a page with its overflow pages.
+func (db *boltFile) readPage(id uint64) ([]byte, error) {
 	if id < 2 || id >= db.pages {
 		return nil, db.malformed()
 	}
 	page := make([]byte, db.pageSize)
-	if _, err := db.from.ReadAt(page, int64(id*db.pageSize)); err != nil {
+	if _, err := db.reader.ReadAt(page, int64(id*db.pageSize)); err != nil {
 		return nil, fmt.Errorf("read %s: %w", db.name, err)
 	}
 	count := uint64(le.Uint32(page[12:])) + 1
@@ -92,7 +92,7 @@ func (db *boltFile) page(id uint64) ([]byte, error) {
 	}
 	if count > 1 {
 		page = make([]byte, count*db.pageSize)
-		if _, err := db.from.ReadAt(page, int64(id*db.pageSize)); err != nil {
+		if _, err := db.reader.ReadAt(page, int64(id*db.pageSize)); err != nil {
 			return nil, fmt.Errorf("read %s: %w", db.name, err)
 		}
 	}
@@ -137,19 +137,19 @@ func (db *boltFile) get(bucket, key string) (found []byte, err error) {
 
 // boltWalk is one pass over a tree of pages.
 type boltWalk struct {
-	db    *boltFile
-	start []byte
-	visit pairFunc
-	last  []byte // the previous key
-	read  uint64 // pages so far: a tree cannot have more than the file
+	db        *boltFile
+	start     []byte
+	visit     pairFunc
+	lastKey   []byte // the previous key
+	pagesRead uint64 // pages so far: a tree cannot have more than the file
 }
 
 func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
-	page, err := w.db.page(id)
+	page, err := w.db.readPage(id)
 	if err != nil {
 		return false, err
 	}
-	if w.read += uint64(len(page)) / w.db.pageSize; w.read > w.db.pages || depth > boltMaxDepth {
+	if w.pagesRead += uint64(len(page)) / w.db.pageSize; w.pagesRead > w.db.pages || depth > boltMaxDepth {
 		return false, w.db.malformed()
 	}
 	return w.walk(page, depth)
@@ -166,12 +166,12 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 			continue
 		case !leaf:
 			more, err = w.descend(e.child, depth+1)
-		case bytes.Compare(e.key, w.last) <= 0:
+		case bytes.Compare(e.key, w.lastKey) <= 0:
 			return false, w.db.malformed()
 		case bytes.Compare(e.key, w.start) < 0:
 			continue
 		default:
-			w.last = e.key
+			w.lastKey = e.key
 			more, err = w.visit(e.key, e.value)
 		}
 		if err != nil || !more {
@@ -192,23 +192,23 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 	if len(page) < boltHeader {
 		return nil, false
 	}
-	kind, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
-	if kind != boltLeaf && kind != boltBranch || boltHeader*(count+1) > len(page) {
+	pageType, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
+	if pageType != boltLeaf && pageType != boltBranch || boltHeader*(count+1) > len(page) {
 		return nil, false
 	}
 	elements = make([]boltElement, count)
 	for i := range elements {
 		e := page[boltHeader*(i+1):] // an element's offset is relative to itself
 		field := func(n int) uint64 { return uint64(le.Uint32(e[4*n:])) }
-		at, keySize, valueSize := field(1), field(2), field(3)
-		if kind == boltBranch {
-			at, keySize, valueSize = field(0), field(1), 0
+		offset, keySize, valueSize := field(1), field(2), field(3)
+		if pageType == boltBranch {
+			offset, keySize, valueSize = field(0), field(1), 0
 			elements[i].child = le.Uint64(e[8:])
 		}
-		if keySize == 0 || at+keySize+valueSize > uint64(len(e)) {
+		if keySize == 0 || offset+keySize+valueSize > uint64(len(e)) {
 			return nil, false
 		}
-		elements[i].key, elements[i].value = e[at:at+keySize], e[at+keySize:at+keySize+valueSize]
+		elements[i].key, elements[i].value = e[offset:offset+keySize], e[offset+keySize:offset+keySize+valueSize]
 	}
-	return elements, kind == boltLeaf
+	return elements, pageType == boltLeaf
 }

@@ -102,8 +102,8 @@ type backend interface {
 // Dir is a data directory of Vault or OpenBao, opened read-only. While a Raft directory is open, Vault cannot start on it.
 type Dir struct {
 	Info
-	from     backend
-	unpacked string // a temporary directory that Close removes
+	backend backend
+	tempDir string // a temporary directory that Close removes
 }
 
 // Inspect reads what dir shows without keys. Like ReadDir, it changes nothing.
@@ -157,28 +157,28 @@ func readEitherBackend(path string) (*Dir, error) {
 
 // Close releases the directory.
 func (d *Dir) Close() error {
-	err := d.from.close()
-	if d.unpacked != "" {
-		err = errors.Join(err, os.RemoveAll(d.unpacked))
+	err := d.backend.close()
+	if d.tempDir != "" {
+		err = errors.Join(err, os.RemoveAll(d.tempDir))
 	}
 	return err
 }
 
 // Sealing reads how the data is sealed.
 func (d *Dir) Sealing() (Sealing, error) {
-	stored, err := d.from.get(storedPath)
+	stored, err := d.backend.get(storedKeysPath)
 	if err != nil {
 		return Sealing{}, err
 	}
 	return newSealing(d.Seal, stored)
 }
 
-// describe fills in what the unencrypted records say.
-func (d *Dir) describe() error {
+// loadInfo fills in what the unencrypted records say.
+func (d *Dir) loadInfo() error {
 	values := map[string][]byte{}
 	for _, key := range []string{keyringPath, sealPath, recoveryConfigPath, clusterInfoPath, clusterNamePath} {
 		var err error
-		if values[key], err = d.from.get(key); err != nil {
+		if values[key], err = d.backend.get(key); err != nil {
 			return err
 		}
 	}

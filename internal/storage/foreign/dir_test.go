@@ -40,7 +40,7 @@ type recording struct {
 	Backup []byte // of a transit key
 }
 
-func recorded(t testing.TB, name string) recording {
+func loadRecording(t testing.TB, name string) recording {
 	t.Helper()
 	var all map[string]recording
 	check(t, json.Unmarshal(fileBytes(t, "testdata/keys.json"), &all))
@@ -67,15 +67,15 @@ func openDir(t testing.TB, dir string) *Snapshot {
 func storedRecords(t testing.TB, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for r, err := range openDir(t, dir).from("") {
+	for r, err := range openDir(t, dir).recordsFrom("") {
 		check(t, err)
 		all[r.key] = string(r.value)
 	}
 	return all
 }
 
-// secrets decrypts every record outside core/, and returns the values that record.sh wrote to kv/.
-func secrets(t testing.TB, s *Snapshot) map[string]string {
+// readSecrets decrypts every record outside core/, and returns the values that record.sh wrote to kv/.
+func readSecrets(t testing.TB, s *Snapshot) map[string]string {
 	t.Helper()
 	found := map[string]string{}
 	for key, err := range s.Names("") {
@@ -93,8 +93,8 @@ func secrets(t testing.TB, s *Snapshot) map[string]string {
 	return found
 }
 
-// listing describes every file below dir, with its content and modification time.
-func listing(t testing.TB, dir string) (lines []string) {
+// listFiles describes every file below dir, with its content and modification time.
+func listFiles(t testing.TB, dir string) (lines []string) {
 	t.Helper()
 	check(t, filepath.Walk(dir, func(path string, stat fs.FileInfo, err error) error {
 		check(t, err)
@@ -124,21 +124,21 @@ func TestDataDirectoriesAreReadUnchanged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := recordedDir(t, name)
-			before := listing(t, dir)
+			before := listFiles(t, dir)
 			info, err := Inspect(dir)
 			check(t, err)
 			if Detect(dir) != want.kind || info.Kind != want.kind || !info.Initialized || info.Seal != (Seal{"shamir", want.shares, 2}) || info.Fingerprint == "" {
 				t.Errorf("%+v", info)
 			}
-			s, keys := openDir(t, dir), recorded(t, name).Keys
+			s, keys := openDir(t, dir), loadRecording(t, name).Keys
 			check(t, s.Unseal(keys))
-			if got := secrets(t, s); !maps.Equal(got, want.secrets) {
+			if got := readSecrets(t, s); !maps.Equal(got, want.secrets) {
 				t.Errorf("secrets: %v", got)
 			}
 			if key, err := info.Seal.combine(keys[1:]); err != nil || !bytes.Equal(key, s.UnsealKey()) {
 				t.Errorf("other shares combine to another key than UnsealKey (%v)", err)
 			}
-			if !slices.Equal(before, listing(t, dir)) {
+			if !slices.Equal(before, listFiles(t, dir)) {
 				t.Error("the directory has changed")
 			}
 		})
@@ -182,7 +182,7 @@ func TestChangingFilesAreRefused(t *testing.T) {
 }
 
 func TestLeftoverFilesAreNotRecords(t *testing.T) {
-	dir, keys := recordedDir(t, "file"), recorded(t, "file").Keys
+	dir, keys := recordedDir(t, "file"), loadRecording(t, "file").Keys
 	names := func() (all []string) {
 		s := openDir(t, dir)
 		check(t, s.Unseal(keys))
@@ -279,7 +279,7 @@ func TestArchivesStayInTheirTemporaryDirectory(t *testing.T) {
 	d, err := ReadPacked(bytes.NewReader(whole), temp)
 	check(t, err)
 	check(t, d.Close())
-	if left := listing(t, temp); len(left) != 1 {
+	if left := listFiles(t, temp); len(left) != 1 {
 		t.Errorf("left behind: %q", left)
 	}
 	if !IsPacked(bytes.NewReader(whole)) || IsPacked(bytes.NewReader(fileBytes(t, "testdata/transit.snap"))) || IsPacked(strings.NewReader("{}")) {

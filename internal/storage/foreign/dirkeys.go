@@ -12,24 +12,24 @@ type SealRecords struct{ records recordFile }
 // Snapshot returns a new, sealed snapshot of the records.
 func (r SealRecords) Snapshot() *Snapshot {
 	s := &Snapshot{recordFile: r.records}
-	s.seen = make([]uint64, 1)
+	s.readBits = make([]uint64, 1)
 	return s
 }
 
 // SealRecords copies those records into memory. They stay valid after Close.
 func (d *Dir) SealRecords() (SealRecords, error) {
-	s := recordFile{last: loaded{at: 1}} // its only block is in memory, so it needs no file
-	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
-		value, err := d.from.get(key)
+	s := recordFile{cached: cachedBlock{number: 1}} // its only block is in memory, so it needs no file
+	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
+		value, err := d.backend.get(key)
 		if err != nil {
 			return SealRecords{}, err
 		}
 		if value == nil {
 			continue
 		}
-		s.note(key)
+		s.indexRecord(key)
 		for _, part := range [][]byte{[]byte(key), value} {
-			s.last.bytes = append(binary.AppendUvarint(s.last.bytes, uint64(len(part))), part...)
+			s.cached.bytes = append(binary.AppendUvarint(s.cached.bytes, uint64(len(part))), part...)
 		}
 	}
 	return SealRecords{s}, nil
@@ -38,9 +38,9 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 // EncryptedRootKey returns the stored ciphertext of the root key, or of the keyring in a cluster from before Vault 1.3.
 // All nodes of a cluster have the same one, and a rekey replaces it.
 func (d *Dir) EncryptedRootKey() ([]byte, error) {
-	value, err := d.from.get(storedPath)
+	value, err := d.backend.get(storedKeysPath)
 	if value == nil && err == nil {
-		return d.from.get(keyringPath)
+		return d.backend.get(keyringPath)
 	}
 	return value, err
 }

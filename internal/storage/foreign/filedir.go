@@ -16,8 +16,8 @@ import (
 type fileDir string
 
 func readFileDir(dir string) (*Dir, error) {
-	d := &Dir{Info: Info{Kind: File}, from: fileDir(dir)}
-	if err := d.describe(); err != nil {
+	d := &Dir{Info: Info{Kind: File}, backend: fileDir(dir)}
+	if err := d.loadInfo(); err != nil {
 		return nil, err
 	}
 	return d, nil
@@ -37,12 +37,12 @@ func (f fileDir) get(key string) ([]byte, error) {
 func (f fileDir) read(key string) ([]byte, error) {
 	dir, base := path.Split(key)
 	name := filepath.Join(string(f), dir, "_"+base)
-	text, err := readFile(name, 2*maxRecord)
-	if err != nil || len(text) == 0 {
+	content, err := readFile(name, 2*maxRecord)
+	if err != nil || len(content) == 0 {
 		return nil, err
 	}
 	var stored struct{ Value []byte }
-	if json.Unmarshal(text, &stored) != nil {
+	if json.Unmarshal(content, &stored) != nil {
 		return nil, damagedDir("%q is malformed. Restore it from a backup, or move it away if it is a temporary file that a crash left", name)
 	}
 	return append([]byte{}, stored.Value...), nil

@@ -27,7 +27,7 @@ var (
 	ErrSeal = errors.New("the snapshot's seal cannot be opened")
 )
 
-func damaged(format string, args ...any) error {
+func damagedSnapshot(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
@@ -61,11 +61,11 @@ type recordFile struct {
 	count int
 	// blocks begins with the first record. Between two of them are a few records, so
 	// that the index of a million takes a few megabytes.
-	blocks []block
-	seen   []uint64     // a bit for each record that was asked for
-	hidden map[int]bool // numbers of the records that are temporary files
-	empty  []string     // keys without a value, which are not records
-	last   loaded
+	blocks   []block
+	readBits []uint64     // a bit for each record that was asked for
+	hidden   map[int]bool // numbers of the records that are temporary files
+	empty    []string     // keys without a value, which are not records
+	cached   cachedBlock
 }
 
 // block is a run of records in the file.
@@ -75,10 +75,10 @@ type block struct {
 	first  int // number of the first
 }
 
-// loaded is the block that was read last.
-type loaded struct {
-	at    int // 1 is the first; 0: none
-	bytes []byte
+// cachedBlock is the block that was read last.
+type cachedBlock struct {
+	number int // 1 is the first; 0: none
+	bytes  []byte
 }
 
 // Close lets go of the file, which is gone then.
@@ -104,18 +104,18 @@ type record struct {
 	value  []byte
 }
 
-// from yields the records whose keys are not below key, in their order.
-func (s *recordFile) from(key string) iter.Seq2[record, error] {
+// recordsFrom yields the records whose keys are not below key, in their order.
+func (s *recordFile) recordsFrom(key string) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
-		at := max(sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].key > key }), 1)
-		for ; at <= len(s.blocks); at++ {
-			b, err := s.load(at)
+		blockNumber := max(sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].key > key }), 1)
+		for ; blockNumber <= len(s.blocks); blockNumber++ {
+			b, err := s.loadBlock(blockNumber)
 			if err != nil {
 				yield(record{}, err)
 				return
 			}
-			for number := s.blocks[at-1].first; len(b) > 0; number++ {
-				name, value, rest := cutPair(b)
+			for number := s.blocks[blockNumber-1].first; len(b) > 0; number++ {
+				name, value, rest := cutRecord(b)
 				b = rest
 				if string(name) < key || s.hidden[number] {
 					continue
@@ -128,26 +128,26 @@ func (s *recordFile) from(key string) iter.Seq2[record, error] {
 	}
 }
 
-// load reads a block; 1 is the first.
-func (s *recordFile) load(at int) ([]byte, error) {
-	if s.last.at == at {
-		return s.last.bytes, nil
+// loadBlock reads a block; 1 is the first.
+func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
+	if s.cached.number == blockNumber {
+		return s.cached.bytes, nil
 	}
 	end := s.size
-	if at < len(s.blocks) {
-		end = s.blocks[at].offset
+	if blockNumber < len(s.blocks) {
+		end = s.blocks[blockNumber].offset
 	}
-	b := make([]byte, end-s.blocks[at-1].offset)
-	if _, err := s.file.ReadAt(b, s.blocks[at-1].offset); err != nil {
+	b := make([]byte, end-s.blocks[blockNumber-1].offset)
+	if _, err := s.file.ReadAt(b, s.blocks[blockNumber-1].offset); err != nil {
 		return nil, fmt.Errorf("foreign: read the received snapshot: %w", err)
 	}
-	s.last = loaded{at, b}
+	s.cached = cachedBlock{blockNumber, b}
 	return b, nil
 }
 
-// raw is the stored value of key; found is false if there is none.
-func (s *recordFile) raw(key string) (r record, found bool, err error) {
-	for r, err := range s.from(key) {
+// getRaw is the stored value of key; found is false if there is none.
+func (s *recordFile) getRaw(key string) (r record, found bool, err error) {
+	for r, err := range s.recordsFrom(key) {
 		return r, err == nil && r.key == key, err
 	}
 	return record{}, false, nil
@@ -155,17 +155,17 @@ func (s *recordFile) raw(key string) (r record, found bool, err error) {
 
 // Names yields the keys that begin with prefix, in their order.
 func (s *Snapshot) Names(prefix string) iter.Seq2[string, error] {
-	return s.names(prefix, func(int) bool { return true })
+	return s.filterKeys(prefix, func(int) bool { return true })
 }
 
 // Unread yields those of Names that nobody has got or passed over.
 func (s *Snapshot) Unread(prefix string) iter.Seq2[string, error] {
-	return s.names(prefix, func(n int) bool { return s.seen[n/64]&(1<<(n%64)) == 0 })
+	return s.filterKeys(prefix, func(n int) bool { return s.readBits[n/64]&(1<<(n%64)) == 0 })
 }
 
-func (s *Snapshot) names(prefix string, want func(number int) bool) iter.Seq2[string, error] {
+func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		for r, err := range s.from(prefix) {
+		for r, err := range s.recordsFrom(prefix) {
 			if err == nil && !strings.HasPrefix(r.key, prefix) {
 				return
 			}
@@ -177,43 +177,43 @@ func (s *Snapshot) names(prefix string, want func(number int) bool) iter.Seq2[st
 }
 
 // Forget has all records count as unread again.
-func (s *Snapshot) Forget() { clear(s.seen) }
+func (s *Snapshot) Forget() { clear(s.readBits) }
 
-func (s *recordFile) mark(number int) { s.seen[number/64] |= 1 << (number % 64) }
+func (s *recordFile) markRead(number int) { s.readBits[number/64] |= 1 << (number % 64) }
 
 // Get returns the plain value of key, or nil if there is none.
 func (s *Snapshot) Get(key string) ([]byte, error) {
-	r, found, err := s.raw(key)
+	r, found, err := s.getRaw(key)
 	if err != nil || !found {
 		return nil, err
 	}
-	s.mark(r.number)
-	plain, err := s.ring.open(key, r.value)
+	s.markRead(r.number)
+	plain, err := s.ring.decrypt(key, r.value)
 	if err != nil {
 		return nil, err
 	}
-	return inflate(key, plain)
+	return decompress(key, plain)
 }
 
 // Return has the record at key count as unread again.
 func (s *Snapshot) Return(key string) error {
-	r, found, err := s.raw(key)
+	r, found, err := s.getRaw(key)
 	if found {
-		s.seen[r.number/64] &^= 1 << (r.number % 64)
+		s.readBits[r.number/64] &^= 1 << (r.number % 64)
 	}
 	return err
 }
 
 // Pass notes that the records that begin with prefix are known and not needed.
 func (s *Snapshot) Pass(prefix string) error {
-	for r, err := range s.from(prefix) {
+	for r, err := range s.recordsFrom(prefix) {
 		if err != nil {
 			return err
 		}
 		if !strings.HasPrefix(r.key, prefix) {
 			return nil
 		}
-		s.mark(r.number)
+		s.markRead(r.number)
 	}
 	return nil
 }

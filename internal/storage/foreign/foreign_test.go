@@ -19,26 +19,26 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-const data = "../../request/migrate/testdata/openbao-2.6.2/"
+const testdataDir = "../../request/migrate/testdata/openbao-2.6.2/"
 
-// snapshot is a snapshot of OpenBao with the shares of its unseal key.
-func snapshot(t testing.TB) (file []byte, shares [][]byte) {
+// loadSnapshot is a snapshot of OpenBao with the shares of its unseal key.
+func loadSnapshot(t testing.TB) (file []byte, shares [][]byte) {
 	t.Helper()
-	file, err := os.ReadFile(data + "old.snap")
+	file, err := os.ReadFile(testdataDir + "old.snap")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(data + "init.json")
+	text, err := os.ReadFile(testdataDir + "init.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var answer struct {
+	var response struct {
 		Keys []string `json:"unseal_keys_b64"`
 	}
-	if err := json.Unmarshal(text, &answer); err != nil {
+	if err := json.Unmarshal(text, &response); err != nil {
 		t.Fatal(err)
 	}
-	for _, key := range answer.Keys {
+	for _, key := range response.Keys {
 		share, err := base64.StdEncoding.DecodeString(key)
 		if err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func snapshot(t testing.TB) (file []byte, shares [][]byte) {
 }
 
 func TestReadsARealSnapshot(t *testing.T) {
-	file, shares := snapshot(t)
+	file, shares := loadSnapshot(t)
 	if seal, err := ReadSeal(bytes.NewReader(file)); err != nil || seal.Seal != (Seal{"shamir", 5, 3}) {
 		t.Errorf("the seal is %v (%v)", seal, err)
 	}
@@ -89,8 +89,8 @@ func TestReadsARealSnapshot(t *testing.T) {
 	}
 }
 
-// archive is a snapshot of these records, as Vault packs it.
-func archive(t testing.TB, state []byte) []byte {
+// buildArchive is a snapshot of these records, as Vault packs it.
+func buildArchive(t testing.TB, state []byte) []byte {
 	t.Helper()
 	meta := []byte(`{"Version":1}`)
 	sums := fmt.Sprintf("%x  meta.json\n%x  state.bin\n", sha256.Sum256(meta), sha256.Sum256(state))
@@ -114,8 +114,8 @@ func archive(t testing.TB, state []byte) []byte {
 	return out.Bytes()
 }
 
-// entry is a record of the state.
-func entry(key string, value []byte) []byte {
+// encodeRecord is a record of the state.
+func encodeRecord(key string, value []byte) []byte {
 	m := protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), []byte(key))
 	m = protowire.AppendBytes(protowire.AppendTag(m, 2, protowire.BytesType), value)
 	return append(binary.AppendUvarint(nil, uint64(len(m))), m...)
@@ -128,20 +128,20 @@ func TestIndex(t *testing.T) {
 	for n := range 500 {
 		key := fmt.Sprintf("k/%04d", 2*n)
 		sizes[key] = n*n%9001 + 1
-		state = append(state, entry(key, bytes.Repeat([]byte{byte(n)}, sizes[key]))...)
+		state = append(state, encodeRecord(key, bytes.Repeat([]byte{byte(n)}, sizes[key]))...)
 	}
-	s, err := Open(bytes.NewReader(archive(t, state)), t.TempDir())
+	s, err := Open(bytes.NewReader(buildArchive(t, state)), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	for key, size := range sizes {
-		if r, found, err := s.raw(key); err != nil || !found || len(r.value) != size {
+		if r, found, err := s.getRaw(key); err != nil || !found || len(r.value) != size {
 			t.Fatalf("%s: %d bytes instead of %d (%v)", key, len(r.value), size, err)
 		}
 	}
 	for _, key := range []string{"a", "k/0001", "k/0999", "z"} {
-		if _, found, err := s.raw(key); found || err != nil {
+		if _, found, err := s.getRaw(key); found || err != nil {
 			t.Errorf("%s was found (%v)", key, err)
 		}
 	}
@@ -149,7 +149,7 @@ func TestIndex(t *testing.T) {
 
 // Whatever is no snapshot is refused, and says why.
 func TestRefusals(t *testing.T) {
-	file, _ := snapshot(t)
+	file, _ := loadSnapshot(t)
 	altered := slices.Clone(file)
 	altered[len(altered)/2] ^= 1
 	for name, test := range map[string]struct {
@@ -160,10 +160,10 @@ func TestRefusals(t *testing.T) {
 		"text":            {[]byte("hello"), "not a whole snapshot"},
 		"a part":          {file[:len(file)/2], "not a whole snapshot"},
 		"an altered file": {altered, "not a whole snapshot"},
-		"ours":            {archive(t, []byte("SRSTATE\x01")), "vault operator raft snapshot restore"},
-		"no order":        {archive(t, append(entry("b", nil), entry("a", nil)...)), "not in order"},
-		"a huge record":   {archive(t, binary.AppendUvarint(nil, 1<<40)), "at most"},
-		"a short record":  {archive(t, append(binary.AppendUvarint(nil, 1<<20), 1)), "cut short"},
+		"ours":            {buildArchive(t, []byte("SRSTATE\x01")), "vault operator raft snapshot restore"},
+		"no order":        {buildArchive(t, append(encodeRecord("b", nil), encodeRecord("a", nil)...)), "not in order"},
+		"a huge record":   {buildArchive(t, binary.AppendUvarint(nil, 1<<40)), "at most"},
+		"a short record":  {buildArchive(t, append(binary.AppendUvarint(nil, 1<<20), 1)), "cut short"},
 	} {
 		s, err := Open(bytes.NewReader(test.file), t.TempDir())
 		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), test.want) {
@@ -178,11 +178,11 @@ func TestRefusals(t *testing.T) {
 // No state makes the reader fail in another way than it should.
 func FuzzState(f *testing.F) {
 	f.Add([]byte{})
-	f.Add(append(entry("a", []byte("1")), entry("core/seal-config", []byte(`{"secret_threshold":1}`))...))
-	f.Add(append(entry("core/hsm/barrier-unseal-keys", []byte{10, 2, 1, 2}), entry("core/seal-config", []byte(`{"secret_threshold":1}`))...))
-	f.Add(append(entry("core/keyring", make([]byte, 40)), entry("core/seal-config", []byte(`{"type":"shamir","secret_threshold":2}`))...))
+	f.Add(append(encodeRecord("a", []byte("1")), encodeRecord("core/seal-config", []byte(`{"secret_threshold":1}`))...))
+	f.Add(append(encodeRecord("core/hsm/barrier-unseal-keys", []byte{10, 2, 1, 2}), encodeRecord("core/seal-config", []byte(`{"secret_threshold":1}`))...))
+	f.Add(append(encodeRecord("core/keyring", make([]byte, 40)), encodeRecord("core/seal-config", []byte(`{"type":"shamir","secret_threshold":2}`))...))
 	f.Fuzz(func(t *testing.T, state []byte) {
-		s, err := Open(bytes.NewReader(archive(t, state)), t.TempDir())
+		s, err := Open(bytes.NewReader(buildArchive(t, state)), t.TempDir())
 		if err != nil {
 			if !errors.Is(err, ErrDamaged) {
 				t.Fatal(err)
@@ -197,7 +197,7 @@ func FuzzState(f *testing.F) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, found, err := s.raw(key); !found || err != nil {
+			if _, found, err := s.getRaw(key); !found || err != nil {
 				t.Errorf("%q is not found (%v)", key, err)
 			}
 		}

@@ -9,13 +9,13 @@ import (
 	"github.com/klauspost/compress/snappy"
 )
 
-// inflate undoes the compression that Vault puts on some records. It marks them by a first byte that no JSON begins with, so a value of any other
+// decompress undoes the compression that Vault puts on some records. It marks them by a first byte that no JSON begins with, so a value of any other
 // kind may begin with it too: what does not decompress is taken as it is.
-func inflate(path string, value []byte) ([]byte, error) {
+func decompress(path string, value []byte) ([]byte, error) {
 	if len(value) < 2 {
 		return value, nil
 	}
-	var from io.Reader
+	var reader io.Reader
 	body := bytes.NewReader(value[1:])
 	switch value[0] {
 	case 'G':
@@ -23,15 +23,15 @@ func inflate(path string, value []byte) ([]byte, error) {
 		if err != nil {
 			return value, nil
 		}
-		from = gz
+		reader = gz
 	case 'S':
-		from = snappy.NewReader(body)
+		reader = snappy.NewReader(body)
 	case 'L':
-		from = lzw.NewReader(body, lzw.LSB, 8)
+		reader = lzw.NewReader(body, lzw.LSB, 8)
 	default:
 		return value, nil
 	}
-	plain, err := io.ReadAll(io.LimitReader(from, maxRecord+1))
+	plain, err := io.ReadAll(io.LimitReader(reader, maxRecord+1))
 	if err != nil {
 		return value, nil
 	}

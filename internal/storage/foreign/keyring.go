@@ -13,9 +13,9 @@ import (
 
 // Where a cluster keeps what opens the rest.
 const (
-	sealPath    = "core/seal-config"
-	storedPath  = "core/hsm/barrier-unseal-keys"
-	keyringPath = "core/keyring"
+	sealPath       = "core/seal-config"
+	storedKeysPath = "core/hsm/barrier-unseal-keys"
+	keyringPath    = "core/keyring"
 
 	recoveryConfigPath = "core/recovery-config"
 	recoveryKeyPath    = "core/recovery-key"
@@ -35,7 +35,7 @@ func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
 // Seal reads how the snapshot is sealed.
 func (s *Snapshot) Seal() (Seal, error) {
-	r, found, err := s.raw(sealPath)
+	r, found, err := s.getRaw(sealPath)
 	if err != nil {
 		return Seal{}, err
 	}
@@ -92,7 +92,7 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return err
 	}
 	defer root.Zero()
-	if err := s.openRing(root); err != nil {
+	if err := s.openKeyring(root); err != nil {
 		return err
 	}
 	s.unsealKey = append(secret.Bytes{}, key...)
@@ -104,7 +104,7 @@ func (s *Snapshot) UnsealKey() secret.Bytes { return s.unsealKey }
 
 // rootKey is the key of the keyring, which since Vault 1.3 is stored under the unseal key. Before, it was the unseal key itself.
 func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
-	r, found, err := s.raw(storedPath)
+	r, found, err := s.getRaw(storedKeysPath)
 	if err != nil {
 		return nil, err
 	}
@@ -115,9 +115,9 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	if err != nil {
 		return nil, err
 	}
-	plain, err := openBox(key, w.Ciphertext, nil)
-	if err != nil && w.byAutoSeal() {
-		return nil, errMigrating
+	plain, err := decryptGCM(key, w.Ciphertext, nil)
+	if err != nil && w.isAutoSealed() {
+		return nil, errInterruptedMigration
 	}
 	if err != nil {
 		return nil, ErrKeys
@@ -141,9 +141,9 @@ type keyring map[uint32]cipher.AEAD
 // Keys are the encryption keys of the old storage by their terms. Its batch tokens are under them too.
 func (s *Snapshot) Keys() map[uint32]secret.Bytes { return s.keys }
 
-// openRing reads the keyring with the root key.
-func (s *Snapshot) openRing(root secret.Bytes) error {
-	r, found, err := s.raw(keyringPath)
+// openKeyring reads the keyring with the root key.
+func (s *Snapshot) openKeyring(root secret.Bytes) error {
+	r, found, err := s.getRaw(keyringPath)
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (s *Snapshot) openRing(root secret.Bytes) error {
 	if err != nil {
 		return ErrKeys
 	}
-	plain, err := keyring{1: first}.open(keyringPath, r.value)
+	plain, err := keyring{1: first}.decrypt(keyringPath, r.value)
 	if err != nil {
 		return ErrKeys
 	}
@@ -186,37 +186,37 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// openBox decrypts a nonce with the ciphertext behind it.
-func openBox(key, box, bound []byte) ([]byte, error) {
+// decryptGCM decrypts a nonce with the ciphertext behind it.
+func decryptGCM(key, ciphertext, additionalData []byte) ([]byte, error) {
 	c, err := newCipher(key)
-	if err != nil || len(box) < c.NonceSize() {
+	if err != nil || len(ciphertext) < c.NonceSize() {
 		return nil, secret.ErrOpen
 	}
-	return c.Open(nil, box[:c.NonceSize()], box[c.NonceSize():], bound)
+	return c.Open(nil, ciphertext[:c.NonceSize()], ciphertext[c.NonceSize():], additionalData)
 }
 
-// boxHead is what stands before the nonce: the term of the key, and the version of the form.
-const boxHead = 5
+// valueHeaderSize is what stands before the nonce: the term of the key, and the version of the form.
+const valueHeaderSize = 5
 
-// open decrypts a stored value. Version 2 of the form binds it to its path.
-func (k keyring) open(path string, box []byte) ([]byte, error) {
-	if len(box) < boxHead+12 {
+// decrypt decrypts a stored value. Version 2 of the form binds it to its path.
+func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
+	if len(ciphertext) < valueHeaderSize+12 {
 		return nil, damagedRecord("the value at %s is malformed", path)
 	}
-	c := k[binary.BigEndian.Uint32(box)]
-	var bound []byte
-	switch box[4] {
+	c := k[binary.BigEndian.Uint32(ciphertext)]
+	var additionalData []byte
+	switch ciphertext[4] {
 	case 1:
 	case 2:
-		bound = []byte(path)
+		additionalData = []byte(path)
 	default:
-		return nil, damagedRecord("the value at %s is in a form that is not known (%d)", path, box[4])
+		return nil, damagedRecord("the value at %s is in a form that is not known (%d)", path, ciphertext[4])
 	}
 	if c == nil {
 		return nil, damagedRecord("the value at %s is under a key that the keyring does not have", path)
 	}
-	nonce := box[boxHead : boxHead+c.NonceSize()]
-	plain, err := c.Open(nil, nonce, box[boxHead+c.NonceSize():], bound)
+	nonce := ciphertext[valueHeaderSize : valueHeaderSize+c.NonceSize()]
+	plain, err := c.Open(nil, nonce, ciphertext[valueHeaderSize+c.NonceSize():], additionalData)
 	if err != nil {
 		return nil, damagedRecord("the value at %s was altered", path)
 	}

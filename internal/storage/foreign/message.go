@@ -18,19 +18,19 @@ const maxFields = 1 << 17
 func parseMessage(b []byte) (message, bool) {
 	var m message
 	for len(b) > 0 {
-		number, kind, n := protowire.ConsumeTag(b)
+		number, wireType, n := protowire.ConsumeTag(b)
 		if n < 0 || len(m) == maxFields {
 			return nil, false
 		}
 		b = b[n:]
 		f := messageField{number: number}
-		switch kind {
+		switch wireType {
 		case protowire.BytesType:
 			f.bytes, n = protowire.ConsumeBytes(b)
 		case protowire.VarintType:
 			f.varint, n = protowire.ConsumeVarint(b)
 		default:
-			n = protowire.ConsumeFieldValue(number, kind, b)
+			n = protowire.ConsumeFieldValue(number, wireType, b)
 		}
 		if n < 0 {
 			return nil, false

@@ -62,7 +62,7 @@ func ReadPacked(r io.Reader, tempDir string) (d *Dir, err error) {
 	if d, err = ReadDir(found[0]); err != nil {
 		return nil, err
 	}
-	d.unpacked = temp
+	d.tempDir = temp
 	return d, nil
 }
 

@@ -26,8 +26,8 @@ func newSealing(c Seal, stored []byte) (Sealing, error) {
 		return Sealing{Seal: c}, ErrMultiSeal
 	}
 	root, err := parseWrapped(c.Type, stored)
-	if err == nil && !root.byAutoSeal() {
-		err = errMigrating
+	if err == nil && !root.isAutoSealed() {
+		err = errInterruptedMigration
 	}
 	return Sealing{c, root}, err
 }
@@ -36,13 +36,13 @@ func newSealing(c Seal, stored []byte) (Sealing, error) {
 func ReadSeal(r io.Reader) (Sealing, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
-		return Sealing{}, damaged("%v", err)
+		return Sealing{}, damagedSnapshot("%v", err)
 	}
 	files := tar.NewReader(gz)
 	for {
 		h, err := files.Next()
 		if err != nil {
-			return Sealing{}, damaged("state.bin is missing")
+			return Sealing{}, damagedSnapshot("state.bin is missing")
 		}
 		if h.Name == "state.bin" {
 			return readSeal(bufio.NewReader(files))
@@ -51,24 +51,24 @@ func ReadSeal(r io.Reader) (Sealing, error) {
 }
 
 func readSeal(state *bufio.Reader) (c Sealing, err error) {
-	if head, _ := state.Peek(len(ours)); string(head) == ours {
-		return c, errOurs
+	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
+		return c, errNativeSnapshot
 	}
 	var message, stored []byte
 	for {
 		size, err := binary.ReadUvarint(state)
 		if err != nil || size > maxRecord {
-			return c, damaged("it does not say how it is sealed")
+			return c, damagedSnapshot("it does not say how it is sealed")
 		}
-		if message, err = readAll(state, message[:0], int(size)); err != nil {
-			return c, damaged("it is cut short")
+		if message, err = appendN(state, message[:0], int(size)); err != nil {
+			return c, damagedSnapshot("it is cut short")
 		}
 		key, value, err := parseEntry(message)
 		if err != nil {
 			return c, err
 		}
 		switch key {
-		case storedPath: // sorts before sealPath
+		case storedKeysPath: // sorts before sealPath
 			stored = bytes.Clone(value)
 		case sealPath:
 			if c.Seal, err = parseSeal(value); err != nil {

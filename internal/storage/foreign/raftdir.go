@@ -29,10 +29,10 @@ type raftDir struct {
 
 func readRaftDir(statePath string) (*Dir, error) {
 	r := &raftDir{}
-	d := &Dir{Info: Info{Kind: Raft}, from: r}
+	d := &Dir{Info: Info{Kind: Raft}, backend: r}
 	err := r.load(statePath, &d.Info)
 	if err == nil {
-		err = d.describe()
+		err = d.loadInfo()
 	}
 	if err != nil {
 		r.close()

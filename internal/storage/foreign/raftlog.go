@@ -84,7 +84,7 @@ func (r *replayer) add(e logEntry) error {
 	}
 	switch {
 	case e.Type == raft.LogConfiguration && !applied:
-		return r.configure(e)
+		return r.applyConfiguration(e)
 	case e.Type != raft.LogCommand:
 		return nil
 	}
@@ -103,7 +103,7 @@ func (r *replayer) cannotReplay(e logEntry) error {
 	return damagedDir("entry %d of %s is not in %s yet, and cannot be replayed here. Use another node's directory, or start and unseal Vault, and stop it again", e.Index, r.name, stateFile)
 }
 
-func (r *replayer) configure(e logEntry) error {
+func (r *replayer) applyConfiguration(e logEntry) error {
 	var c raft.Configuration
 	if decodeMsgpack(e.Data, &c) != nil {
 		return r.cannotReplay(e)

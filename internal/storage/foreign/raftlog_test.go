@@ -100,7 +100,7 @@ func TestUnusualLogs(t *testing.T) {
 			continue
 		}
 		check(t, err)
-		if got, err := d.from.get("k"); err != nil || string(got) != c.want {
+		if got, err := d.backend.get("k"); err != nil || string(got) != c.want {
 			t.Errorf("%s: %q (%v)", name, got, err)
 		}
 		d.Close()

@@ -53,7 +53,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	hash := sha256.New()
 	w = io.MultiWriter(w, hash)
 	var entry, framed []byte
-	err = d.from.each(func(key string, value []byte) error {
+	err = d.backend.each(func(key string, value []byte) error {
 		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
 		entry = protowire.AppendBytes(protowire.AppendTag(entry, 2, protowire.BytesType), value)
 		if len(entry) > maxRecord {
@@ -93,8 +93,8 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) erro
 	if err := begin("state.bin", size); err != nil {
 		return err
 	}
-	_, again, err := d.writeState(files)
-	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && again != sum {
+	_, secondSum, err := d.writeState(files)
+	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && secondSum != sum {
 		return errChanged
 	}
 	if err != nil {

@@ -11,7 +11,7 @@ const maxTempDigits = 10
 // hideTempFiles hides the records that are such files.
 func (s *recordFile) hideTempFiles(ring keyring) error {
 	hidden := map[int]bool{}
-	for r, err := range s.from("") {
+	for r, err := range s.recordsFrom("") {
 		if err != nil {
 			return err
 		}
@@ -24,21 +24,21 @@ func (s *recordFile) hideTempFiles(ring keyring) error {
 }
 
 func (k keyring) isTempFile(r record) bool {
-	opens := func(key string) bool {
-		plain, err := k.open(key, r.value)
+	decrypts := func(key string) bool {
+		plain, err := k.decrypt(key, r.value)
 		clear(plain)
 		return err == nil
 	}
 	targets := tempTargets(r.key)
-	if len(targets) == 0 || opens(r.key) {
+	if len(targets) == 0 || decrypts(r.key) {
 		return false
 	}
 	for _, key := range targets {
 		switch key {
-		case sealPath, storedPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // not under the keyring
+		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // not under the keyring
 			return true
 		}
-		if opens(key) {
+		if decrypts(key) {
 			return true
 		}
 	}

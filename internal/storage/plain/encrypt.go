@@ -20,22 +20,22 @@ type Recipients struct {
 const maxRecipients = 100
 
 // ParseRecipients reads age recipients ("age1…") or PGP keys as ParsePGPKey takes them. One file cannot be for both.
-func ParseRecipients(ageTexts, pgpTexts []string) (Recipients, error) {
+func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 	var r Recipients
 	switch {
-	case len(ageTexts) > 0 && len(pgpTexts) > 0:
+	case len(ageKeys) > 0 && len(pgpKeys) > 0:
 		return r, errors.New("give age recipients or PGP keys, not both: a file has one form of encryption")
-	case len(ageTexts)+len(pgpTexts) > maxRecipients:
-		return r, fmt.Errorf("there are %d recipients, and at most %d are taken", len(ageTexts)+len(pgpTexts), maxRecipients)
+	case len(ageKeys)+len(pgpKeys) > maxRecipients:
+		return r, fmt.Errorf("there are %d recipients, and at most %d are taken", len(ageKeys)+len(pgpKeys), maxRecipients)
 	}
-	for i, text := range ageTexts {
-		to, err := parseAge(text)
+	for i, text := range ageKeys {
+		recipient, err := parseAge(text)
 		if err != nil {
 			return r, fmt.Errorf("age recipient %d cannot be read: give a public key, which begins with \"age1\"", i+1)
 		}
-		r.age = append(r.age, to)
+		r.age = append(r.age, recipient)
 	}
-	for i, text := range pgpTexts {
+	for i, text := range pgpKeys {
 		key, err := seal.ParsePGPKey(text)
 		if err != nil {
 			return r, fmt.Errorf("PGP key %d: %w", i+1, err)
@@ -47,8 +47,8 @@ func ParseRecipients(ageTexts, pgpTexts []string) (Recipients, error) {
 
 // parseAge reads a recipient of either kind that age has: of today, or one that withstands quantum computers.
 func parseAge(text string) (age.Recipient, error) {
-	if to, err := age.ParseX25519Recipient(text); err == nil {
-		return to, nil
+	if recipient, err := age.ParseX25519Recipient(text); err == nil {
+		return recipient, nil
 	}
 	return age.ParseHybridRecipient(text)
 }
@@ -64,10 +64,10 @@ func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	case len(r.pgp) > 0:
 		return seal.EncryptStream(w, r.pgp)
 	}
-	return open{w}, nil
+	return nopWriteCloser{w}, nil
 }
 
-// open is a writer without encryption.
-type open struct{ io.Writer }
+// nopWriteCloser is a writer without encryption.
+type nopWriteCloser struct{ io.Writer }
 
-func (open) Close() error { return nil }
+func (nopWriteCloser) Close() error { return nil }

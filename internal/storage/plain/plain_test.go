@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// vector is the export of docs/format/export.md.
-func vector(t testing.TB) string {
+// loadTestVector is the export of docs/format/export.md.
+func loadTestVector(t testing.TB) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/format/export.md")
 	if err != nil {
@@ -30,15 +30,15 @@ func vector(t testing.TB) string {
 	return text
 }
 
-type stored struct {
+type storedRecord struct {
 	key, mount string
 	value      []byte
 }
 
 func pack(_ string, record json.RawMessage) ([]byte, error) { return kv.Readable{}.Pack(record) }
 
-// read is all that an export holds.
-func read(from io.Reader) (h plain.Header, found []stored, err error) {
+// readExport is all that an export holds.
+func readExport(from io.Reader) (h plain.Header, found []storedRecord, err error) {
 	r, err := plain.NewReader(from)
 	if err != nil {
 		return h, nil, err
@@ -55,11 +55,11 @@ func read(from io.Reader) (h plain.Header, found []stored, err error) {
 		if err != nil {
 			return h, nil, err
 		}
-		found = append(found, stored{record.Key, record.Mount, value})
+		found = append(found, storedRecord{record.Key, record.Mount, value})
 	}
 }
 
-func write(t testing.TB, h plain.Header, all []stored) string {
+func writeExport(t testing.TB, h plain.Header, all []storedRecord) string {
 	t.Helper()
 	var out bytes.Buffer
 	w, err := plain.NewWriter(&out, h)
@@ -67,11 +67,11 @@ func write(t testing.TB, h plain.Header, all []stored) string {
 		t.Fatal(err)
 	}
 	for _, s := range all {
-		kind, record := "", json.RawMessage(nil)
+		mountType, record := "", json.RawMessage(nil)
 		if s.mount != "" {
-			kind, record = "kv", kv.Readable{}.Show(s.key[strings.Index(s.key, "/")+1+len("6c2ba10a/"):], s.value)
+			mountType, record = "kv", kv.Readable{}.Show(s.key[strings.Index(s.key, "/")+1+len("6c2ba10a/"):], s.value)
 		}
-		if err := w.Put(s.key, s.value, s.mount, kind, record); err != nil {
+		if err := w.Put(s.key, s.value, s.mount, mountType, record); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -82,21 +82,21 @@ func write(t testing.TB, h plain.Header, all []stored) string {
 }
 
 func TestVector(t *testing.T) {
-	text := vector(t)
-	h, all, err := read(strings.NewReader(text))
+	text := loadTestVector(t)
+	h, all, err := readExport(strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !h.Created.Equal(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)) || len(all) != 4 || string(all[3].value) != "\x00\xff" || all[0].value[0] != 2 {
 		t.Errorf("the vector is read as %+v and %q", h, all)
 	}
-	if again := write(t, h, all); again != text {
+	if again := writeExport(t, h, all); again != text {
 		t.Errorf("the vector is\n%s\nand is written as\n%s", text, again)
 	}
 }
 
 func TestRefusals(t *testing.T) {
-	text := vector(t)
+	text := loadTestVector(t)
 	for name, c := range map[string]struct{ text, want string }{
 		"nothing":           {"", "does not begin with a line of JSON"},
 		"another file":      {"{}\n", "first line does not say"},
@@ -109,7 +109,7 @@ func TestRefusals(t *testing.T) {
 		"two values":        {strings.Replace(text, `"text":`, `"base64":"AA==","text":`, 1), `needs one of`},
 		"more behind it":    {text + "{}\n", "something follows"},
 	} {
-		_, _, err := read(strings.NewReader(c.text))
+		_, _, err := readExport(strings.NewReader(c.text))
 		if !errors.Is(err, plain.ErrDamaged) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -130,17 +130,17 @@ func TestRecipients(t *testing.T) {
 
 // What is read is written again to the same values, and nothing that is wrong panics.
 func FuzzRead(f *testing.F) {
-	f.Add([]byte(vector(f)))
-	f.Add([]byte(strings.Replace(vector(f), `,"sha256"`, `,"other"`, 1)))
+	f.Add([]byte(loadTestVector(f)))
+	f.Add([]byte(strings.Replace(loadTestVector(f), `,"sha256"`, `,"other"`, 1)))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		h, all, err := read(bytes.NewReader(text))
+		h, all, err := readExport(bytes.NewReader(text))
 		if err != nil {
 			return
 		}
 		for i := range all {
 			all[i].mount = ""
 		}
-		_, again, err := read(strings.NewReader(write(t, h, all)))
+		_, again, err := readExport(strings.NewReader(writeExport(t, h, all)))
 		if err != nil || len(again) != len(all) {
 			t.Fatalf("%d records are %d after another export (%v)", len(all), len(again), err)
 		}

@@ -20,21 +20,21 @@ const maxLine = 2*storage.MaxBatch + 64<<10
 type Reader struct {
 	Header Header
 
-	from  *bufio.Reader
-	sum   hash.Hash
-	line  []byte
-	last  string
-	count int64
-	ended bool
+	in      *bufio.Reader
+	sum     hash.Hash
+	line    []byte
+	lastKey string
+	count   int64
+	done    bool
 }
 
 // NewReader reads the first line of an export. What is wrong with the file is an ErrDamaged.
 func NewReader(r io.Reader) (*Reader, error) {
-	in := &Reader{from: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
-	if head, _ := in.from.Peek(1); string(head) != "{" {
+	in := &Reader{in: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
+	if head, _ := in.in.Peek(1); string(head) != "{" {
 		return nil, damaged("it does not begin with a line of JSON; decrypt it first if it is encrypted")
 	}
-	if err := in.next(); err != nil {
+	if err := in.readLine(); err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(in.line, &in.Header) != nil || in.Header.Format != Format {
@@ -47,11 +47,11 @@ func NewReader(r io.Reader) (*Reader, error) {
 	return in, nil
 }
 
-// next reads a line.
-func (r *Reader) next() error {
+// readLine reads a line.
+func (r *Reader) readLine() error {
 	r.line = r.line[:0]
 	for {
-		part, err := r.from.ReadSlice('\n')
+		part, err := r.in.ReadSlice('\n')
 		r.line = append(r.line, part...)
 		switch {
 		case err == nil:
@@ -68,10 +68,10 @@ func (r *Reader) next() error {
 
 // Next returns the next record, whose Key is greater than the one before. io.EOF says that the file is whole and has no more.
 func (r *Reader) Next() (*Record, error) {
-	if r.ended {
+	if r.done {
 		return nil, io.EOF
 	}
-	if err := r.next(); err != nil {
+	if err := r.readLine(); err != nil {
 		return nil, err
 	}
 	defer clear(r.line)
@@ -83,34 +83,34 @@ func (r *Reader) Next() (*Record, error) {
 		return nil, damaged("line %d is no JSON object of the expected form", r.count+2)
 	}
 	if line.Records != nil {
-		return nil, r.finish(*line.Records, line.Sum)
+		return nil, r.checkFooter(*line.Records, line.Sum)
 	}
 	r.sum.Write(r.line)
 	r.count++
-	if line.Key <= r.last {
+	if line.Key <= r.lastKey {
 		return nil, damaged("line %d is not in the order of the keys", r.count+1)
 	}
 	if !Holds(line.Key) {
 		return nil, damaged("line %d has the key %q, which no export has", r.count+1, line.Key)
 	}
-	r.last = line.Key
+	r.lastKey = line.Key
 	return &line.Record, nil
 }
 
-// finish sees that the last line is right and that nothing follows it.
-func (r *Reader) finish(records int64, sum string) error {
+// checkFooter sees that the last line is right and that nothing follows it.
+func (r *Reader) checkFooter(records int64, sum string) error {
 	if records != r.count {
 		return damaged("it has %d records instead of %d", r.count, records)
 	}
 	if sum != "" && sum != hex.EncodeToString(r.sum.Sum(nil)) {
 		return damaged("the checksum is wrong; if you have changed it on purpose, remove \"sha256\" from the last line")
 	}
-	if _, err := r.from.ReadByte(); err == nil {
+	if _, err := r.in.ReadByte(); err == nil {
 		return damaged("something follows its last line")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
-	r.ended = true
+	r.done = true
 	return io.EOF
 }
 
@@ -118,15 +118,15 @@ func (r *Reader) finish(records int64, sum string) error {
 func (r *Record) Empty() bool { return r.Text != nil && *r.Text == "" }
 
 // Value is the stored value; pack reads the form that an engine of that type has given it.
-func (r *Record) Value(pack func(kind string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
-	forms := 0
-	for _, there := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {
-		if there {
-			forms++
+func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
+	encodings := 0
+	for _, present := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {
+		if present {
+			encodings++
 		}
 	}
 	switch {
-	case forms != 1:
+	case encodings != 1:
 		return nil, damaged("the record %q needs one of \"record\", \"json\", \"text\" and \"base64\"", r.Key)
 	case r.Record != nil:
 		value, err := pack(r.Type, r.Record)

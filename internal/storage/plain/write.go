@@ -17,7 +17,7 @@ import (
 
 // Writer writes an export.
 type Writer struct {
-	to    *bufio.Writer
+	out   *bufio.Writer
 	sum   hash.Hash
 	line  []byte
 	count int64
@@ -25,21 +25,21 @@ type Writer struct {
 
 // NewWriter begins an export with h, whose Format and Version it sets.
 func NewWriter(w io.Writer, h Header) (*Writer, error) {
-	out := &Writer{to: bufio.NewWriterSize(w, 64<<10), sum: sha256.New()}
+	out := &Writer{out: bufio.NewWriterSize(w, 64<<10), sum: sha256.New()}
 	h.Format, h.Version = Format, Version
 	text, err := json.Marshal(h)
 	if err != nil {
 		return nil, fmt.Errorf("plain: encode: %w", err)
 	}
 	out.line = append(out.line, text...)
-	return out, out.end()
+	return out, out.writeLine()
 }
 
-// end writes the line.
-func (w *Writer) end() error {
+// writeLine writes the line.
+func (w *Writer) writeLine() error {
 	w.line = append(w.line, '\n')
 	w.sum.Write(w.line)
-	_, err := w.to.Write(w.line)
+	_, err := w.out.Write(w.line)
 	clear(w.line)
 	w.line = w.line[:0]
 	if err != nil {
@@ -50,44 +50,44 @@ func (w *Writer) end() error {
 
 // Put writes the record at key, which the mount at path has; "": none has it. record is
 // the value in a readable form that the engine of that type can read back; nil: it has none.
-func (w *Writer) Put(key string, value []byte, path, kind string, record json.RawMessage) error {
-	w.member(`{"key":`, key)
-	if path != "" {
-		w.member(`,"mount":`, path)
-		w.member(`,"type":`, kind)
+func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
+	w.appendField(`{"key":`, key)
+	if mountPath != "" {
+		w.appendField(`,"mount":`, mountPath)
+		w.appendField(`,"type":`, mountType)
 	}
 	switch {
 	case record != nil:
 		w.line = append(append(w.line, `,"record":`...), record...)
-	case oneLine(value):
+	case isSingleLineJSON(value):
 		w.line = append(append(w.line, `,"json":`...), value...)
-	case readable(value):
-		w.member(`,"text":`, string(value))
+	case isPrintable(value):
+		w.appendField(`,"text":`, string(value))
 	default:
 		w.line = base64.StdEncoding.AppendEncode(append(w.line, `,"base64":"`...), value)
 		w.line = append(w.line, '"')
 	}
 	w.line = append(w.line, '}')
 	w.count++
-	return w.end()
+	return w.writeLine()
 }
 
-// member appends the name of a member, with what stands before it, and a text.
-func (w *Writer) member(name, text string) {
+// appendField appends the name of a member, with what stands before it, and a text.
+func (w *Writer) appendField(prefix, text string) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	_ = e.Encode(text) // text always encodes
-	w.line = append(append(w.line, name...), bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
+	w.line = append(append(w.line, prefix...), bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
 }
 
-// oneLine says whether value is JSON that can stand in a line as it is, to the byte.
-func oneLine(value []byte) bool {
+// isSingleLineJSON says whether value is JSON that can stand in a line as it is, to the byte.
+func isSingleLineJSON(value []byte) bool {
 	return len(value) > 0 && (value[0] == '{' || value[0] == '[') && !bytes.ContainsAny(value, "\r\n") && utf8.Valid(value) && json.Valid(value)
 }
 
-// readable says whether value is text, which JSON keeps as it is.
-func readable(value []byte) bool {
+// isPrintable says whether value is text, which JSON keeps as it is.
+func isPrintable(value []byte) bool {
 	return utf8.Valid(value) && !strings.ContainsFunc(string(value), func(r rune) bool {
 		return r == utf8.RuneError || !unicode.IsPrint(r) && r != '\n' && r != '\t' && r != '\r'
 	})
@@ -99,8 +99,8 @@ func (w *Writer) Close() error {
 	if err != nil {
 		return fmt.Errorf("plain: encode: %w", err)
 	}
-	if _, err = w.to.Write(append(text, '\n')); err == nil {
-		err = w.to.Flush()
+	if _, err = w.out.Write(append(text, '\n')); err == nil {
+		err = w.out.Flush()
 	}
 	if err != nil {
 		return fmt.Errorf("plain: write: %w", err)

@@ -24,7 +24,7 @@ const (
 	memtableSize   = 8 << 20
 	cacheSize      = 4<<20 + 2*memtableSize // Pebble takes its memtables out of the cache
 	// reserve is the disk space that staging leaves to the running server, beyond the room that the commit will need.
-	reserve = 96 << 20
+	diskReserve = 96 << 20
 )
 
 // NoRoomError says that the disk is too full to stage and commit the changes. Its sizes are bytes.
@@ -59,7 +59,7 @@ func OpenScratch(dir string) (s *Scratch, err error) {
 		}
 		s.fs = vfs.Default
 	}
-	opts := &pebble.Options{FS: s.fs, DisableWAL: true, CacheSize: cacheSize, MemTableSize: memtableSize, MaxOpenFiles: 200, Logger: quiet{}}
+	opts := &pebble.Options{FS: s.fs, DisableWAL: true, CacheSize: cacheSize, MemTableSize: memtableSize, MaxOpenFiles: 200, Logger: discardLogger{}}
 	opts.L0CompactionThreshold, opts.L0StopWritesThreshold = 12, 36
 	opts.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	for i := range opts.Levels {
@@ -78,7 +78,7 @@ func (s *Scratch) Close() error { return errors.Join(s.db.Close(), os.RemoveAll(
 func RemoveLeftovers(dir string) error {
 	entries, _ := os.ReadDir(dir) // a missing folder has none
 	for _, e := range entries {
-		if left, _ := filepath.Match(scratchPattern, e.Name()); left {
+		if matched, _ := filepath.Match(scratchPattern, e.Name()); matched {
 			if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
 				return fmt.Errorf("stage: delete the files of an interrupted import: %w", err)
 			}
@@ -148,8 +148,8 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	}
 	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
 	// The commit writes everything twice more: to the log, and to the state.
-	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < reserve+2*s.size {
-		return &NoRoomError{Free: usage.AvailBytes, Needed: reserve + 2*s.size}
+	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < diskReserve+2*s.size {
+		return &NoRoomError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
 	}
 	s.version++
 	batch := s.db.NewBatch()
@@ -173,11 +173,13 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	return nil
 }
 
-// quiet drops Pebble's log. Errors that matter reach the caller.
-type quiet struct{}
+// discardLogger drops Pebble's log. Errors that matter reach the caller.
+type discardLogger struct{}
 
-func (quiet) Infof(string, ...any)  {}
-func (quiet) Errorf(string, ...any) {}
+func (discardLogger) Infof(string, ...any)  {}
+func (discardLogger) Errorf(string, ...any) {}
 
 // Fatalf must not return, by Pebble's contract.
-func (quiet) Fatalf(format string, args ...any) { panic("stage: " + fmt.Sprintf(format, args...)) }
+func (discardLogger) Fatalf(format string, args ...any) {
+	panic("stage: " + fmt.Sprintf(format, args...))
+}

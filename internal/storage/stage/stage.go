@@ -12,21 +12,21 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// firstVersion is added to the versions of staged keys, so that they differ from all versions of the base.
-const firstVersion = 1 << 62
+// stagedVersionOffset is added to the versions of staged keys, so that they differ from all versions of the base.
+const stagedVersionOffset = 1 << 62
 
 // Store is a storage.Store that reads as base would after Commit. One goroutine uses it at a time.
 type Store struct {
-	base    storage.Store
-	staged  storage.Store
-	read    map[string]uint64 // the versions of the keys that were found in base
-	deleted map[string]bool   // keys of base
-	empty   []string
+	base          storage.Store
+	staged        storage.Store
+	readVersions  map[string]uint64 // the versions of the keys that were found in base
+	deleted       map[string]bool   // keys of base
+	emptyPrefixes []string
 }
 
 // New stages changes to base in staged, which is empty.
 func New(base, staged storage.Store) *Store {
-	return &Store{base: base, staged: staged, read: map[string]uint64{}, deleted: map[string]bool{}}
+	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
 // ExistsError says that a staged key exists in the base, and that the writer did not know.
@@ -38,7 +38,7 @@ func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s exists alre
 func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	e, err := s.staged.Get(ctx, key)
 	if e.Exists() {
-		e.Version += firstVersion
+		e.Version += stagedVersionOffset
 	}
 	if err != nil || e.Exists() || s.deleted[key] {
 		return e, err
@@ -46,11 +46,11 @@ func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	if e, err = s.base.Get(ctx, key); err != nil {
 		return e, err
 	}
-	if before, ok := s.read[key]; ok && before != e.Version {
+	if before, ok := s.readVersions[key]; ok && before != e.Version {
 		return storage.Entry{}, storage.ErrConflict
 	}
 	if e.Exists() {
-		s.read[key] = e.Version
+		s.readVersions[key] = e.Version
 	}
 	return e, nil
 }
@@ -72,15 +72,15 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 	return func(yield func(string, error) bool) {
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
-		existing, failed, more := next()
+		baseKey, baseErr, more := next()
 		// upTo yields the keys of the base before key, and skips key itself. With "" it yields all that are left.
-		upTo := func(key string) bool {
-			for ; more && (failed != nil || key == "" || existing <= key); existing, failed, more = next() {
-				if failed != nil {
-					yield("", failed)
+		yieldBaseKeysBefore := func(key string) bool {
+			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
+				if baseErr != nil {
+					yield("", baseErr)
 					return false
 				}
-				if existing != key && !s.deleted[existing] && !yield(existing, nil) {
+				if baseKey != key && !s.deleted[baseKey] && !yield(baseKey, nil) {
 					return false
 				}
 			}
@@ -91,11 +91,11 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 				yield("", err)
 				return
 			}
-			if !upTo(key) || !yield(key, nil) {
+			if !yieldBaseKeysBefore(key) || !yield(key, nil) {
 				return
 			}
 		}
-		upTo("")
+		yieldBaseKeysBefore("")
 	}
 }
 
@@ -111,7 +111,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 		if err != nil {
 			return err
 		}
-		if _, read := s.read[w.Key]; read {
+		if _, read := s.readVersions[w.Key]; read {
 			s.deleted[w.Key] = true
 		} else if version != 0 {
 			return &ExistsError{w.Key}
@@ -121,7 +121,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 }
 
 // RequireEmpty makes Commit fail if the base has a key that begins with prefix by then.
-func (s *Store) RequireEmpty(prefix string) { s.empty = append(s.empty, prefix) }
+func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
 // Check returns an *ExistsError if Commit would overwrite a key of the base that was never read.
 func (s *Store) Check(ctx context.Context) error {
@@ -129,7 +129,7 @@ func (s *Store) Check(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, read := s.read[key]; read {
+		if _, read := s.readVersions[key]; read {
 			continue
 		}
 		if version, err := s.staged.Version(ctx, key); err != nil {
@@ -144,9 +144,9 @@ func (s *Store) Check(ctx context.Context) error {
 // Commit applies all staged changes to the base, which must be a storage.Merger. It returns storage.ErrConflict, and changes nothing,
 // if a key that was read has changed, or if a staged key has appeared in the base.
 func (s *Store) Commit(ctx context.Context) error {
-	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.empty}
-	for _, key := range slices.Sorted(maps.Keys(s.read)) {
-		m.Checks = append(m.Checks, storage.Check{Key: key, Version: s.read[key]})
+	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.emptyPrefixes}
+	for _, key := range slices.Sorted(maps.Keys(s.readVersions)) {
+		m.Checks = append(m.Checks, storage.Check{Key: key, Version: s.readVersions[key]})
 	}
 	m.Puts = func(yield func(storage.Write, error) bool) {
 		for key, err := range s.staged.Keys(ctx, "", "") {

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-func scratch(t *testing.T, dir string) *Scratch {
+func newScratch(t *testing.T, dir string) *Scratch {
 	t.Helper()
 	s, err := OpenScratch(dir)
 	if err != nil {
@@ -39,8 +39,8 @@ func write(t *testing.T, s storage.Store, w storage.Write) {
 	}
 }
 
-// pairs lists the keys and values of s, in the order in which it yields them.
-func pairs(t *testing.T, s storage.Store, prefix, after string) (all []string) {
+// listPairs lists the keys and values of s, in the order in which it yields them.
+func listPairs(t *testing.T, s storage.Store, prefix, after string) (all []string) {
 	t.Helper()
 	for key, err := range s.Keys(t.Context(), prefix, after) {
 		e, failed := s.Get(t.Context(), key)
@@ -63,7 +63,7 @@ func TestModel(t *testing.T) {
 			write(t, base, w)
 			write(t, model, w)
 		}
-		before, s := storagetest.Dump(t, base), New(base, scratch(t, ""))
+		before, s := storagetest.Dump(t, base), New(base, newScratch(t, ""))
 		for step := range 40 {
 			w := storagetest.Put(key(), fmt.Sprint(step))
 			if r.IntN(3) == 0 {
@@ -75,7 +75,7 @@ func TestModel(t *testing.T) {
 			write(t, s, w)
 			write(t, model, w)
 			prefix, after := key()[:r.IntN(3)], key()[:r.IntN(4)]
-			if got, want := pairs(t, s, prefix, after), pairs(t, model, prefix, after); !slices.Equal(got, want) {
+			if got, want := listPairs(t, s, prefix, after), listPairs(t, model, prefix, after); !slices.Equal(got, want) {
 				t.Fatalf("seed %d, step %d, below %q after %q: %v, want %v", seed, step, prefix, after, got, want)
 			}
 		}
@@ -85,7 +85,7 @@ func TestModel(t *testing.T) {
 		if err := errors.Join(s.Check(t.Context()), s.Commit(t.Context())); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if got, want := pairs(t, base, "", ""), pairs(t, model, "", ""); !slices.Equal(got, want) {
+		if got, want := listPairs(t, base, "", ""), listPairs(t, model, "", ""); !slices.Equal(got, want) {
 			t.Fatalf("seed %d: %v, want %v", seed, got, want)
 		}
 	}
@@ -94,7 +94,7 @@ func TestModel(t *testing.T) {
 func TestUnreadKeysAreNeverChanged(t *testing.T) {
 	base := storage.NewMem()
 	write(t, base, storagetest.Put("theirs", "1"))
-	s := New(base, scratch(t, ""))
+	s := New(base, newScratch(t, ""))
 	var exists *ExistsError
 	if err := s.Apply(t.Context(), storage.Batch{Writes: []storage.Write{storagetest.Delete("theirs")}}); !errors.As(err, &exists) {
 		t.Errorf("a delete: %v", err)
@@ -103,7 +103,7 @@ func TestUnreadKeysAreNeverChanged(t *testing.T) {
 	if err := s.Check(t.Context()); !errors.As(err, &exists) || exists.Key != "theirs" {
 		t.Errorf("the check: %v", err)
 	}
-	if err := s.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) || !slices.Equal(pairs(t, base, "", ""), []string{"theirs=1"}) {
+	if err := s.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) || !slices.Equal(listPairs(t, base, "", ""), []string{"theirs=1"}) {
 		t.Errorf("the commit: %v", err)
 	}
 }
@@ -111,7 +111,7 @@ func TestUnreadKeysAreNeverChanged(t *testing.T) {
 func TestScratchFilesAreEncryptedAndRemoved(t *testing.T) {
 	const value = "a value that must not be stored in plain"
 	dir := t.TempDir()
-	s := scratch(t, dir)
+	s := newScratch(t, dir)
 	write(t, s, storagetest.Put("a-staged-key", value))
 	if err := s.db.Flush(); err != nil {
 		t.Fatal(err)
@@ -139,11 +139,11 @@ func TestScratchFilesAreEncryptedAndRemoved(t *testing.T) {
 type nearlyFull struct{ vfs.FS }
 
 func (nearlyFull) GetDiskUsage(string) (vfs.DiskUsage, error) {
-	return vfs.DiskUsage{AvailBytes: reserve + 1<<20}, nil
+	return vfs.DiskUsage{AvailBytes: diskReserve + 1<<20}, nil
 }
 
 func TestScratchLeavesRoomForTheCommit(t *testing.T) {
-	s := scratch(t, "")
+	s := newScratch(t, "")
 	s.fs = nearlyFull{s.fs}
 	value := make([]byte, 300<<10)
 	write(t, s, storage.Write{Key: "first", Value: value})
