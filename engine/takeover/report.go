@@ -16,7 +16,7 @@ type Report struct {
 	Mounts []Mount        `json:"mounts"`
 	Counts map[string]int `json:"counts" help:"How many objects outside mounts were imported, by kind."`
 	Lost   []Loss         `json:"lost" help:"What was not imported, path by path. Dangerous losses come first."`
-	More   int            `json:"more_lost" help:"How many more there are than Lost lists."`
+	More   int            `json:"more_lost" help:"How many more losses were left out of the list."`
 	Notes  []Note         `json:"notes,omitempty" help:"Notes and next steps. They are not losses."`
 }
 
@@ -27,21 +27,21 @@ func NewReport(dryRun bool) *Report {
 
 // Mount is an imported mount.
 type Mount struct {
-	Path    string `json:"path" help:"With its namespace."`
+	Path    string `json:"path" help:"Mount path, including its namespace."`
 	Type    string `json:"type"`
-	Records int    `json:"records" help:"How many records the old server had for it."`
+	Records int    `json:"records" help:"How many records the old server stored for the mount."`
 }
 
 // Loss is something that is not imported.
 type Loss struct {
-	Path      string `json:"path" help:"Of the API, with its namespace."`
+	Path      string `json:"path" help:"API path, including its namespace."`
 	Reason    string `json:"reason"`
-	Dangerous bool   `json:"dangerous,omitempty" help:"It was withheld because its restriction cannot be imported, or its loss is a security risk."`
+	Dangerous bool   `json:"dangerous,omitempty" help:"Whether the loss is a security risk, or the object was skipped because a restriction on it cannot be imported."`
 }
 
 // Note is a remark or a next step.
 type Note struct {
-	Path string `json:"path" help:"Of the API, with its namespace."`
+	Path string `json:"path" help:"API path, including its namespace."`
 	Text string `json:"text"`
 }
 

@@ -62,7 +62,7 @@ func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found [
 		return nil, false, fmt.Errorf("list %s%s on the old server: %w", r.path, apiPath, err)
 	}
 	if err != nil {
-		r.reportLoss(apiPath, "the old server does not list it: "+summarizeError(err))
+		r.reportLoss(apiPath, "cannot list it on the old server: "+summarizeError(err))
 	}
 	return found, err == nil, nil
 }
@@ -71,7 +71,7 @@ func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found [
 func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data map[string]any) bool {
 	err := r.writeIfChanged(ctx, apiPath, data)
 	if err != nil {
-		r.reportLoss(apiPath, "the new server refuses it: "+summarizeError(err))
+		r.reportLoss(apiPath, "the new server rejected it: "+summarizeError(err))
 	}
 	return err == nil
 }

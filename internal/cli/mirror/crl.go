@@ -35,7 +35,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	}
 	m.saveState(apiPath, stateOf(serials))
 	if asString(asMap(data["cdp"])["url"]) != "" {
-		m.alert(apiPath, "the new server does not fetch CRLs from a URL: write the CRL itself on the old server, copy again, and update it whenever it changes")
+		m.alert(apiPath, "the new server does not fetch CRLs from a URL. Upload the CRL's content to the old server and copy again. Update the CRL whenever it changes")
 		return false, nil
 	}
 	return true, nil

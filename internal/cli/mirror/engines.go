@@ -19,12 +19,12 @@ type mountLayout struct {
 	uncopyable   map[string]string // lists of objects that cannot be copied, and why
 }
 
-var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read: write it to the new server"}}
+var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read; set it on the new server"}}
 
 var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string]string{
-	"static-role": "both servers would rotate the password: create the role after the switch",
+	"static-role": "not copied, because both servers would rotate the password; create the role after you switch over",
 	"role":        "dynamic roles are not supported",
-	"library":     "libraries of service accounts are not supported",
+	"library":     "service account libraries are not supported",
 }}
 
 // mountLayouts are the types of mounts that the new server has. TestMirrorCoversVault compares them with Vault's paths.
@@ -34,25 +34,25 @@ var mountLayouts = map[string]mountLayout{
 	"auth/github":     {restrictions: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
 	"auth/jwt":        jwtLayout,
 	"auth/oidc":       jwtLayout,
-	"auth/kubernetes": {objects: []string{"config", "role/"}, writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read: write it to the new server"}},
-	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read: write it to the new server"}},
+	"auth/kubernetes": {objects: []string{"config", "role/"}, writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read; set it on the new server"}},
+	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read; set it on the new server"}},
 	"auth/token":      {objects: []string{"roles/"}},
 	"auth/userpass":   {objects: []string{"users/"}},
-	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "a new server would change the password at once: create the role after the switch"}},
+	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch over"}},
 	"generic":         {},
-	"kubernetes":      {objects: []string{"config", "roles/"}, writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read: if the old server has one, write it to the new server"}},
+	"kubernetes":      {objects: []string{"config", "roles/"}, writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server"}},
 	"kv":              {},
 	"ldap":            ldapLayout,
 	"openldap":        ldapLayout,
 	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, uncopyable: map[string]string{
-		"keys":                    "private keys cannot be read: import a snapshot, or create a new issuer",
-		"issuers":                 "issuers are not copied without their keys: import a snapshot, or create a new issuer",
+		"keys":                    "private keys cannot be read; import a snapshot, or create a new issuer",
+		"issuers":                 "issuers are not copied without their keys; import a snapshot, or create a new issuer",
 		"certs":                   "certificates and their revocations are not copied",
-		"eab":                     "the key cannot be read: create a new one",
-		"acme/mgmt/account/keyid": "ACME accounts are not copied: the client must register again",
+		"eab":                     "the key cannot be read; create a new one",
+		"acme/mgmt/account/keyid": "ACME accounts are not copied; the client must register again",
 	}},
 	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
-	"totp":    {uncopyable: map[string]string{"keys": "its secret cannot be read: create the key again"}},
+	"totp":    {uncopyable: map[string]string{"keys": "its secret cannot be read; create the key again"}},
 	"transit": {restrictions: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
 }
 
@@ -109,7 +109,7 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	if err == nil || isNotConfigured(err) || isFatal(err) {
 		return false
 	}
-	m.alert(m.path+name, "the token may not read it, so the mount is copied without these settings and their limits: let the token read it, and copy again")
+	m.alert(m.path+name, "the token cannot read this path, so the mount is copied without these settings and their limits. Grant the token read access and copy again")
 	return true
 }
 
@@ -121,7 +121,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	}
 	if m.mountType == "ldap" || m.mountType == "github" { // its configuration alone lets people log in, and cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
-			m.alert(m.path+"config", "the new server has it, and allows logins without the restriction: disable the auth method there")
+			m.alert(m.path+"config", "this configuration exists on the new server and allows logins without the restriction; disable the auth method there")
 		}
 		return nil
 	}
@@ -134,7 +134,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
 		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
-			m.alert(list+name, "the new server has its own version, which allows logins without the restriction: check it")
+			m.alert(list+name, "the new server has its own version, which allows logins without the restriction; review that version")
 		}
 		return err
 	})
@@ -216,12 +216,12 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		}
 	}
 	if class := m.qualifiedType(); class == "ldap" || class == "openldap" {
-		m.reportLoss(apiPath, "bindpass cannot be read, and the config is not valid without it: write the config to the new server, or import a snapshot")
+		m.reportLoss(apiPath, "bindpass cannot be read, and the config is not valid without it; write the config to the new server, or import a snapshot")
 		return false, nil
 	}
 	switch name {
 	case "config/ca":
-		m.reportLoss(apiPath, "the private key of the CA cannot be read: import a snapshot, or create a new CA")
+		m.reportLoss(apiPath, "the private key of the CA cannot be read; import a snapshot, or create a new CA")
 		return false, nil
 	case "config/zeroaddress":
 		if isZero(data["roles"]) {
@@ -245,7 +245,7 @@ func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
 	}
 	ids, err := list(ctx, m.from, apiPath+"/secret-id")
 	if len(ids) > 0 {
-		m.reportLoss(apiPath+"/secret-id", "secret IDs cannot be read: create new ones")
+		m.reportLoss(apiPath+"/secret-id", "secret IDs cannot be read; create new ones")
 	}
 	return true, fatalOnly(err)
 }
@@ -261,7 +261,7 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 	}
 	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
-		m.reportLoss(apiPath, "its password cannot be read: write a new one to its password path")
+		m.reportLoss(apiPath, "its password cannot be read; set a new one at the user's password path")
 	}
 	return copied, err
 }
@@ -307,7 +307,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 	}
 	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
-		m.reportLoss(apiPath, "its password cannot be read: write it to the new server")
+		m.reportLoss(apiPath, "its password cannot be read; set it on the new server")
 	}
 	return copied, err
 }
@@ -319,7 +319,7 @@ func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, err
 		return false, err
 	}
 	if m.lastState(m.path+"config/"+asString(data["db_name"])) == (syncState{}) {
-		m.reportLoss(apiPath, "not copied, because its connection is not")
+		m.reportLoss(apiPath, "not copied, because its connection is not copied")
 		return false, nil
 	}
 	return m.putRestricted(ctx, apiPath, data)

@@ -29,7 +29,7 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 		return err
 	}
 	if len(r.identityIDs)+len(groups) > 0 {
-		r.reportLoss("identity/entity/id", "entities and groups have other IDs on the new server: check policies and paths that contain one")
+		r.reportLoss("identity/entity/id", "entities and groups have different IDs on the new server; check any policies and paths that contain an ID")
 	}
 	visited := map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
@@ -58,8 +58,8 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 		}
 	}
 	if !listedAll {
-		r.missing.all = "the token may not read all of " + r.path + "identity/" + kind + " on the old server"
-		r.reportLoss("identity/"+kind+"/id", "the old server does not give all of them")
+		r.missing.all = "the token cannot read all of " + r.path + "identity/" + kind + " on the old server"
+		r.reportLoss("identity/"+kind+"/id", "not all of them can be read on the old server")
 	}
 	if listedAll {
 		r.pruneIdentities(ctx, kind, names)
@@ -77,7 +77,7 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 			continue
 		}
 		if dstData, err := r.lookup(ctx, kind, name); err != nil {
-			r.reportLoss(apiPath, "the old server has deleted it, and the new one does not: "+summarizeError(err))
+			r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
 		} else if dstData != nil {
 			r.remove(ctx, "identity/"+kind+"/id/"+asString(dstData["id"]))
 		}
@@ -139,7 +139,7 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 // putIdentity writes an entity or a group, and returns it as the new server has it, or nil.
 func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
 	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
-		r.reportLoss("identity/"+kind+"/name/"+name, "the new server refuses it: "+summarizeError(err))
+		r.reportLoss("identity/"+kind+"/name/"+name, "the new server rejected it: "+summarizeError(err))
 		return nil, nil
 	}
 	dstData, err := r.lookup(ctx, kind, name)
@@ -187,12 +187,12 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 	case i < 0 && apiPath == "identity/entity-alias": // only the alias's own path shows these, and only its creation sets them
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
-			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without external_id and issuer, if it has them: "+summarizeError(err))
+			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because the alias cannot be read: "+summarizeError(err))
 		}
 		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
 	}
 	if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(want)); err != nil {
-		r.reportLoss(apiPath+"/"+asString(srcAlias["name"]), "the new server refuses it: "+summarizeError(err))
+		r.reportLoss(apiPath+"/"+asString(srcAlias["name"]), "the new server rejected it: "+summarizeError(err))
 		return false
 	}
 	r.countWrite()

@@ -7,7 +7,7 @@ import (
 )
 
 // onlyOnTarget is the same for all objects, so that the report folds them.
-const onlyOnTarget = "only the new server has it, and it may grant access: if it was deleted on the old server, delete it on the new one too"
+const onlyOnTarget = "only the new server has it, and it may grant access. If it was deleted on the old server, delete it on the new server too"
 
 // reportTargetOnly alerts about what the new server lists below prefix and the old one does not. It does nothing unless names are all that the old one has.
 // A restarted copy cannot tell an earlier copy from the new server's own object, so it deletes neither.
@@ -17,7 +17,7 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 	}
 	dstData, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
 	if err != nil && !isNotConfigured(err) {
-		r.alert(strings.TrimSuffix(prefix, "/"), "the new server does not list it, so check it for what the old server has deleted: "+summarizeError(err))
+		r.alert(strings.TrimSuffix(prefix, "/"), "check this path for objects that were deleted on the old server, because listing it on the new server failed: "+summarizeError(err))
 	}
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {

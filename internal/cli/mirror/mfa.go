@@ -20,7 +20,7 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		return err
 	}
 	if !listedAll {
-		r.mfa.all = "the token may not list " + r.path + apiPath + " on the old server"
+		r.mfa.all = "the token cannot list " + r.path + apiPath + " on the old server"
 	}
 	for _, name := range names {
 		dstData, err := read(ctx, r.to, apiPath+"/"+name)
@@ -37,11 +37,11 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		}
 		switch uncovered := r.restrictUncovered(ctx, data, dstData, cause); {
 		case err != nil:
-			r.alert(apiPath+"/"+name, "not copied: the token may not read it on the old server")
+			r.alert(apiPath+"/"+name, "not copied: the token cannot read it on the old server")
 		case uncovered && dstData == nil:
-			r.alert(apiPath+"/"+name, "not copied, because second factors cannot be read: create an enforcement of this name for the same logins on the new server and copy again, or import a snapshot")
+			r.alert(apiPath+"/"+name, "not copied, because second factors cannot be read. On the new server, create an enforcement with this name for the same logins and copy again. Or import a snapshot")
 		case uncovered:
-			r.alert(apiPath+"/"+name, "the new server's enforcement of this name covers fewer logins: add the same types, auth methods, entities and groups to it, and copy again")
+			r.alert(apiPath+"/"+name, "the new server's enforcement with this name covers fewer logins; add the same types, auth methods, entities and groups to it, and copy again")
 		}
 	}
 	return nil

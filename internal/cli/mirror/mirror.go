@@ -81,7 +81,7 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 		case m.Interval == 0:
 			return report, nil
 		case err != nil:
-			m.Say(fmt.Sprintf("%s: the next look tries again: %s", start.Format(time.TimeOnly), summarizeError(err)))
+			m.Say(fmt.Sprintf("%s: sync failed and will be retried: %s", start.Format(time.TimeOnly), summarizeError(err)))
 		default:
 			m.Say(fmt.Sprintf("%s: %s", start.Format(time.TimeOnly), m.summarizeSync(last == nil)))
 			last = report
@@ -108,12 +108,12 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	m.report, m.reported, m.writes = takeover.NewReport(false), map[string]bool{}, 0
 	m.mu.Unlock()
 	if _, err := m.From.Auth().Token().LookupSelfWithContext(ctx); err != nil {
-		return nil, fmt.Errorf("the old server does not take the token: %w", err)
+		return nil, fmt.Errorf("cannot look up the token on the old server: %w", err)
 	}
 	if err := m.syncNamespace(ctx, "", newRestrictions()); err != nil {
 		return nil, err
 	}
-	m.reportLoss("auth/token/", "tokens and leases cannot be read: clients log in again")
+	m.reportLoss("auth/token/", "tokens and leases cannot be read; clients must log in again")
 	slices.SortFunc(m.report.Mounts, func(a, b takeover.Mount) int { return strings.Compare(a.Path, b.Path) })
 	return m.report, nil
 }
@@ -146,7 +146,7 @@ func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrict
 func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 	children, err := list(ctx, r.from, "sys/namespaces")
 	if err != nil && !isNotConfigured(err) {
-		r.reportLoss("sys/namespaces", "the old server does not list it: "+summarizeError(err))
+		r.reportLoss("sys/namespaces", "cannot list it on the old server: "+summarizeError(err))
 	}
 	reportTargetOnly(ctx, r, err == nil, "sys/namespaces/", children)
 	for _, child := range children {

@@ -83,7 +83,7 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 		return false
 	}
 	if existing != nil && asString(existing["type"]) != m.mountType {
-		m.reportLoss(m.path, "the new server has a mount of the type "+asString(existing["type"])+" there: disable it first")
+		m.reportLoss(m.path, "the new server has a mount of type "+asString(existing["type"])+" at this path; disable it first")
 		return false
 	}
 	config := withoutNils(asMap(entry["config"]))
@@ -92,7 +92,7 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 		body := map[string]any{"type": m.mountType, "description": entry["description"], "options": entry["options"], "local": entry["local"], "seal_wrap": entry["seal_wrap"],
 			"external_entropy_access": entry["external_entropy_access"], "config": config}
 		if _, err := m.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(body)); err != nil {
-			m.reportLoss(m.path, "the new server does not mount it: "+summarizeError(err))
+			m.reportLoss(m.path, "cannot enable the mount on the new server: "+summarizeError(err))
 			return false
 		}
 		m.countWrite()
@@ -115,7 +115,7 @@ func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[strin
 	if tuned == nil && slices.Contains([]string{"auth/approle", "auth/ldap", "auth/userpass"}, m.qualifiedType()) {
 		var err error
 		if tuned, err = read(ctx, m.from, apiPath+"/tune"); err != nil {
-			m.reportLoss(apiPath+"/tune", "the old server does not give it: "+summarizeError(err))
+			m.reportLoss(apiPath+"/tune", "cannot read it on the old server: "+summarizeError(err))
 			return nil, false
 		}
 	}
@@ -140,7 +140,7 @@ func (m *mount) qualifiedType() string {
 func (m *mount) withholdReason() string {
 	switch {
 	case m.tuneFailed:
-		return "the tuning of its mount is not copied"
+		return "the mount's tuning is not copied"
 	case m.qualifiedType() == m.mountType || m.mountType == "token": // these have no logins
 		return ""
 	}

@@ -39,14 +39,14 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 		}
 		r.prune(ctx, listedAll, prefix+kind+"/", names)
 	}
-	return r.reportAll(ctx, prefix+"client", "not copied, because its client ID and secret cannot be set: create it again, or import a snapshot")
+	return r.reportAll(ctx, prefix+"client", "not copied, because its client ID and secret cannot be set; create it again, or import a snapshot")
 }
 
 // translateOIDC replaces what names something of the old server.
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
-		r.note(apiPath, "its tokens have another signing key and subject: verifiers must fetch the keys again")
+		r.note(apiPath, "its tokens have a different signing key and subject; verifiers must fetch the keys again")
 		fallthrough
 	case "scope":
 		data["template"] = r.translateAccessors(asString(data["template"]))
@@ -61,7 +61,7 @@ func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 		}
 		if origin := issuer.Scheme + "://" + issuer.Host; origin != r.from.Address() {
 			data["issuer"] = origin
-			r.note(apiPath, "it keeps the issuer "+origin+", which must lead to the new server")
+			r.note(apiPath, "it keeps the issuer "+origin+", which must point to the new server")
 		}
 	}
 }

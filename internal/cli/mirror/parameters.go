@@ -52,7 +52,7 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	}
 	known, err := r.supportedParameters(ctx, apiPath)
 	if err != nil {
-		r.reportLoss(apiPath, "not copied: the new server does not describe this path: "+summarizeError(err))
+		r.reportLoss(apiPath, "not copied: cannot get this path's parameters from the new server: "+summarizeError(err))
 		return false, fatalOnly(err)
 	}
 	want := withoutNils(data)
@@ -70,7 +70,7 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 		delete(want, name)
 	}
 	if len(unknown) > 0 {
-		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support and which may be a restriction")
+		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support and which may restrict access")
 		return false, nil
 	}
 	if err := r.writeIfChanged(ctx, apiPath, want); isFatal(err) {
@@ -88,8 +88,8 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 // reportRejected reports the new server's refusal of an object. An earlier copy may lack a restriction that the object has gained since, so it is deleted.
 func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
 	if r.lastState(apiPath) != (syncState{}) {
-		r.withhold(ctx, apiPath, data, "the new server refuses it: "+summarizeError(err))
+		r.withhold(ctx, apiPath, data, "the new server rejected it: "+summarizeError(err))
 		return
 	}
-	r.reportLoss(apiPath, "the new server refuses it: "+summarizeError(err))
+	r.reportLoss(apiPath, "the new server rejected it: "+summarizeError(err))
 }

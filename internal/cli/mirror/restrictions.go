@@ -55,7 +55,7 @@ func (r accessCopy) checkSentinel(ctx context.Context) error {
 			return err
 		}
 		for _, name := range names {
-			r.alert(apiPath+"/"+name, "not copied: the new server has no Sentinel policies")
+			r.alert(apiPath+"/"+name, "not copied: the new server does not support Sentinel policies")
 			r.missing.all = "Sentinel policies are not copied"
 		}
 	}
@@ -76,7 +76,7 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 		return err
 	}
 	if !listedAll {
-		r.missing.all = "the token may not list " + r.path + apiPath + " on the old server"
+		r.missing.all = "the token cannot list " + r.path + apiPath + " on the old server"
 	}
 	for _, name := range names {
 		if slices.Contains(builtinPolicies, name) {
@@ -107,20 +107,20 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
 		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {
-			r.alert(apiPath, "not copied: it denies by the ID of an entity or a group, and those change. Use names in it, or import a snapshot")
+			r.alert(apiPath, "not copied: it denies access by entity or group ID, and those IDs change. Use names in the policy instead, or import a snapshot")
 			return false, nil
 		}
 	}
 	replaces := r.replacesOtherPolicy(ctx, apiPath, rules)
 	if err := r.writeIfChanged(ctx, apiPath, map[string]any{"policy": rules}); err != nil {
-		r.alert(apiPath, "not copied, so correct it on the old server: "+summarizeError(err))
+		r.alert(apiPath, "not copied; correct the policy on the old server: "+summarizeError(err))
 		return false, fatalOnly(err)
 	}
 	if replaces {
 		r.replaced.Store(r.path+apiPath, true)
 	}
 	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last report is printed
-		r.alert(apiPath, "the new server had a different policy of this name, which is replaced: unless that was an earlier copy, check who uses it")
+		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Unless that policy was an earlier copy, check who uses it")
 	}
 	r.countObject("policies")
 	return true, nil
@@ -158,7 +158,7 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {
-		reason += ". The new server has another version of it: check that one"
+		reason += ". The new server has a different version of it; review that version"
 	}
 	r.alert(apiPath, reason)
 }

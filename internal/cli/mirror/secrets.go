@@ -31,11 +31,11 @@ func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncSta
 	switch {
 	case err != nil:
 		m.saveState(apiPath, copied)
-		m.reportLoss(apiPath, "the old server has deleted it, and the new one does not give it: "+summarizeError(err))
+		m.reportLoss(apiPath, "deleted on the old server, but cannot be read on the new server: "+summarizeError(err))
 	case dstData == nil:
 	case m.modifiedSinceCopy(dstData, copied):
 		m.saveState(apiPath, copied)
-		m.reportLoss(apiPath, "the old server has deleted it; the new one keeps it, as it was written there since")
+		m.reportLoss(apiPath, "deleted on the old server, but kept on the new server because it was modified there")
 	default:
 		m.remove(ctx, apiPath)
 	}
@@ -84,7 +84,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 		return err
 	}
 	if err != nil {
-		m.reportLoss(m.path+name, "the old server does not give it: "+summarizeError(err))
+		m.reportLoss(m.path+name, "cannot read it on the old server: "+summarizeError(err))
 		return nil
 	}
 	if data == nil {
@@ -93,7 +93,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
 		dstData, err := read(ctx, m.to, m.path+name)
 		if err == nil && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
-			m.reportLoss(m.path+name, "the new server keeps its own, as somebody writes it there: delete it there to have it copied")
+			m.reportLoss(m.path+name, "not copied, because it was modified on the new server; to copy it, delete it on the new server")
 			return nil
 		}
 	}
@@ -107,7 +107,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	srcData, err := read(ctx, m.from, apiPath)
 	if err != nil || srcData == nil {
 		if err != nil && !isFatal(err) {
-			m.reportLoss(apiPath, "the old server does not give it: "+summarizeError(err))
+			m.reportLoss(apiPath, "cannot read it on the old server: "+summarizeError(err))
 		}
 		return fatalOnly(err)
 	}
@@ -129,7 +129,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	case dstData == nil:
 	case copied && m.modifiedSinceCopy(dstData, previous), !copied && asInt(dstData["current_version"]) > current.version:
 		m.saveState(apiPath, previous)
-		m.reportLoss(apiPath, "the new server keeps its own, as somebody writes it there: delete it there to have it copied")
+		m.reportLoss(apiPath, "not copied, because it was modified on the new server; to copy it, delete it on the new server")
 		return nil
 	case copied && (previous.created != current.created || s.wasUndeleted()):
 		if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
@@ -143,7 +143,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		m.clearState(apiPath)
 	}
 	if err != nil && !isFatal(err) {
-		m.reportLoss(apiPath, "the new server does not take it: "+summarizeError(err))
+		m.reportLoss(apiPath, "the new server rejected it: "+summarizeError(err))
 		return nil
 	}
 	return err
@@ -197,7 +197,7 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 			return err
 		}
 		if err != nil || secret == nil || secret.Data["data"] == nil {
-			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%d", s.path, s.name, n), "the old server does not give its data")
+			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%d", s.path, s.name, n), "cannot read its data on the old server")
 		} else {
 			data = asMap(secret.Data["data"])
 		}
@@ -218,7 +218,7 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 		case asBool(v["destroyed"]) && !asBool(other["destroyed"]):
 			destroyed = append(destroyed, n)
 		case !asBool(v["destroyed"]) && isDeleted(v):
-			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n), "the version is deleted, so its data cannot be read: undelete it there if you want it")
+			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n), "the version is deleted, so its data cannot be read; to copy it, undelete it on the old server")
 			if !isDeleted(other) {
 				deleted = append(deleted, n)
 			}

@@ -11,7 +11,7 @@ import (
 func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[string]any, error) {
 	data, err := read(ctx, r.from, apiPath)
 	if err != nil && !isFatal(err) {
-		r.reportLoss(apiPath, "the old server does not give it: "+summarizeError(err))
+		r.reportLoss(apiPath, "cannot read it on the old server: "+summarizeError(err))
 	}
 	return data, fatalOnly(err)
 }
@@ -54,7 +54,7 @@ func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) e
 	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
 		if i == maxListedLosses {
-			r.reportLoss(apiPath, fmt.Sprintf("the same is true of %d more", len(names)-i))
+			r.reportLoss(apiPath, fmt.Sprintf("%d more objects at this path are not copied, for the same reason", len(names)-i))
 			break
 		}
 		r.reportLoss(apiPath+"/"+name, reason)
@@ -75,7 +75,7 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 // remove deletes on the new server what the old one had, and has no more.
 func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
-		r.reportLoss(apiPath, "the old server has deleted it, and the new one does not: "+summarizeError(err))
+		r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
 		return
 	}
 	r.countWrite()
@@ -83,7 +83,7 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 
 // reportMFAMethods reports the methods of login MFA.
 func (r accessCopy) reportMFAMethods(ctx context.Context) error {
-	return r.reportAll(ctx, "identity/mfa/method", "not copied, because second factors cannot be read: create it again, or import a snapshot")
+	return r.reportAll(ctx, "identity/mfa/method", "not copied, because second factors cannot be read; create it again, or import a snapshot")
 }
 
 // clusterCopy copies what only the root namespace has.
@@ -115,7 +115,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 		r.clearState("sys/config/cors")
 		r.remove(ctx, "sys/config/cors")
 	}
-	if err := r.reportAll(ctx, "sys/config/ui/headers", "not copied: set custom_response_headers in the listener's configuration"); err != nil {
+	if err := r.reportAll(ctx, "sys/config/ui/headers", "not copied; set custom_response_headers in the listener's configuration"); err != nil {
 		return err
 	}
 	return r.copyAuditSettings(ctx)
@@ -123,7 +123,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 
 // reportClusterSettings reports the settings of the old cluster, which a namespace of the new one cannot have.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
-	const reason = "not copied into a namespace, because it applies to the whole cluster: set it in the root namespace if you need it"
+	const reason = "not copied into a namespace, because it applies to the whole cluster; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
 		if err := r.reportAll(ctx, apiPath, reason); err != nil {
 			return err
@@ -143,7 +143,7 @@ func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	}
 	devices, err := r.readSource(ctx, "sys/audit")
 	for name := range devices {
-		r.alert("sys/audit/"+name, "audit devices are not copied: check that the root namespace of the new server has one")
+		r.alert("sys/audit/"+name, "audit devices are not copied; check that the root namespace of the new server has one")
 	}
 	return err
 }
@@ -165,7 +165,7 @@ func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
 	existing, _ = read(ctx, r.to, "sys/audit") // if that is refused, all devices are reported
 	for name := range devices {
 		if existing[name] == nil {
-			r.alert("sys/audit/"+name, "audit devices are not copied: enable one on the new server")
+			r.alert("sys/audit/"+name, "audit devices are not copied; enable one on the new server")
 		}
 	}
 	return err

@@ -28,7 +28,7 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 	}
 	m.clearState(apiPath)
 	if !asBool(data["exportable"]) || !asBool(data["allow_plaintext_backup"]) {
-		m.reportLoss(apiPath, "the key may not be read: write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
+		m.reportLoss(apiPath, "the key does not allow backups; write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
 		return false, nil
 	}
 	copied := false
@@ -59,7 +59,7 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 			}
 		}
 		if !extendsBackup(asString(backup["backup"]), asString(dstBackup["backup"])) {
-			m.alert(apiPath, "not copied: the new server keeps its key of this name, which has other versions or allows no backup to compare. It may not decrypt the old server's data: restore a backup under another name")
+			m.alert(apiPath, "not copied: the new server has a key with this name, and its versions differ or cannot be compared without a backup. That key is kept, and might not decrypt the old server's data. Restore a backup of the old key under another name")
 			return false, nil
 		}
 		compared := map[string]any{}

@@ -36,9 +36,9 @@ const (
 
 // What a connection to a cluster port can find instead of a node with the same data.
 var (
-	errDifferentData = errors.New("it responds, but it or this node missed a rekey, or has another cluster's data")
+	errDifferentData = errors.New("it responds, but its data does not match; one of the two nodes missed a rekey or has another cluster's data")
 	errAlreadyMember = errors.New("it belongs to a Strongroom cluster")
-	errOtherProcess  = errors.New("it still runs Vault, or another program")
+	errOtherProcess  = errors.New("it still runs Vault or another process")
 )
 
 // status is what a node tells its peers.
@@ -181,7 +181,7 @@ func (d *vaultData) fetchStatus(ctx context.Context, m raftMember) (status, erro
 		return status{}, err
 	}
 	if s.NodeID != m.ID {
-		return status{}, fmt.Errorf("node %q responds at its address", s.NodeID)
+		return status{}, fmt.Errorf("a different node, %q, responds at that address", s.NodeID)
 	}
 	return s, nil
 }

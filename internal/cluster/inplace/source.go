@@ -43,7 +43,7 @@ type Source struct {
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
-		return engine.Invalidf("this node's storage directory has no data of Vault: run the command on a node that has, or import a snapshot")
+		return engine.Invalidf("this node's storage directory has no Vault data; run the command on a node that has the data, or import a snapshot")
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
 	}
@@ -64,10 +64,10 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 func checkSeal(vault seal.Config, auto seal.Auto) error {
 	switch {
 	case !vault.Auto() && auto != nil:
-		return engine.Invalidf("nothing was imported: Vault has unseal keys, but this server has seal %q. Remove that stanza, import, and then migrate the seal", auto.Type())
+		return engine.Invalidf("nothing was imported: Vault uses unseal keys, but this server is configured with seal %q. Remove the seal stanza, run the import, and then migrate the seal", auto.Type())
 	case vault.Auto() && (auto == nil || auto.Type() != vault.Type):
-		return engine.Invalidf("nothing was imported: Vault has seal %q, but this server does not. Copy Vault's seal stanza. "+
-			"If Strongroom lacks that seal, migrate Vault to unseal keys first, or import a snapshot", vault.Type)
+		return engine.Invalidf("nothing was imported: Vault uses seal %q, but this server does not. Copy Vault's seal stanza into this server's configuration. "+
+			"If Strongroom does not support that seal, migrate Vault to unseal keys first, or import a snapshot", vault.Type)
 	case vault.Validate() != nil:
 		return engine.Invalidf("nothing was imported: Vault has no recovery keys that could authorize the import. Import a snapshot instead")
 	}
@@ -93,7 +93,7 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 		combined.Zero()
 	}
 	if errors.Is(err, foreign.ErrKeys) {
-		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another one", d.keyType())
+		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another node", d.keyType())
 	}
 	return seal.Key(combined), err
 }
@@ -110,7 +110,7 @@ func (v *Volume) Find(ctx context.Context, self Self, lost []string) (*Source, e
 	}
 	if len(lost) > 0 {
 		s.Warning, s.MayLoseWrites = s.survey.assessDataLoss()
-		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault there again.", strings.Join(lost, ", "), s.Warning)
+		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault on the excluded nodes again.", strings.Join(lost, ", "), s.Warning)
 	}
 	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.checkpoint.Source, Index: s.survey.newest.status.Last.Index}
 	return s, nil
@@ -126,7 +126,7 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	if newest.self {
 		err = d.stream(receive)
 	} else if err = d.fetch(ctx, newest.Address, receive); err != nil {
-		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but it cannot be copied from there (%v). Run the command on that node", newest.ID, err)
+		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying it failed (%v). Run the command on that node", newest.ID, err)
 	}
 	if err != nil {
 		return err

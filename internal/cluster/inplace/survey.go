@@ -82,15 +82,15 @@ func (s *survey) check(lost []string) error {
 		if p, known := s.responses[id]; !known {
 			return engine.Invalidf("nothing was imported: the lost node %q is not a member of Vault's cluster", id)
 		} else if p.err == nil {
-			return engine.Invalidf("nothing was imported: node %q is not lost, it responds. Run the command without it", id)
+			return engine.Invalidf("nothing was imported: node %q responds, so it is not lost. Run the command again without -lost-node for that node", id)
 		}
 	}
 	if len(missing) > 0 {
 		risk, _ := s.assessDataLoss()
-		advice := "Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, and the import has not run there"
+		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf they are permanently lost and the import has not run on them"
 		if dataDiffers {
-			advice = "First run the command on a node that responds, with Vault's latest keys. If it accepts them, continue there.\n" +
-				"If only this node accepts them, and the nodes that do not respond are lost for good"
+			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue there.\n" +
+				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"
 		}
 		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n%s, add %s. %s",
 			strings.Join(missing, "\n"), advice, strings.Join(flags, " "), risk)
@@ -103,13 +103,13 @@ func (p peer) blockingReason() string {
 	switch {
 	case p.self:
 	case errors.Is(p.err, errOtherProcess):
-		return "it still runs Vault, or another program. Replace it with Strongroom, and run the command again."
+		return "it still runs Vault or another process. Replace it with Strongroom, and run the command again."
 	case errors.Is(p.err, errAlreadyMember):
-		return "it belongs to a Strongroom cluster, or is founding one. Unseal it, then unseal this node to join it. Without retry_join, run \"vault operator raft join\" here first."
+		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. Without retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
-		return "an import is running there. If that one fails too, run the command again on one node only."
+		return "an import is running on it. If that import also fails, run the command again on one node only."
 	case p.status.Stale:
-		return "it has data of an earlier import. Follow what \"vault status\" says there."
+		return "it has data from an earlier import. Run \"vault status\" on that node and follow the instructions."
 	}
 	return ""
 }
@@ -130,9 +130,9 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	last := s.newest.status.Last.Index
 	switch {
 	case present <= voters/2:
-		return fmt.Sprintf("Only %d of %d voters responded: all that Vault wrote after Raft index %d is lost, revocations included.", present, voters, last), true
+		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
 	case unreadable && present < voters: // otherwise the leader, which applies a write before it acknowledges it, has responded
-		return fmt.Sprintf("Vault's Raft log cannot be read: writes after Raft index %d may be lost, revocations included.", last), true
+		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
 }

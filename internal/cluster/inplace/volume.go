@@ -152,7 +152,7 @@ func (v *Volume) Notice() *Notice {
 	}
 	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
-		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read: the server's log says why. Strongroom's copy may be out of date and is not served. "+
+		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. Strongroom's copy may be out of date and is not served. "+
 			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them first.", v.root)}
 	case v.stale:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
@@ -160,8 +160,8 @@ func (v *Volume) Notice() *Notice {
 			"To keep Vault's data, move %s away on every node, restart them, and run \"vault operator import -in-place\" again. "+
 			"To keep Strongroom's data and lose what Vault has written since, delete %s on every node and restart them.", v.root, v.Dir(), v.path(positionFile))}
 	case v.data == nil:
-		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it: the server's log says why. Nothing was changed. "+
-			"Stop any Vault that uses the directory and check its permissions. Then restart this server and run \"vault operator import -in-place\". "+
+		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it. See the server log for the reason. Nothing was changed. "+
+			"Stop any Vault that uses the directory, and check the directory's permissions. Then restart this server and run \"vault operator import -in-place\". "+
 			"If another node has imported the data, move Vault's files away to join its cluster.", v.root)}
 	case r != nil && time.Since(r.at) < refusalTTL:
 		return &Notice{Conflict, r.text}
@@ -179,10 +179,10 @@ func (v *Volume) MayJoin(origin *member.Origin) error {
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
 	case origin == nil || origin.Source != v.data.checkpoint.Source:
-		text = "This node does not join the cluster that invites it: that cluster was not imported from Vault's data in %s. " +
+		text = "This node will not join the cluster that invited it, because that cluster was not imported from Vault's data in %s. " +
 			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files away and restart this node."
 	case origin.Index < v.data.checkpoint.Index:
-		text = "This node does not join the cluster that invites it: Vault's data in %s is newer than what that cluster imported. " +
+		text = "This node will not join the cluster that invited it, because Vault's data in %s is newer than the data that the cluster imported. " +
 			"To keep Vault's data, move the directory \"strongroom\" away on every node, restart them, and run \"vault operator import -in-place\" again. " +
 			"To join that cluster and lose the newer writes, move Vault's files away and restart this node."
 	default:

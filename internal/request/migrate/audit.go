@@ -41,7 +41,7 @@ func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespa
 
 func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
 	if r.Audit.Declares(d.Path) {
-		r.report.Note(apiPath, "the audit device in this server's configuration replaces it, and its hashes differ")
+		r.report.Note(apiPath, "the audit device in this server's configuration replaces this one, and produces different hashes")
 		return nil
 	}
 	salt, err := r.snapshot.Get(ns.prefix + "audit/" + d.UUID + "/salt") // absent until the first record
@@ -51,7 +51,7 @@ func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespac
 	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
 	err = w.do(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
 	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
-		r.report.Alert(apiPath, fmt.Sprintf("not imported, so this device stops recording: %s. Correct that, and enable it again: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
+		r.report.Alert(apiPath, fmt.Sprintf("not imported, so this device stops recording: %s. Fix the problem and enable the device again: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
 		return nil
 	}
 	r.report.Counts["audit devices"]++

@@ -13,7 +13,7 @@ import (
 // Reasons for not importing a setting of the whole cluster.
 const (
 	reasonClusterWide = "not imported into a namespace, because it applies to the whole cluster. Set it in the root namespace"
-	reasonAlreadySet  = "not imported: this cluster has its own setting, which stays"
+	reasonAlreadySet  = "not imported: this cluster keeps its existing setting"
 )
 
 // importCORS imports which origins may use the API.
@@ -46,7 +46,7 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 	for _, name := range slices.Sorted(maps.Keys(old.Headers)) {
 		apiPath, values := "sys/config/ui/headers/"+name, old.Headers[name]
 		if name = http.CanonicalHeaderKey(name); name == "Content-Security-Policy" {
-			r.report.Note(apiPath, "not imported: it was written for the old web UI, and this one has its own policy")
+			r.report.Note(apiPath, "not imported: it was written for the old web UI, and this server's UI has its own policy")
 			continue
 		}
 		if err := r.importBrowserSetting(ctx, ns, w, apiPath, browser.CheckHeader(name, values), func(s *browser.Settings) bool {

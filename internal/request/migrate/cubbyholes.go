@@ -74,7 +74,7 @@ func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *b
 	}
 	payload, err := gateway.Keep([]byte(wrapped.Response))
 	if err != nil {
-		r.report.Lose(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap it again")
+		r.report.Lose(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap the response again")
 		return false, nil
 	}
 	t.Path = cmp.Or(wrapped.Path, t.Path) // they differ after a rewrap, and clients check the original

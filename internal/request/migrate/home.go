@@ -30,7 +30,7 @@ func findDestination(ctx context.Context, store storage.Store, path string) (*de
 		h.Namespace = tree.ByPath(path + "/")
 	}
 	if h.Namespace == nil || h.Deleting {
-		return nil, engine.Invalidf("there is no namespace %q: create it first with 'vault namespace create'", path)
+		return nil, engine.Invalidf("there is no namespace %q; create it first with 'vault namespace create'", path)
 	}
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		table, err := mount.Load(ctx, tx, n.ID)
@@ -56,7 +56,7 @@ func (h *destination) displayName() string {
 func (h *destination) checkNamespaceAvailable(id, path string) error {
 	for _, other := range []*namespace.Namespace{h.tree.ByID(id), h.tree.ByPath(path)} {
 		if other != nil {
-			return engine.Invalidf("the namespace %q cannot come along: %q is here already, with the same path or ID; delete it, or import into another cluster", path, other.Path)
+			return engine.Invalidf("the namespace %q cannot be imported: %q already exists with the same path or ID; delete that namespace, or import into another cluster", path, other.Path)
 		}
 	}
 	return nil

@@ -103,7 +103,7 @@ func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *
 	r.report.Counts["entities"]++
 	err := ns.identities.Entities.Adopt(ctx, tx, e)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok {
-		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give it a name, and set disabled=false", e.Name, nameErr))
+		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give it a valid name and set disabled=false", e.Name, nameErr))
 		e.Name, e.Disabled = "entity_"+e.ID, true
 		err = ns.identities.Entities.Adopt(ctx, tx, e)
 	}
@@ -126,7 +126,7 @@ func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *o
 // refuseImport turns the refusal of something that can neither be stored nor left out into the error of the whole import.
 func refuseImport(err error, label string) error {
 	if engine.KindOf(err) == engine.Invalid {
-		return engine.Invalidf("nothing was imported, because %s cannot be: %v. Change or delete it in the old server, and import again", label, err)
+		return engine.Invalidf("nothing was imported, because %s is not valid here: %v. Change or delete it on the old server, and import again", label, err)
 	}
 	return err
 }
@@ -188,7 +188,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 			case typeURL == typeLocalAliases && string(name) == typeEntity: // a replica's copy of an entity
 				return nil
 			case string(name) != typeURL:
-				return engine.Invalidf("nothing was imported: the old identity store holds a %q, which this server cannot read and which may be a restriction", name)
+				return engine.Invalidf("nothing was imported: the old identity store contains a record of type %q, which this server cannot read and which may restrict access", name)
 			}
 			return visit(string(id), message)
 		})

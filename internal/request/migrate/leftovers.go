@@ -25,7 +25,7 @@ func handleLeftovers(ctx context.Context, store storage.Store, h *destination, d
 		return err
 	}
 	if unfinished.Namespace == h.ID {
-		return engine.Invalidf("nothing was imported: an earlier release left half an import in %s, and its tokens and policies may be in force; import into a new cluster or namespace", h.displayName())
+		return engine.Invalidf("nothing was imported: an earlier release left a partial import in %s, and its tokens and policies may be active; import into a new cluster or namespace", h.displayName())
 	}
 	for _, uuid := range unfinished.Mounts {
 		if _, mounted := h.mounts[uuid]; mounted || dryRun {

@@ -60,7 +60,7 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 	}
 	apiPath := ns.path + "identity/mfa/method/" + kind + "/" + m.ID
 	if kind != mfa.TOTP {
-		r.report.Lose(apiPath, fmt.Sprintf("not imported: this server has no %q MFA. Use TOTP or passkeys", kind))
+		r.report.Lose(apiPath, fmt.Sprintf("not imported: this server does not support %q MFA. Use TOTP or passkeys", kind))
 		return nil
 	}
 	m.Namespace, m.TOTP.Name = ns.id, m.Name
@@ -112,7 +112,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	}
 	apiPath := ns.path + "identity/mfa/login-enforcement/" + e.Name
 	if slices.ContainsFunc(e.Methods, func(id string) bool { return r.mfaMethods[id].TOTP == nil }) {
-		r.report.Alert(apiPath, "it asks for an MFA method that is not imported, so logins that depend on that method are refused. Give it a TOTP or passkey method")
+		r.report.Alert(apiPath, "it requires an MFA method that is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
 	}
 	r.report.Counts["MFA enforcements"]++
 	return r.writer.do(ctx, func(tx *storage.Tx) error {
@@ -122,7 +122,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 			return err
 		}
 		if slices.ContainsFunc(existing, func(other mfa.Enforcement) bool { return other.Name == e.Name }) {
-			return engine.Invalidf("nothing was imported: %s exists here already; delete it, or import into a new cluster", apiPath)
+			return engine.Invalidf("nothing was imported: %s already exists; delete it, or import into a new cluster", apiPath)
 		}
 		return guard.Enforce(ctx, tx, ns.id, e.Name, e)
 	})
@@ -140,7 +140,7 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 		case list != nil:
 			*list = append(*list, string(f.Bytes))
 		default:
-			return engine.Invalidf("nothing was imported: the MFA login enforcement %q has a setting that this server does not know; create it again without that", e.Name)
+			return engine.Invalidf("nothing was imported: the MFA login enforcement %q has a setting that this server does not support; create the enforcement again without that setting", e.Name)
 		}
 		return nil
 	})
@@ -167,7 +167,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 		}
 		err := r.writer.do(ctx, func(tx *storage.Tx) error { return mfa.AdoptSecret(tx, m, e.ID, stored.Key, settings) })
 		if engine.KindOf(err) == engine.Invalid {
-			err = engine.Invalidf("%v, so logins that need a code are refused. Generate another with identity/mfa/method/totp/admin-generate", err)
+			err = engine.Invalidf("%v, so logins that need a code are refused. Generate a new secret with identity/mfa/method/totp/admin-generate", err)
 		}
 		if err := r.countOrReport("MFA secrets", ns.path+"identity/entity/id/"+e.ID, err); err != nil {
 			return err

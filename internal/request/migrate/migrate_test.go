@@ -252,7 +252,7 @@ func TestCertificates(t *testing.T) {
 			t.Errorf("the old certificate is %s", old.Subject)
 		}
 		if fresh := certificate(engine.Update, "pki/issue/web", `{"common_name":"new.example.com"}`); fresh.CheckSignatureFrom(root) != nil {
-			t.Error("the old authority did not sign a new certificate")
+			t.Error("the old CA did not sign a new certificate")
 		}
 		s.Must(s.Root, engine.Update, "pki/revoke", `{"serial_number":"`+issued["serial"]+`"}`)
 		list, err := x509.ParseRevocationList(s.Must(s.Root, engine.Read, "pki/crl", "").Raw.Body)

@@ -58,13 +58,13 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 }
 
 func unknownTuningReason(m *oldMount) string {
-	return fmt.Sprintf("not imported: it is tuned with %s, which this server does not support and which may be a restriction. Reset that in the old server, and import again", strings.Join(m.Config.unknown, ", "))
+	return fmt.Sprintf("not imported: it is tuned with %s, which this server does not support and which may restrict access. Reset the unsupported settings on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
 // tuneBuiltin gives one of the server's own mounts the settings of m. Its data is not an engine's, so its UUID stays.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // it cannot be withheld
-		return engine.Invalidf("nothing was imported, because %s%s is %s", ns.path, e.Path, unknownTuningReason(m))
+		return engine.Invalidf("nothing was imported: the built-in mount %s%s is required, but it is %s", ns.path, e.Path, unknownTuningReason(m))
 	}
 	existing, ok := ns.table.Find(e.Path)
 	if !ok {
@@ -72,7 +72,7 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	}
 	defaults := mount.System()
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
-		return engine.Invalidf("nothing was imported: %s%s is tuned here, and an import overwrites nothing. Reset its tuning, and tune it again after the import", ns.path, e.Path)
+		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset its tuning, and tune it again after the import", ns.path, e.Path)
 	}
 	if existing.Config = e.Config; !ns.moved { // the root namespace has that accessor already
 		existing.Accessor, existing.Description = e.Accessor, e.Description

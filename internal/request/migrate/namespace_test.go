@@ -92,7 +92,7 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 		checkOrgNamespace(t, s, report)
 		s.Must(s.Root, engine.Read, "secret/data/app/db", "") // what was here
 		s.Must(s.Root, engine.Update, "sys/namespaces/again", "")
-		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "is here already") {
+		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "already exists at") {
 			t.Errorf("the same once more: %v", err)
 		}
 	})
@@ -136,7 +136,7 @@ func TestExportIntoNamespace(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		if left := accounts.Alive(); len(left) != 0 {
-			t.Errorf("nobody has ended %v", left)
+			t.Errorf("these accounts were not revoked: %v", left)
 		}
 	})
 }

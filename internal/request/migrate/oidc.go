@@ -122,7 +122,7 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	old.TTL, old.Public = seconds(old.TokenTTL), old.Type == 1
 	old.IDTokenTTL, old.AccessTokenTTL = seconds(time.Duration(old.IDTokenTTL)), seconds(time.Duration(old.AccessTokenTTL))
 	if old.ClientCredentials {
-		r.report.Lose(apiPath, "its flow client_credentials is not imported: this server does not support it")
+		r.report.Lose(apiPath, "its client_credentials flow is not imported, because this server does not support that flow")
 	}
 	return old, nil
 }
@@ -185,11 +185,11 @@ func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err erro
 	if private, ok := k.Key.(crypto.Signer); ok {
 		public = private.Public()
 		if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
-			return p, errors.New("its type of key is not supported")
+			return p, errors.New("its key type is not supported")
 		}
 	}
 	if p.Public, err = x509.MarshalPKIXPublicKey(public); err != nil {
-		return p, errors.New("its type of key is not supported")
+		return p, errors.New("its key type is not supported")
 	}
 	return p, nil
 }

@@ -173,7 +173,7 @@ func TestOpenID(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if lost := report.Losses(9); len(report.Lost) != 1 || !strings.Contains(lost, "identity/oidc/client/app: its flow client_credentials") {
+		if lost := report.Losses(9); len(report.Lost) != 1 || !strings.Contains(lost, "identity/oidc/client/app: its client_credentials flow") {
 			t.Errorf("lost:\n%s", lost)
 		}
 		for path, want := range map[string]string{

@@ -64,9 +64,9 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 		return err
 	}
 	for _, required := range []struct{ prefix, problem string }{
-		{"token/old-keys", "has received an import already: for another one, use a new cluster or namespace"},
-		{"identity/entity/id/", "has identities already (vault list identity/entity/id): import into a new one, before anybody logs in"},
-		{"identity/group/id/", "has identities already (vault list identity/group/id): import into a new one, before anybody logs in"},
+		{"token/old-keys", "has received an import already; use a new cluster or namespace for another import"},
+		{"identity/entity/id/", "has identities already (see 'vault list identity/entity/id'); import into a new cluster or namespace, before anyone logs in"},
+		{"identity/group/id/", "has identities already (see 'vault list identity/group/id'); import into a new cluster or namespace, before anyone logs in"},
 	} {
 		if empty, err := r.requireEmpty(ctx, "ns/"+ns.id+"/"+required.prefix); err != nil {
 			return err
@@ -80,7 +80,7 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 // clearMountPath removes an empty mount at the path of e. It refuses one with data, and an e whose data is in the cluster already.
 func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e mount.Entry) error {
 	if apiPath, ok := r.dest.mounts[e.UUID]; ok {
-		return engine.Invalidf("nothing was imported: the mount %s%s is here already, at %s, and the same data can be in a cluster only once", ns.path, e.Path, apiPath)
+		return engine.Invalidf("nothing was imported: the mount %s%s already exists at %s; you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
 	}
 	if disabled, err := mount.Disabled(ctx, r.Store, e.UUID); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e moun
 		if empty, err := r.requireEmpty(ctx, mount.DataPrefix(existing.UUID)); err != nil {
 			return err
 		} else if !empty {
-			return engine.Invalidf("nothing was imported: something is mounted at %s%s here, and it holds data: disable it, or import into a new cluster", ns.path, e.Path)
+			return engine.Invalidf("nothing was imported: an engine with data is already mounted at %s%s; disable it, or import into a new cluster", ns.path, e.Path)
 		}
 		ns.table.Entries = slices.DeleteFunc(ns.table.Entries, func(x mount.Entry) bool { return x.Path == e.Path })
 	}

@@ -22,7 +22,7 @@ func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath st
 		return p, nil
 	}
 	if p.Version, err = r.Plugins.Choose(ctx, r.Store, id, ""); err == nil && m.Version != "" {
-		r.report.Note(apiPath, fmt.Sprintf("the old server ran version %s of the %s, and this one runs another: check that it reads that data", m.Version, id))
+		r.report.Note(apiPath, fmt.Sprintf("the old server ran version %s of the %s, and this server runs a different version; check that the new version can read the imported data", m.Version, id))
 	}
 	return p, err
 }

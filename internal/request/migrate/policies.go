@@ -81,14 +81,14 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	_, parseErr := policy.Parse(name, text)
 	switch {
 	case parsed.DeniesAll:
-		r.report.Alert(apiPath, fmt.Sprintf("its holders are denied every request until you rewrite it, because it cannot be parsed: %v", parseErr))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed, so tokens that have it are denied every request until you rewrite it: %v", parseErr))
 	case !p.Expiration.IsZero():
 		text = denyPaths(parsed.Policy)
-		r.report.Alert(apiPath, "it would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", and policies here cannot, so it now denies its paths. Write it again, and delete it at that time")
+		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server, so it now denies its paths. Write the policy again, and delete it at that time")
 	case len(parsed.Denied) > 0:
-		r.report.Alert(apiPath, fmt.Sprintf("its holders are denied %s until you rewrite it, because it uses something that this server cannot enforce. The other rules apply", strings.Join(parsed.Denied, ", ")))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce, so tokens that have it are denied %s until you rewrite it. Its other rules still apply", strings.Join(parsed.Denied, ", ")))
 	case parseErr != nil:
-		r.report.Note(apiPath, fmt.Sprintf("it works as before, but this server refuses its text when you write it again: %v", parseErr))
+		r.report.Note(apiPath, fmt.Sprintf("it works as before, but this server will reject its text if you write it again: %v", parseErr))
 	case len(parsed.Rules) > 0:
 		for _, warning := range parsed.Warnings() {
 			r.report.Note(apiPath, "it works as before, but check "+warning)
@@ -115,9 +115,9 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	switch {
 	case !found || existing == text || name == "default" && policy.Current(name, existing) == policy.Default:
 	case name == "default":
-		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import overwrites nothing. Write the old server's text there first", r.dest.displayName())
+		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import never overwrites it. First replace it with the old server's default policy", r.dest.displayName())
 	default:
-		return engine.Invalidf("nothing was imported: %s has another policy named %q, which imported tokens and roles would get. Rename or delete it here", r.dest.displayName(), name)
+		return engine.Invalidf("nothing was imported: %s has another policy named %q, which imported tokens and roles would get. Rename or delete the existing policy", r.dest.displayName(), name)
 	}
 	acls.Adopt(tx, name, text)
 	r.report.Counts["policies"]++
@@ -146,7 +146,7 @@ func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace
 		}
 		name := strings.TrimPrefix(key, prefix)
 		if _, err := password.Parse(p.Policy); err != nil {
-			r.report.Lose(ns.path+"sys/policies/password/"+name, "not imported, so nothing generates passwords with it: "+err.Error())
+			r.report.Lose(ns.path+"sys/policies/password/"+name, "not imported, so passwords cannot be generated from it: "+err.Error())
 			continue
 		}
 		r.report.Counts["password policies"]++

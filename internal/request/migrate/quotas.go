@@ -104,7 +104,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		case sameJSON(rules.Config, quota.DefaultConfig()):
 			rules.Config = old
 		case !sameJSON(rules.Config, old):
-			r.report.Lose("sys/quotas/config", "not imported: this cluster has its own settings, which stay")
+			r.report.Lose("sys/quotas/config", "not imported: this cluster keeps its existing settings")
 		}
 		for _, q := range all {
 			other := q.Name
@@ -112,7 +112,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 				other = rules.Put(q)
 			}
 			if other != "" {
-				r.report.Lose("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and stays")
+				r.report.Lose("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and is kept")
 				continue
 			}
 			r.report.Counts["quotas"]++

@@ -76,7 +76,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 		return nil // saveTables writes the tables
 	case "quota":
 		if name == "rules" && nsID == namespace.RootID {
-			p.report.Lose("sys/quotas", "quotas are of the whole cluster: set them there")
+			p.report.Lose("sys/quotas", "not imported: quotas apply to the whole cluster. Set them in the root namespace")
 		}
 		return nil
 	case "policy":
@@ -149,7 +149,7 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 	}
 	var l lease.Lease
 	if err := json.Unmarshal(value, &l); err != nil {
-		return engine.Invalidf("the lease %q of the export is malformed", leaseID)
+		return engine.Invalidf("the lease %q in the export is malformed", leaseID)
 	}
 	p.detachLease(&l, nsID)
 	p.report.Counts["leases"]++
@@ -168,7 +168,7 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 	}
 	dueTime, err := strconv.ParseInt(parts[1], 10, 64)
 	if err != nil {
-		return engine.Invalidf("the record %q of the export is malformed", "lease/due/"+key)
+		return engine.Invalidf("the record %q in the export is malformed", "lease/due/"+key)
 	}
 	kind, item := parts[0], parts[2]
 	if name, nsID, ok := strings.Cut(kind, ":"); ok { // secret:<uuid>:<namespace> and work:<uuid>:<namespace>

@@ -70,7 +70,7 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 			return nil
 		}
 		if err := json.Unmarshal(value, into); err != nil {
-			return engine.Invalidf("the record %q of the export is malformed", key)
+			return engine.Invalidf("the record %q in the export is malformed", key)
 		}
 		return nil
 	})
@@ -105,7 +105,7 @@ const recordPrefix = "core/namespace/record/"
 func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	var t token.Token
 	if err := json.Unmarshal(value, &t); err != nil {
-		return engine.Invalidf("a token of the export is malformed")
+		return engine.Invalidf("a token in the export is malformed")
 	}
 	if t.Parent != "" && !strings.Contains(t.Parent, ".") {
 		t.Parent += "." + nsID
@@ -164,7 +164,7 @@ func (p *exportImporter) finishReport() {
 		}
 	}
 	if p.droppedTokens > 0 {
-		p.report.Lose(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens of the root namespace, or made by one: a token says by its form which namespace it is of; clients log in again", p.droppedTokens))
+		p.report.Lose(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the root namespace, and a token's ID encodes its namespace. Their clients must log in again", p.droppedTokens))
 	}
 }
 

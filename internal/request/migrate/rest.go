@@ -48,7 +48,7 @@ func (r *source) reportEmpty() {
 		if strings.HasPrefix(key, "sys/policy/") { // it may have denied something
 			report = r.report.Alert
 		}
-		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete it if a crash left it")
+		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete it if it was left by a crash")
 	}
 }
 
@@ -58,10 +58,10 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 		prefix, path, text string
 		report             func(path, text string)
 	}{
-		{"core/plugin-catalog/", "sys/plugins/catalog", "the old server's registrations are not imported, because they name its files. Register each plugin here before the import", r.report.Note},
+		{"core/plugin-catalog/", "sys/plugins/catalog", "plugin registrations are not imported, because they refer to files on the old server. Register each plugin here before the import", r.report.Note},
 		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.Lose},
-		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI shows no custom messages", r.report.Lose},
-		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them: vault operator raft autopilot set-config", r.report.Note},
+		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI does not support custom messages", r.report.Lose},
+		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config", r.report.Note},
 	} {
 		for _, err := range r.snapshot.Names(ns.prefix + known.prefix) {
 			if err != nil {
@@ -92,7 +92,7 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 		counts[featureName(strings.TrimPrefix(key, prefix))]++
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		report(apiPath, fmt.Sprintf("not imported: data of %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
+		report(apiPath, fmt.Sprintf("not imported: data for %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
 	}
 	return r.snapshot.Pass(prefix)
 }

@@ -123,8 +123,8 @@ func TestExpiringPolicyGrantsNothing(t *testing.T) {
 // A policy of the new cluster never reaches imported tokens, users, roles, entities or groups.
 func TestOwnPoliciesGrantNothing(t *testing.T) {
 	c := loadRestricted(t)
-	for name, want := range map[string]string{"wide": "another policy named", "of-token": "a token names", "of-user": "user of auth/userpass/ names",
-		"of-role-x": "a token role names", "of-entity": "entity or group names", "of-group": "entity or group names", "unrelated": ""} {
+	for name, want := range map[string]string{"wide": "another policy named", "of-token": "a token refers to", "of-user": "user of auth/userpass/ refers to",
+		"of-role-x": "a token role refers to", "of-entity": "entity or group refers to", "of-group": "entity or group refers to", "unrelated": ""} {
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			s.Grant(name, `path "*" { capabilities = ["read"] }`)
 			_, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{})

@@ -44,7 +44,7 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 // commit makes the staged import visible, unless the options say otherwise.
 func (r *importRun) commit(ctx context.Context) error {
 	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Whole() {
-		return engine.Invalidf("nothing was imported: fail_on_loss is set, and this would be lost:\n%s", r.report.Losses(maxListedLosses))
+		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.Losses(maxListedLosses))
 	}
 	if r.staging == nil {
 		return nil
@@ -63,14 +63,14 @@ func (r *importRun) commit(ctx context.Context) error {
 // explainError turns the errors of staging and committing into errors that tell the user what to do.
 func explainError(err error, h *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
-		return engine.Invalidf("nothing was imported: %s has %s already, and an import overwrites nothing; delete it, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
+		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete it, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
 	}
 	if full, ok := errors.AsType[*stage.NoRoomError](err); ok {
-		return engine.Invalidf("nothing was imported: on the server's data volume, %v; enlarge it, and run the import again", full)
+		return engine.Invalidf("nothing was imported: on the server's data volume, %v; enlarge the volume and run the import again", full)
 	}
 	switch {
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		text := "the leader was lost while it committed the import, so either all of it was imported or nothing: run the import again, which is refused if it succeeded"
+		text := "the leader was lost while committing the import, so either everything or nothing was imported. Run the import again; it is rejected if the first attempt succeeded"
 		return &engine.Error{Kind: engine.Unavailable, Text: text, Err: fmt.Errorf("%v", err)}
 	case errors.Is(err, storage.ErrConflict):
 		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run it again", h.displayName())

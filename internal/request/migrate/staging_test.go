@@ -147,7 +147,7 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 		}}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "half an import") {
+		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "a partial import") {
 			t.Errorf("into the same namespace: %v", err)
 		}
 		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{Namespace: "team"}); err != nil || s.CountKeys("mount/unserved/") != 0 {
@@ -162,7 +162,7 @@ func TestOwnSettingsAreNotOverwritten(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	for _, c := range []struct{ path, body, refusal string }{
 		{"sys/policies/acl/default", `{"policy":"path \"live/secret\" { capabilities = [\"deny\"] }"}`, `"default" was changed`},
-		{"sys/auth/token/tune", `{"max_lease_ttl":"1h"}`, "auth/token/ is tuned here"},
+		{"sys/auth/token/tune", `{"max_lease_ttl":"1h"}`, "auth/token/ is already tuned"},
 		{"sys/quotas/config", `{"enable_rate_limit_audit_logging":true}`, ""},
 	} {
 		old.Run(t, func(t *testing.T, s *activetest.Server) {

@@ -65,7 +65,7 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 		case len(old.unknown) > 0:
 			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. Its client must log in again")
 		default:
-			r.report.Lose(apiPath, "the token is not imported, because its parent is not. Its client must log in again")
+			r.report.Lose(apiPath, "the token is not imported, because its parent is not imported. Its client must log in again")
 		}
 		return nil
 	})
@@ -145,7 +145,7 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 	}
 	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, ns.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
 		t.Renewable = false
-		r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its login cannot be checked again")
+		r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method cannot verify the login again")
 	}
 	return err
 }

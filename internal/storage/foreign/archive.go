@@ -38,12 +38,12 @@ const nativeSnapshotMagic = "SRSTATE"
 // archiveError is what gzip and tar say of the bytes.
 func archiveError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return damagedSnapshot("it is cut short")
+		return damagedSnapshot("it is truncated")
 	}
 	return damagedSnapshot("%v", err)
 }
 
-var errNativeSnapshot = damagedSnapshot("Strongroom made it: use 'vault operator raft snapshot restore'")
+var errNativeSnapshot = damagedSnapshot("it is a Strongroom snapshot; use 'vault operator raft snapshot restore'")
 
 // errorTrackingReader remembers its own failure, so that it is not taken for damage.
 type errorTrackingReader struct {
@@ -67,9 +67,9 @@ func Open(r io.Reader, dir string) (*Snapshot, error) {
 	s, err := openArchive(src, dir)
 	switch {
 	case src.err != nil:
-		err = fmt.Errorf("foreign: receive a snapshot: %w", src.err)
+		err = fmt.Errorf("foreign: receive snapshot: %w", src.err)
 	case err != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
-		err = damagedSnapshot("it is cut short")
+		err = damagedSnapshot("it is truncated")
 	}
 	if err != nil && s != nil {
 		s.Close()
@@ -85,11 +85,11 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	}
 	file, err := os.CreateTemp(dir, ".import-*") // mode 0600
 	if err != nil {
-		return nil, fmt.Errorf("foreign: receive a snapshot: %w", err)
+		return nil, fmt.Errorf("foreign: receive snapshot: %w", err)
 	}
 	s := &Snapshot{recordFile: recordFile{file: file}}
 	if err := os.Remove(file.Name()); err != nil {
-		return s, fmt.Errorf("foreign: receive a snapshot: %w", err)
+		return s, fmt.Errorf("foreign: receive snapshot: %w", err)
 	}
 	sums, declared, err := s.readArchive(tar.NewReader(gz))
 	if err != nil {
@@ -121,7 +121,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 			return nil, nil, archiveError(err)
 		}
 		if sums[h.Name] != "" || len(sums) > 8 {
-			return nil, nil, damagedSnapshot("it holds more files than it should")
+			return nil, nil, damagedSnapshot("the archive contains too many files")
 		}
 		sum := sha256.New()
 		if h.Name == "state.bin" {
@@ -139,7 +139,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 // readMetadataFile reads a file that is not the state.
 func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Hash, declared map[string]string) error {
 	if h.Size > maxMetadataFile {
-		return damagedSnapshot("%q has %d bytes", h.Name, h.Size)
+		return damagedSnapshot("%q is too large (%d bytes)", h.Name, h.Size)
 	}
 	content, err := io.ReadAll(io.TeeReader(files, sum))
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Has
 	case "meta.json":
 		var meta struct{ Version int }
 		if err := json.Unmarshal(content, &meta); err != nil || meta.Version != 1 {
-			return damagedSnapshot("meta.json is of another format")
+			return damagedSnapshot("meta.json has an unsupported format")
 		}
 		s.Taken = h.ModTime
 	case "SHA256SUMS":
@@ -179,7 +179,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 			return err
 		}
 		if size > maxRecord {
-			return damagedSnapshot("a record of %d bytes is in it; at most %d are read", size, maxRecord)
+			return damagedSnapshot("it contains a record of %d bytes, but a record can have at most %d", size, maxRecord)
 		}
 		if message, err = appendN(state, message[:0], int(size)); err != nil {
 			return err
@@ -194,7 +194,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 		last = key
 		if len(value) == 0 {
 			if s.empty = append(s.empty, key); len(s.empty) > maxEmptyKeys {
-				return damagedRecord("over %d records are empty, such as %s", maxEmptyKeys, key)
+				return damagedRecord("more than %d records are empty, such as %s", maxEmptyKeys, key)
 			}
 			continue
 		}
@@ -204,13 +204,13 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 		head = binary.AppendUvarint(head, uint64(len(value)))
 		_, _ = out.Write(head) // Flush tells
 		if _, err := out.Write(value); err != nil {
-			return fmt.Errorf("foreign: receive a snapshot: %w", err)
+			return fmt.Errorf("foreign: receive snapshot: %w", err)
 		}
 		s.size += int64(len(head) + len(value))
 	}
 	s.readBits = make([]uint64, s.count/64+1)
 	if err := out.Flush(); err != nil {
-		return fmt.Errorf("foreign: receive a snapshot: %w", err)
+		return fmt.Errorf("foreign: receive snapshot: %w", err)
 	}
 	return nil
 }
@@ -267,7 +267,7 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 		}
 	}
 	if key == "" || len(key) > maxKey {
-		return "", nil, damagedSnapshot("a record has a key of %d bytes", len(key))
+		return "", nil, damagedSnapshot("a record has an invalid key length (%d bytes)", len(key))
 	}
 	return key, value, nil
 }

@@ -47,12 +47,12 @@ func (w Wrapped) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
 
-var errInterruptedMigration = fmt.Errorf("%w: its root key is not under the seal that its configuration names, so a seal migration was interrupted. "+
-	"Finish the migration in Vault and copy the data again, or use a snapshot from before it", ErrSeal)
+var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, so the root key is not encrypted with the configured seal. "+
+	"Finish the migration in Vault and copy the data again, or use a snapshot from before the migration", ErrSeal)
 
 // ErrMultiSeal refuses the data of a Vault Enterprise cluster with several seals, whose format is not public.
-var ErrMultiSeal = fmt.Errorf("%w: it is under several seals of Vault Enterprise. Remove all but one seal and enable_multiseal in Vault, "+
-	"wait until it has rewrapped its data, and copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
+var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
+	"Wait until Vault has rewrapped its data, then copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
 
 // Credentials open a snapshot: unseal keys, or the key that its auto seal has unwrapped.
 type Credentials struct {
@@ -79,7 +79,7 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	w := Wrapped{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes,
 		Mechanism: key.field(1).varint, Encoded: b}
 	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
-		return Wrapped{}, damagedRecord("a key that its seal has encrypted is missing or malformed")
+		return Wrapped{}, damagedRecord("a key encrypted by the seal is missing or malformed")
 	}
 	return w, nil
 }
@@ -94,7 +94,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 		defer unwrapped.Zero()
 		plain, err := WithKey(unwrapped)(ctx, w)
 		if err != nil {
-			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not open this data. Check its key and address", ErrSeal, w.SealType)
+			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not decrypt this data. Check the seal's key and address", ErrSeal, w.SealType)
 		}
 		return plain, nil
 	}
@@ -103,7 +103,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 // DecryptSealed returns the plaintext of Sealed, which WithKey takes. The caller zeroes it.
 func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
 	if auto.Type() != w.SealType {
-		return nil, fmt.Errorf("%w: it is of type %q, but the configured seal is of type %q", ErrSeal, w.SealType, auto.Type())
+		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())
 	}
 	if deferred, ok := auto.(*seal.Deferred); ok {
 		if auto, err = deferred.Get(); err != nil {
@@ -118,7 +118,7 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	case *seal.Transit:
 		plain, err = auto.Unwrap(ctx, w.Ciphertext)
 	default:
-		return nil, fmt.Errorf("%w: the %s seal cannot decrypt data of Vault or OpenBao", ErrSeal, w.SealType)
+		return nil, fmt.Errorf("%w: the %s seal cannot decrypt Vault or OpenBao data", ErrSeal, w.SealType)
 	}
 	switch {
 	case errors.Is(err, secret.ErrOpen):
@@ -143,7 +143,7 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 	}
 }
 
-var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key is not the one of this data. Unwrap the key that 'vault operator import' prints for it", ErrSeal)
+var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Unwrap the key that 'vault operator import' prints for this data", ErrSeal)
 
 // readWrapped reads the record at path, which the seal has encrypted.
 func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
@@ -152,7 +152,7 @@ func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
 		return Wrapped{}, err
 	}
 	if c.Shamir() {
-		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Give %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
+		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Provide %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
 	}
 	r, found, err := s.getRaw(path)
 	if err != nil {

@@ -141,7 +141,7 @@ func readEitherBackend(path string) (*Dir, error) {
 	case File:
 		return readFileDir(path)
 	case "":
-		return nil, damagedDir("%s has neither %s nor core/_keyring: name the path of Vault's storage stanza", path, stateFile)
+		return nil, damagedDir("%s has neither %s nor core/_keyring; specify the path from Vault's storage stanza", path, stateFile)
 	}
 	d, err := readRaftDir(filepath.Join(path, stateFile))
 	if err != nil || !hasFileData(path) {
@@ -151,8 +151,8 @@ func readEitherBackend(path string) (*Dir, error) {
 	if !d.Initialized { // Raft was only the ha_storage
 		return readFileDir(path)
 	}
-	return nil, damagedDir("%s has data of both the raft and the file backend, and only Vault's configuration says which is current: "+
-		"name %s for raft or %s for file, or move the other away", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
+	return nil, damagedDir("%s has data from both the raft and the file backend. Check which one Vault's configuration uses. "+
+		"Then specify %s for raft or %s for file, or move the unused data away", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
 }
 
 // Close releases the directory.

@@ -268,8 +268,8 @@ func TestArchivesStayInTheirTemporaryDirectory(t *testing.T) {
 	for want, packed := range map[string][]byte{
 		"escapes":            tarOf(t, tar.Header{Name: "../core/_keyring"}),
 		"not a regular file": tarOf(t, tar.Header{Name: "core", Typeflag: tar.TypeSymlink, Linkname: temp}),
-		"it holds 2":         tarOf(t, tar.Header{Name: "a/vault.db"}, tar.Header{Name: "b/vault.db"}),
-		"it holds 0":         tarOf(t, tar.Header{Name: "README"}),
+		"it contains 2":      tarOf(t, tar.Header{Name: "a/vault.db"}, tar.Header{Name: "b/vault.db"}),
+		"it contains 0":      tarOf(t, tar.Header{Name: "README"}),
 		"unexpected EOF":     whole[:len(whole)-4],
 	} {
 		if _, err := ReadPacked(bytes.NewReader(packed), temp); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), want) {

@@ -43,7 +43,7 @@ func (f fileDir) read(key string) ([]byte, error) {
 	}
 	var stored struct{ Value []byte }
 	if json.Unmarshal(content, &stored) != nil {
-		return nil, damagedDir("%q is malformed. Restore it from a backup, or move it away if it is a temporary file that a crash left", name)
+		return nil, damagedDir("%q is malformed. Restore it from a backup, or move it away if it is a temporary file left by a crash", name)
 	}
 	return append([]byte{}, stored.Value...), nil
 }
@@ -68,7 +68,7 @@ func readFile(name string, limit int64) ([]byte, error) {
 	}
 	defer file.Close()
 	if stat.Size() > limit {
-		return nil, damagedDir("%q has over %d bytes", name, limit)
+		return nil, damagedDir("%q is larger than %d bytes", name, limit)
 	}
 	return io.ReadAll(io.LimitReader(file, limit))
 }

@@ -20,9 +20,9 @@ import (
 // Errors of this package, which others are wrapped in.
 var (
 	// ErrDamaged: the file is no whole snapshot of Vault or OpenBao.
-	ErrDamaged = errors.New("this is not a whole snapshot of Vault or OpenBao")
+	ErrDamaged = errors.New("this is not a complete Vault or OpenBao snapshot")
 	// ErrKeys: the keys do not open the snapshot.
-	ErrKeys = errors.New("the unseal keys do not open this snapshot: give those that its cluster had when it was taken")
+	ErrKeys = errors.New("the unseal keys do not open this snapshot; provide the keys that the cluster had when the snapshot was taken")
 	// ErrSeal: the snapshot is under a seal that cannot be opened here.
 	ErrSeal = errors.New("the snapshot's seal cannot be opened")
 )

@@ -156,14 +156,14 @@ func TestRefusals(t *testing.T) {
 		file []byte
 		want string
 	}{
-		"nothing":         {nil, "cut short"},
-		"text":            {[]byte("hello"), "not a whole snapshot"},
-		"a part":          {file[:len(file)/2], "not a whole snapshot"},
-		"an altered file": {altered, "not a whole snapshot"},
+		"nothing":         {nil, "truncated"},
+		"text":            {[]byte("hello"), "not a complete Vault or OpenBao snapshot"},
+		"a part":          {file[:len(file)/2], "not a complete Vault or OpenBao snapshot"},
+		"an altered file": {altered, "not a complete Vault or OpenBao snapshot"},
 		"ours":            {buildArchive(t, []byte("SRSTATE\x01")), "vault operator raft snapshot restore"},
 		"no order":        {buildArchive(t, append(encodeRecord("b", nil), encodeRecord("a", nil)...)), "not in order"},
 		"a huge record":   {buildArchive(t, binary.AppendUvarint(nil, 1<<40)), "at most"},
-		"a short record":  {buildArchive(t, append(binary.AppendUvarint(nil, 1<<20), 1)), "cut short"},
+		"a short record":  {buildArchive(t, append(binary.AppendUvarint(nil, 1<<20), 1)), "truncated"},
 	} {
 		s, err := Open(bytes.NewReader(test.file), t.TempDir())
 		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), test.want) {

@@ -36,7 +36,7 @@ func decompress(path string, value []byte) ([]byte, error) {
 		return value, nil
 	}
 	if len(plain) > maxRecord {
-		return nil, damagedRecord("the value at %s has over %d bytes", path, maxRecord)
+		return nil, damagedRecord("the value at %s is larger than %d bytes", path, maxRecord)
 	}
 	return plain, nil
 }

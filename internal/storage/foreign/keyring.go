@@ -47,7 +47,7 @@ func (s *Snapshot) Seal() (Seal, error) {
 
 func parseSeal(value []byte) (c Seal, err error) {
 	if json.Unmarshal(value, &c) != nil {
-		return Seal{}, damagedRecord("it does not say how it is sealed (%s)", sealPath)
+		return Seal{}, damagedRecord("the seal configuration (%s) is missing or malformed", sealPath)
 	}
 	return c, nil
 }
@@ -55,7 +55,7 @@ func parseSeal(value []byte) (c Seal, err error) {
 // combine returns the key that the first shares combine to.
 func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	if s.Threshold < 1 || s.Threshold > 255 {
-		return nil, damagedRecord("it needs %d unseal keys", s.Threshold)
+		return nil, damagedRecord("the seal configuration has an invalid key threshold (%d)", s.Threshold)
 	}
 	if len(shares) < s.Threshold {
 		return nil, fmt.Errorf("%w: %d of its %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
@@ -80,7 +80,7 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return ErrMultiSeal
 	}
 	if !c.Shamir() {
-		return fmt.Errorf("%w: it is an auto seal of type %q, which recovery keys cannot open. Run 'vault operator import' without keys: it says what it needs", ErrSeal, c.Type)
+		return fmt.Errorf("%w: it is an auto seal of type %q, which recovery keys cannot open. Run 'vault operator import' without keys to see what is required", ErrSeal, c.Type)
 	}
 	key, err := c.combine(shares)
 	if err != nil {
@@ -148,7 +148,7 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 		return err
 	}
 	if !found {
-		return damagedRecord("it has no keyring")
+		return damagedRecord("the keyring is missing")
 	}
 	first, err := newCipher(root)
 	if err != nil {
@@ -210,10 +210,10 @@ func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 	case 2:
 		additionalData = []byte(path)
 	default:
-		return nil, damagedRecord("the value at %s is in a form that is not known (%d)", path, ciphertext[4])
+		return nil, damagedRecord("the value at %s has an unknown format version (%d)", path, ciphertext[4])
 	}
 	if c == nil {
-		return nil, damagedRecord("the value at %s is under a key that the keyring does not have", path)
+		return nil, damagedRecord("the value at %s is encrypted with a key that is not in the keyring", path)
 	}
 	nonce := ciphertext[valueHeaderSize : valueHeaderSize+c.NonceSize()]
 	plain, err := c.Open(nil, nonce, ciphertext[valueHeaderSize+c.NonceSize():], additionalData)

@@ -57,7 +57,7 @@ func ReadPacked(r io.Reader, tempDir string) (d *Dir, err error) {
 		return nil, err
 	}
 	if len(found) != 1 {
-		return nil, damagedDir("the archive must hold exactly one directory with %s or core/_keyring, and it holds %d", stateFile, len(found))
+		return nil, damagedDir("the archive must contain exactly one directory with %s or core/_keyring, but it contains %d", stateFile, len(found))
 	}
 	if d, err = ReadDir(found[0]); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func unpack(r io.Reader, dir string) error {
 				return err
 			}
 		default: // skipping a link could drop records
-			return fmt.Errorf("%q is not a regular file: unpack the archive yourself, and name the directory", h.Name)
+			return fmt.Errorf("%q is not a regular file; unpack the archive yourself and specify the directory", h.Name)
 		}
 	}
 }

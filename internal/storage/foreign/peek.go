@@ -58,10 +58,10 @@ func readSeal(state *bufio.Reader) (c Sealing, err error) {
 	for {
 		size, err := binary.ReadUvarint(state)
 		if err != nil || size > maxRecord {
-			return c, damagedSnapshot("it does not say how it is sealed")
+			return c, damagedSnapshot("its seal configuration is missing")
 		}
 		if message, err = appendN(state, message[:0], int(size)); err != nil {
-			return c, damagedSnapshot("it is cut short")
+			return c, damagedSnapshot("it is truncated")
 		}
 		key, value, err := parseEntry(message)
 		if err != nil {

@@ -75,7 +75,7 @@ func (r *replayer) add(e logEntry) error {
 	applied := e.Index <= last.Index
 	if !applied {
 		if e.Index != last.Index+1 {
-			return damagedDir("%s continues at entry %d, but %s ends at %d: copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
+			return damagedDir("%s continues at entry %d, but %s ends at %d; copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
 		}
 		if r.size += len(e.Data) + 64; r.size > maxPending {
 			return r.cannotReplay(e)
@@ -100,7 +100,7 @@ func (r *replayer) add(e logEntry) error {
 }
 
 func (r *replayer) cannotReplay(e logEntry) error {
-	return damagedDir("entry %d of %s is not in %s yet, and cannot be replayed here. Use another node's directory, or start and unseal Vault, and stop it again", e.Index, r.name, stateFile)
+	return damagedDir("entry %d of %s is not in %s yet, and cannot be replayed here. Use another node's directory, or start Vault, unseal it, and stop it again", e.Index, r.name, stateFile)
 }
 
 func (r *replayer) applyConfiguration(e logEntry) error {

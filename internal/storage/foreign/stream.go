@@ -57,7 +57,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
 		entry = protowire.AppendBytes(protowire.AppendTag(entry, 2, protowire.BytesType), value)
 		if len(entry) > maxRecord {
-			return damagedDir("the record %q has over %d bytes", key, maxRecord)
+			return damagedDir("the record %q is larger than %d bytes", key, maxRecord)
 		}
 		framed = protowire.AppendBytes(framed[:0], entry)
 		size += int64(len(framed))

@@ -24,14 +24,14 @@ func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 	var r Recipients
 	switch {
 	case len(ageKeys) > 0 && len(pgpKeys) > 0:
-		return r, errors.New("give age recipients or PGP keys, not both: a file has one form of encryption")
+		return r, errors.New("provide age recipients or PGP keys, not both; a file can use only one type of encryption")
 	case len(ageKeys)+len(pgpKeys) > maxRecipients:
-		return r, fmt.Errorf("there are %d recipients, and at most %d are taken", len(ageKeys)+len(pgpKeys), maxRecipients)
+		return r, fmt.Errorf("too many recipients: got %d, but the limit is %d", len(ageKeys)+len(pgpKeys), maxRecipients)
 	}
 	for i, text := range ageKeys {
 		recipient, err := parseAge(text)
 		if err != nil {
-			return r, fmt.Errorf("age recipient %d cannot be read: give a public key, which begins with \"age1\"", i+1)
+			return r, fmt.Errorf("age recipient %d is invalid; provide a public key, which begins with \"age1\"", i+1)
 		}
 		r.age = append(r.age, recipient)
 	}

@@ -48,7 +48,7 @@ type footer struct {
 }
 
 // ErrDamaged: the file is no export, is cut short, or was altered.
-var ErrDamaged = errors.New("the file is damaged or is no export")
+var ErrDamaged = errors.New("the file is damaged or is not an export")
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)

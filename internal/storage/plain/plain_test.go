@@ -99,15 +99,15 @@ func TestRefusals(t *testing.T) {
 	text := loadTestVector(t)
 	for name, c := range map[string]struct{ text, want string }{
 		"nothing":           {"", "does not begin with a line of JSON"},
-		"another file":      {"{}\n", "first line does not say"},
+		"another file":      {"{}\n", "first line does not specify the format"},
 		"a later version":   {strings.Replace(text, `"version":1`, `"version":2`, 1), "has version 2"},
-		"a cut":             {text[:len(text)/2], "cut short"},
-		"a cut at a line":   {text[:strings.LastIndex(text, `{"records"`)], "cut short after 4 records"},
+		"a cut":             {text[:len(text)/2], "truncated"},
+		"a cut at a line":   {text[:strings.LastIndex(text, `{"records"`)], "truncated after 4 records"},
 		"an altered secret": {strings.Replace(text, "s3cret", "S3cret", 1), "the checksum is wrong"},
-		"a lost record":     {strings.Replace(text, `{"key":"mount/6c2ba10a/v/app/1"`, `{"key":"mount/6c2ba10a/a"`, 1), "line 3 is not in the order of the keys"},
-		"a key of the seal": {strings.Replace(text, `"mount/6c2ba10a/s/app"`, `"core/keyring"`, 1), `has the key "core/keyring", which no export has`},
-		"two values":        {strings.Replace(text, `"text":`, `"base64":"AA==","text":`, 1), `needs one of`},
-		"more behind it":    {text + "{}\n", "something follows"},
+		"a lost record":     {strings.Replace(text, `{"key":"mount/6c2ba10a/v/app/1"`, `{"key":"mount/6c2ba10a/a"`, 1), "line 3 is out of order"},
+		"a key of the seal": {strings.Replace(text, `"mount/6c2ba10a/s/app"`, `"core/keyring"`, 1), `has the key "core/keyring", which is not allowed in an export`},
+		"two values":        {strings.Replace(text, `"text":`, `"base64":"AA==","text":`, 1), `needs exactly one of`},
+		"more behind it":    {text + "{}\n", "unexpected data after"},
 	} {
 		_, _, err := readExport(strings.NewReader(c.text))
 		if !errors.Is(err, plain.ErrDamaged) || !strings.Contains(err.Error(), c.want) {

@@ -38,10 +38,10 @@ func NewReader(r io.Reader) (*Reader, error) {
 		return nil, err
 	}
 	if json.Unmarshal(in.line, &in.Header) != nil || in.Header.Format != Format {
-		return nil, damaged("its first line does not say %q", Format)
+		return nil, damaged("its first line does not specify the format %q", Format)
 	}
 	if in.Header.Version != Version {
-		return nil, damaged("it has version %d, and this release knows %d", in.Header.Version, Version)
+		return nil, damaged("it has version %d, but this release supports only version %d", in.Header.Version, Version)
 	}
 	in.sum.Write(in.line)
 	return in, nil
@@ -57,9 +57,9 @@ func (r *Reader) readLine() error {
 		case err == nil:
 			return nil
 		case len(r.line) > maxLine:
-			return damaged("line %d has over %d bytes", r.count+2, maxLine)
+			return damaged("line %d is longer than %d bytes", r.count+2, maxLine)
 		case errors.Is(err, io.EOF):
-			return damaged("it is cut short after %d records", r.count)
+			return damaged("it is truncated after %d records", r.count)
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return err
 		}
@@ -80,7 +80,7 @@ func (r *Reader) Next() (*Record, error) {
 		footer
 	}
 	if err := json.Unmarshal(r.line, &line); err != nil {
-		return nil, damaged("line %d is no JSON object of the expected form", r.count+2)
+		return nil, damaged("line %d is not a JSON object in the expected format", r.count+2)
 	}
 	if line.Records != nil {
 		return nil, r.checkFooter(*line.Records, line.Sum)
@@ -88,10 +88,10 @@ func (r *Reader) Next() (*Record, error) {
 	r.sum.Write(r.line)
 	r.count++
 	if line.Key <= r.lastKey {
-		return nil, damaged("line %d is not in the order of the keys", r.count+1)
+		return nil, damaged("line %d is out of order; keys must be sorted and unique", r.count+1)
 	}
 	if !Holds(line.Key) {
-		return nil, damaged("line %d has the key %q, which no export has", r.count+1, line.Key)
+		return nil, damaged("line %d has the key %q, which is not allowed in an export", r.count+1, line.Key)
 	}
 	r.lastKey = line.Key
 	return &line.Record, nil
@@ -103,10 +103,10 @@ func (r *Reader) checkFooter(records int64, sum string) error {
 		return damaged("it has %d records instead of %d", r.count, records)
 	}
 	if sum != "" && sum != hex.EncodeToString(r.sum.Sum(nil)) {
-		return damaged("the checksum is wrong; if you have changed it on purpose, remove \"sha256\" from the last line")
+		return damaged("the checksum is wrong; if you edited the file on purpose, remove \"sha256\" from the last line")
 	}
 	if _, err := r.in.ReadByte(); err == nil {
-		return damaged("something follows its last line")
+		return damaged("there is unexpected data after its final line")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
@@ -127,7 +127,7 @@ func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]by
 	}
 	switch {
 	case encodings != 1:
-		return nil, damaged("the record %q needs one of \"record\", \"json\", \"text\" and \"base64\"", r.Key)
+		return nil, damaged("the record %q needs exactly one of \"record\", \"json\", \"text\" and \"base64\"", r.Key)
 	case r.Record != nil:
 		value, err := pack(r.Type, r.Record)
 		if err != nil {

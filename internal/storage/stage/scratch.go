@@ -31,7 +31,7 @@ const (
 type NoRoomError struct{ Free, Needed uint64 }
 
 func (e *NoRoomError) Error() string {
-	return fmt.Sprintf("%d MiB of disk space are free, and more than %d MiB are needed", e.Free>>20, e.Needed>>20)
+	return fmt.Sprintf("only %d MiB of disk space is free, but more than %d MiB is needed", e.Free>>20, e.Needed>>20)
 }
 
 // Scratch is a temporary storage.Store for staged changes. Its values are encrypted with a key that exists only in memory, so the

@@ -32,7 +32,7 @@ func New(base, staged storage.Store) *Store {
 // ExistsError says that a staged key exists in the base, and that the writer did not know.
 type ExistsError struct{ Key string }
 
-func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s exists already", e.Key) }
+func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
 
 // Get implements storage.Store.
 func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
