@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Malformed is the error of a stored record that cannot be read. The mount that it belongs to does not come along then.
+// Malformed returns the error for a stored record that cannot be parsed. The record's mount is then not imported.
 func Malformed(what string, args ...any) error {
 	return engine.Invalidf("%s is malformed", fmt.Sprintf(what, args...))
 }

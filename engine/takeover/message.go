@@ -7,18 +7,18 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// ErrMessage: a value is no message of Protocol Buffers.
+// ErrMessage means that a value is not a Protocol Buffers message.
 var ErrMessage = Malformed("a stored message")
 
-// Field is a field of a stored message: a number or bytes.
+// Field is one field of a Protocol Buffers message. It holds either a number or bytes.
 type Field struct {
 	ID     int
 	Number uint64
 	Bytes  []byte
 }
 
-// Message calls field with the fields of a message of Protocol Buffers, in their
-// order. Those of fixed width are left out: no record that is read has any.
+// Message calls visit for each field of a Protocol Buffers message, in order. It skips fixed-width fields, because none of the
+// records that an import reads has any.
 func Message(b []byte, visit func(f Field) error) error {
 	for len(b) > 0 {
 		id, wireType, n := protowire.ConsumeTag(b)
@@ -50,7 +50,8 @@ func Message(b []byte, visit func(f Field) error) error {
 	return nil
 }
 
-// Nanoseconds is a timestamp, since 1970, or a duration: both are seconds and nanoseconds. What int64 does not hold is the most that it does.
+// Nanoseconds decodes a Timestamp or Duration message. A timestamp counts from the Unix epoch. A value that overflows an int64
+// becomes math.MaxInt64.
 func (f Field) Nanoseconds() (int64, error) {
 	var seconds, nanos int64
 	err := Message(f.Bytes, func(f Field) error {
@@ -69,7 +70,7 @@ func (f Field) Nanoseconds() (int64, error) {
 	return seconds*int64(time.Second) + nanos, err
 }
 
-// Pair is an entry of a map from text to text.
+// Pair decodes an entry of a map<string, string> field.
 func (f Field) Pair() (key, value string, err error) {
 	err = Message(f.Bytes, func(f Field) error {
 		switch f.ID {

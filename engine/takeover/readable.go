@@ -2,10 +2,10 @@ package takeover
 
 import "encoding/json"
 
-// Readable gives an engine's stored values that are no text a form that people can read, for an export.
+// Readable converts an engine's binary storage values to and from a human-readable format, for exports.
 type Readable interface {
-	// Show is the readable form of what is stored at key; nil: the value is text already.
+	// Show returns the readable format of the value stored at key, or nil if the value is already text.
 	Show(key string, value []byte) json.RawMessage
-	// Pack is what is stored for such a form, to the byte.
+	// Pack is the inverse of Show. It returns exactly the bytes that were stored.
 	Pack(record json.RawMessage) ([]byte, error)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Record is a stored JSON object on its way to the words of the API.
+// Record is a stored JSON object that is being converted to the parameters of an API request.
 type Record map[string]json.RawMessage
 
 // Parse reads a stored JSON object.
@@ -24,7 +24,7 @@ func Parse(key string, value []byte) (Record, error) {
 	return r, nil
 }
 
-// Rename gives members the names that the API has for them: old and new in turns.
+// Rename renames fields to their API names. The arguments are pairs of an old name and a new name.
 func (r Record) Rename(names ...string) Record {
 	for pair := range slices.Chunk(names, 2) {
 		if v, ok := r[pair[0]]; ok {
@@ -35,7 +35,7 @@ func (r Record) Rename(names ...string) Record {
 	return r
 }
 
-// Drop removes members that say nothing.
+// Drop removes fields that the import does not need.
 func (r Record) Drop(names ...string) Record {
 	for _, name := range names {
 		delete(r, name)
@@ -43,13 +43,13 @@ func (r Record) Drop(names ...string) Record {
 	return r
 }
 
-// Set gives a member another value.
+// Set sets the value of a field.
 func (r Record) Set(name string, value any) Record {
 	r[name], _ = json.Marshal(value) // a string, a number or a list always encodes
 	return r
 }
 
-// Text is the value of a member that is text; "" for any other.
+// Text returns the value of a string field, or "" if the field is not a string.
 func (r Record) Text(name string) string {
 	var s string
 	if json.Unmarshal(r[name], &s) != nil {
@@ -58,13 +58,13 @@ func (r Record) Text(name string) string {
 	return s
 }
 
-// Bytes is the value of a member that holds bytes in base64.
+// Bytes returns the decoded value of a base64 field.
 func (r Record) Bytes(name string) []byte {
 	b, _ := base64.StdEncoding.DecodeString(r.Text(name))
 	return b
 }
 
-// Blank says whether a member is absent or has the zero value of its type.
+// Blank reports whether a field is absent or has the zero value of its type.
 func (r Record) Blank(name string) bool {
 	switch strings.TrimSpace(string(r[name])) {
 	case "", "null", "false", "0", `""`, "[]", "{}", `"0001-01-01T00:00:00Z"`:
@@ -73,7 +73,7 @@ func (r Record) Blank(name string) bool {
 	return false
 }
 
-// Seconds turns members that are nanoseconds into whole seconds, where the API takes those or a sign.
+// Seconds converts fields from nanoseconds to whole seconds. Use it for API parameters that take an integer or may be negative.
 func (r Record) Seconds(names ...string) Record {
 	for _, name := range names {
 		var d time.Duration
@@ -84,10 +84,10 @@ func (r Record) Seconds(names ...string) Record {
 	return r
 }
 
-// Lift puts the members of a member that is an object in its place. Those that are there already stay.
+// Lift replaces a nested object with its fields. Fields of r that are not blank take precedence.
 func (r Record) Lift(name string) Record {
 	var inner Record
-	_ = json.Unmarshal(r[name], &inner) // null has none, and anything else is left out
+	_ = json.Unmarshal(r[name], &inner) // null has no fields, and a value that is not an object is dropped
 	delete(r, name)
 	for name, value := range inner {
 		if r.Blank(name) {
@@ -97,12 +97,11 @@ func (r Record) Lift(name string) Record {
 	return r
 }
 
-// tokenTypes are the types of tokens by the numbers that they are stored as.
+// tokenTypes lists the token types, indexed by their stored numbers.
 var tokenTypes = []string{"default", "service", "batch", "default-service", "default-batch"}
 
-// Token brings what all auth methods store of their tokens into the words of the
-// API. The older names of the same parameters, given in turns with the newer ones,
-// count where the newer is blank.
+// Token converts the token settings that all auth methods share to API parameters. The aliases are pairs of a legacy name and a
+// current name. The legacy field is used if the current one is blank.
 func (r Record) Token(aliases ...string) Record {
 	for pair := range slices.Chunk(aliases, 2) {
 		if r.Blank(pair[1]) && !r.Blank(pair[0]) {
@@ -117,8 +116,8 @@ func (r Record) Token(aliases ...string) Record {
 	return r
 }
 
-// Fill makes the body of a request to a route with these fields, and names the members that it has no field for and that say something.
-// Stored durations are nanoseconds.
+// Fill builds the request body for a route with the given fields. It also returns the names of the non-blank fields of r that the
+// route does not accept. Stored durations are nanoseconds.
 func (r Record) Fill(fields []engine.Field) (body []byte, unknown []string) {
 	out := map[string]json.RawMessage{}
 	for name, value := range r {
@@ -140,7 +139,8 @@ func (r Record) Fill(fields []engine.Field) (body []byte, unknown []string) {
 	return body, unknown
 }
 
-// Write has into store the record at key of from, if there is one, at the path of the API. edit brings it into the words of that.
+// Write reads the record at key, converts it with edit, and writes it to the API path in the target. It does nothing if the record
+// does not exist.
 func Write(ctx context.Context, from Foreign, into Target, key, path string, edit func(Record) Record) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {
@@ -153,7 +153,8 @@ func Write(ctx context.Context, from Foreign, into Target, key, path string, edi
 	return into.Write(ctx, path, edit(r))
 }
 
-// Each has store take over every record below prefix, by its name.
+// Each calls store for every record below prefix, with the rest of its key as the name. A record that cannot be parsed is reported
+// as lost.
 func Each(ctx context.Context, from Foreign, prefix string, store func(name string, r Record) error) error {
 	for key, err := range from.Keys(prefix) {
 		if err != nil {

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// Report says what an import has imported, or would import, and what it has not.
+// Report lists what an import has imported, or would import, and what it has not.
 //
-// Each entry has a path of the API and a reason that says what stops working and what to do.
-// Entries with the same reason are printed as one line, so keep names and dates out of a reason that can repeat.
+// Each entry has an API path and a reason that explains what stops working and what to do. Entries with the same reason are
+// printed as one line, so keep names and dates out of a reason that can repeat.
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
@@ -20,7 +20,7 @@ type Report struct {
 	Notes  []Note         `json:"notes,omitempty" help:"Notes and next steps. They are not losses."`
 }
 
-// NewReport is an empty report.
+// NewReport returns an empty report.
 func NewReport(dryRun bool) *Report {
 	return &Report{DryRun: dryRun, Mounts: []Mount{}, Counts: map[string]int{}, Lost: []Loss{}}
 }
@@ -45,7 +45,7 @@ type Note struct {
 	Text string `json:"text"`
 }
 
-// maxEntries bounds the losses of a report, and its notes. Further losses are only counted.
+// maxEntries limits the number of losses, and the number of notes, in a report. Further losses are only counted.
 const maxEntries = 50_000
 
 // Lose reports an ordinary loss.
@@ -57,8 +57,8 @@ func (r *Report) Lose(path, reason string) {
 	r.Lost = append(r.Lost, Loss{Path: path, Reason: reason})
 }
 
-// Alert reports a dangerous loss: something was withheld because its restriction cannot be imported,
-// or a safeguard stops, such as the revocation of a lease. In a full report it displaces an ordinary loss.
+// Alert reports a dangerous loss. Either an object was withheld because its restriction cannot be imported, or a safeguard such as
+// lease revocation stops working. If the report is full, the new entry replaces an ordinary loss.
 func (r *Report) Alert(path, reason string) {
 	r.Lost = slices.Insert(r.Lost, len(r.Dangerous()), Loss{Path: path, Reason: reason, Dangerous: true})
 	if len(r.Lost) > maxEntries {
@@ -74,7 +74,7 @@ func (r *Report) Note(path, text string) {
 	}
 }
 
-// Dangerous is the start of Lost that Alert has added.
+// Dangerous returns the losses that Alert has added. They are at the start of Lost.
 func (r *Report) Dangerous() []Loss {
 	return r.Lost[:sort.Search(len(r.Lost), func(i int) bool { return !r.Lost[i].Dangerous })]
 }
@@ -82,14 +82,14 @@ func (r *Report) Dangerous() []Loss {
 // Whole reports whether everything was imported.
 func (r *Report) Whole() bool { return len(r.Lost) == 0 }
 
-// Losses lists the losses in at most limit lines, and one more that counts the rest.
+// Losses formats the losses in at most limit lines, followed by a line that counts the rest.
 func (r *Report) Losses(limit int) string { return List(r.Lost, limit, r.More) }
 
-// foldedPaths is how many paths a folded line names.
+// foldedPaths is the number of paths that are shown when losses are folded into one line.
 const foldedPaths = 3
 
-// List prints losses in at most limit lines. Many losses with the same reason are folded into one line.
-// A last line counts those that did not fit, plus more.
+// List formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line counts the
+// losses that did not fit, with the argument more added to that count.
 func List(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

@@ -1,7 +1,6 @@
-// Package takeover owns the contract of engines and auth methods that take over
-// what Vault or OpenBao have stored for the same type of mount
-// (docs/format/foreign.md). Most of them put the stored record into the words of
-// the API and have their own routes store it.
+// Package takeover defines how secrets engines and auth methods import the data that Vault or OpenBao stored for a mount of the
+// same type (docs/format/foreign.md). Most of them convert each stored record to an API request, and store it through their own
+// routes.
 package takeover
 
 import (
@@ -13,38 +12,38 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Importer is implemented by an engine that takes over another server's data.
+// Importer is implemented by an engine that can import another server's data.
 type Importer interface {
-	// Import writes into what it reads from. The mount serves nobody before it is
-	// over. What cannot be imported is reported to into, and is not an error.
-	// WithholdMount and Malformed leave out the mount. Other errors fail the whole import.
+	// Import copies the mount's data from the old server to the target. The mount serves no requests until the import has
+	// finished. Data that cannot be imported is reported to the target, and is not an error. An error from WithholdMount or
+	// Malformed skips the mount. Any other error fails the whole import.
 	Import(ctx context.Context, from Foreign, into Target) error
 }
 
-// Foreign is what the other server has stored for the mount. Records that are
-// neither got nor passed over are reported as lost.
+// Foreign gives access to the records that the old server stored for the mount. Records that are neither read nor skipped are
+// reported as lost.
 type Foreign interface {
-	// Keys yields the keys that begin with prefix, in their order.
+	// Keys yields the keys that begin with prefix, in sorted order.
 	Keys(prefix string) iter.Seq2[string, error]
 	// Get returns the value of key, or nil if there is none.
 	Get(key string) ([]byte, error)
-	// Pass notes that the records that begin with prefix are known and not needed.
+	// Pass marks the records that begin with prefix as known and not needed.
 	Pass(prefix string) error
-	// Return notes that the record at key was not understood: it is reported as lost.
+	// Return marks the record at key as unread, so that it is reported as lost. Use it for a record that cannot be parsed.
 	Return(key string) error
-	// Backend is the UUID below which some engines keep their data.
+	// Backend returns the backend UUID, which some engines use as a storage prefix.
 	Backend() string
 }
 
-// Target takes what an Importer brings.
+// Target is the mount that an Importer writes to.
 type Target interface {
-	// Do runs do on the mount's data, once. Small writes are committed together.
+	// Do calls do exactly once, with a request that has the mount's storage. Small writes are committed together.
 	Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error
-	// Write has the engine's own route at path store r, as a client's request would.
-	// It fails closed: if r has a non-zero member that the route does not know, nothing is stored, because that
-	// member may be a restriction. Drop harmless members first. Write reports a refusal, and returns no error for it.
+	// Write stores r through the engine's route at path, as a client's request would. It fails closed: if r has a non-zero field
+	// that the route does not accept, nothing is stored, because that field may be a restriction. Drop harmless fields first. If
+	// the route rejects the record, Write reports a loss and returns no error.
 	Write(ctx context.Context, path string, r Record) error
-	// TryWrite is Write, and also returns whether r was stored.
+	// TryWrite is like Write, but also returns whether r was stored.
 	TryWrite(ctx context.Context, path string, r Record) (stored bool, err error)
 	// Lost reports an ordinary loss at path, which is relative to the mount.
 	Lost(path, reason string)
@@ -54,34 +53,33 @@ type Target interface {
 	Note(path, text string)
 }
 
-// ProofImporter is implemented by an auth method whose renewals need something from the login.
+// ProofImporter is implemented by an auth method that needs data from the login to renew a token.
 type ProofImporter interface {
-	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if it cannot be renewed. internal is what the other
-	// server stored about the login. req has the mount's imported Storage.
+	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The internal record
+	// is what the old server stored about the login. The request has the mount's imported Storage.
 	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
 }
 
-// Lender is implemented by an Importer whose leases end something elsewhere.
+// Lender is implemented by an Importer whose secrets must be revoked when their leases expire.
 type Lender interface {
-	// Lent is what a lease keeps here (engine.Lease.Revoke) of what the other server
-	// has lent. internal is what that server kept of it.
+	// Lent converts the internal data of a lease on the old server to the engine.Lease.Revoke of the imported lease.
 	Lent(internal Record) (revoke []byte, err error)
 }
 
-// LeaseImporter is implemented by a plugin, which needs more of a lease than a Lender or a ProofImporter does.
+// LeaseImporter is implemented by plugins, which need more details of a lease than built-in engines do.
 type LeaseImporter interface {
 	// ImportLease returns the engine.Lease.Revoke of a secret, or the engine.Grant.Proof of a token.
 	ImportLease(l Lease) ([]byte, error)
 }
 
-// Lease is what the other server stored about a secret or a login.
+// Lease is what the old server stored about a secret or a login.
 type Lease struct {
 	Path        string // relative to the mount
 	Internal    Record
 	TTL, MaxTTL time.Duration
-	Data        json.RawMessage // of a secret's response
+	Data        json.RawMessage // the data of the response that issued the secret
 
-	// Of a login.
+	// The remaining fields are set only for a login.
 	DisplayName, Alias string
 	Groups             []string
 	Period             time.Duration

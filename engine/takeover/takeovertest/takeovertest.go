@@ -1,4 +1,4 @@
-// Package takeovertest has an engine take over records that a test wrote down, as an import does.
+// Package takeovertest runs an engine's import on records that a test supplies.
 package takeovertest
 
 import (
@@ -16,7 +16,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import has the engine of m import records, by their keys. It returns the losses as sorted "path: reason" lines.
+// Import imports records, a map of storage keys to values, into the engine of m. It returns the losses as sorted "path: reason"
+// lines.
 func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []string {
 	t.Helper()
 	var lost []string
@@ -27,7 +28,7 @@ func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []st
 	return lost
 }
 
-// Report is Import with the whole report. A withheld mount is a dangerous loss at the path "".
+// Report is like Import, but returns the whole report. A withheld mount is reported as a dangerous loss at the path "".
 func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *takeover.Report {
 	t.Helper()
 	router, err := engine.NewRouter(m.Engine.Routes())
@@ -51,7 +52,7 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	return into.Report
 }
 
-// fakeSource is what the other server has stored.
+// fakeSource holds the old server's records.
 type fakeSource struct {
 	records map[string]string
 	read    map[string]bool
@@ -86,7 +87,7 @@ func (f fakeSource) Pass(prefix string) error {
 func (f fakeSource) Return(key string) error { f.read[key] = false; return nil }
 func (f fakeSource) Backend() string         { return "" }
 
-// fakeTarget is the mount that takes them.
+// fakeTarget is the mount that receives the records.
 type fakeTarget struct {
 	*takeover.Report
 	m      *enginetest.Mounted

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// list are the names at a path.
+// list returns the names listed at a path.
 func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
 	secret, err := client.Logical().ListWithContext(ctx, apiPath)
 	if err != nil || secret == nil {
@@ -22,7 +22,7 @@ func list(ctx context.Context, client *api.Client, apiPath string) ([]string, er
 	return asStrings(secret.Data["keys"]), nil
 }
 
-// read is what stands at a path; nil: nothing.
+// read returns the data at a path, or nil if the path does not exist.
 func read(ctx context.Context, client *api.Client, apiPath string) (map[string]any, error) {
 	secret, err := client.Logical().ReadWithContext(ctx, apiPath)
 	if err != nil || secret == nil {
@@ -31,7 +31,7 @@ func read(ctx context.Context, client *api.Client, apiPath string) (map[string]a
 	return secret.Data, nil
 }
 
-// summarizeError is why a request failed, in one line.
+// summarizeError describes a failed request in one line.
 func summarizeError(err error) string {
 	var respErr *api.ResponseError
 	if !errors.As(err, &respErr) {
@@ -43,19 +43,20 @@ func summarizeError(err error) string {
 	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))), " ")
 }
 
-// isFatal reports whether err is a failure of a server, or a rate limit, and not its decision on one request. Then the copy cannot go on.
+// isFatal reports whether err is a connection failure, a server error or a rate limit, rather than the rejection of one request.
+// The sync cannot continue after such an error.
 func isFatal(err error) bool {
 	var respErr *api.ResponseError
 	return err != nil && (!errors.As(err, &respErr) || respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests)
 }
 
-// isNotConfigured reports whether err is how a server says that something is not configured, or that it has no such path.
+// isNotConfigured reports whether err means that a feature is not configured, or that the server has no such path.
 func isNotConfigured(err error) bool {
 	respErr, ok := errors.AsType[*api.ResponseError](err)
 	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, respErr.StatusCode)
 }
 
-// listSource lists a path of the old server. If the token may not list it, names reports a loss and whole is false.
+// listSource lists a path on the old server. If the token cannot list it, listSource reports a loss and listedAll is false.
 func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found []string, listedAll bool, err error) {
 	found, err = list(ctx, r.from, apiPath)
 	if isFatal(err) {
@@ -67,7 +68,7 @@ func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found [
 	return found, err == nil, nil
 }
 
-// writeOrReport has the new server hold data at a path, and reports a loss if it refuses. It returns whether it has succeeded.
+// writeOrReport writes data to a path on the new server, and reports a loss if that fails. It returns whether it succeeded.
 func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data map[string]any) bool {
 	err := r.writeIfChanged(ctx, apiPath, data)
 	if err != nil {
@@ -76,7 +77,7 @@ func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data 
 	return err == nil
 }
 
-// writeIfChanged has the new server hold data at a path, unless it does.
+// writeIfChanged writes data to a path on the new server, unless the server already has that data.
 func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data map[string]any) error {
 	current := stateOf(data)
 	if r.lastState(apiPath).sum == current.sum {
@@ -92,7 +93,7 @@ func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data
 	return nil
 }
 
-// containsFields says whether have has all that want has.
+// containsFields reports whether existing has every field of want, with the same value.
 func containsFields(existing, want map[string]any) bool {
 	for name, value := range want {
 		if got, ok := existing[name]; !ok || !equalJSON(got, value) {
@@ -102,27 +103,27 @@ func containsFields(existing, want map[string]any) bool {
 	return true
 }
 
-// equalJSON compares values as JSON has them.
+// equalJSON reports whether two values have the same JSON encoding.
 func equalJSON(a, b any) bool {
 	encodedA, err1 := json.Marshal(a)
 	encodedB, err2 := json.Marshal(b)
 	return err1 == nil && err2 == nil && string(encodedA) == string(encodedB)
 }
 
-// withoutNils is data without what says nothing.
+// withoutNils returns a copy of data without its nil values.
 func withoutNils(data map[string]any) map[string]any {
 	out := maps.Clone(data)
 	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil })
 	return out
 }
 
-// asBool is a truth in an answer.
+// asBool returns a response value as a bool, or false.
 func asBool(v any) bool { typed, _ := v.(bool); return typed }
 
-// asString is a text in an answer.
+// asString returns a response value as a string, or "".
 func asString(v any) string { typed, _ := v.(string); return typed }
 
-// asInt is a whole number in an answer.
+// asInt returns a response value as an integer, or 0.
 func asInt(v any) int64 {
 	typed, ok := v.(json.Number)
 	if !ok {
@@ -135,10 +136,10 @@ func asInt(v any) int64 {
 	return n
 }
 
-// asMap is an object in an answer.
+// asMap returns a response value as a JSON object, or nil.
 func asMap(v any) map[string]any { typed, _ := v.(map[string]any); return typed }
 
-// asStrings are the strings of a list in a response.
+// asStrings returns a list in a response as strings.
 func asStrings(v any) (all []string) {
 	items, _ := v.([]any)
 	for _, item := range items {
@@ -147,7 +148,7 @@ func asStrings(v any) (all []string) {
 	return all
 }
 
-// isZero reports whether a value of a response is what an unset parameter has.
+// isZero reports whether a response value is that of an unset parameter.
 func isZero(v any) bool {
 	encoded, _ := json.Marshal(v) // it was decoded from JSON
 	return slices.Contains([]string{"null", "false", "0", `""`, `"0s"`, "[]", "{}"}, string(encoded))

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// copyCRL copies a CRL of a certificate method, and reports whether the new server revokes all that the old one does.
+// copyCRL copies a CRL of a cert auth method. It reports whether the new server rejects every certificate that the old server
+// does.
 func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -41,8 +42,8 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	return true, nil
 }
 
-// buildCRL returns a PEM CRL with these decimal serial numbers. The old server keeps only the numbers,
-// and the new one checks no signature, so a throwaway key signs it.
+// buildCRL returns a PEM CRL with these decimal serial numbers. The old server keeps only the numbers, and the new server does not
+// check the signature, so a throwaway key signs the CRL.
 func buildCRL(serials map[string]any) (string, error) {
 	now := time.Now()
 	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: now, NextUpdate: now}

@@ -11,11 +11,11 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// mountLayout is what the API of a type of mount gives, in the order in which it is copied. A name that ends in a slash is a list.
+// mountLayout lists the API paths of a mount type, in the order in which they are copied. A name that ends in a slash is a list.
 type mountLayout struct {
-	restrictions []string          // restrict the whole mount: unless all are copied, nothing else is
-	objects      []string          // all else that can be read and written
-	writeOnly    map[string]string // what no API gives, by the parameter that says that it is there; the value says what to do
+	restrictions []string          // these restrict the whole mount; unless all are copied, nothing else is
+	objects      []string          // all other paths that can be read and written
+	writeOnly    map[string]string // advice about an unreadable secret, keyed by the parameter that shows that it is set
 	uncopyable   map[string]string // lists of objects that cannot be copied, and why
 }
 
@@ -27,7 +27,7 @@ var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string
 	"library":     "service account libraries are not supported",
 }}
 
-// mountLayouts are the types of mounts that the new server has. TestMirrorCoversVault compares them with Vault's paths.
+// mountLayouts describes the mount types that the new server supports. TestMirrorCoversVault compares them with Vault's paths.
 var mountLayouts = map[string]mountLayout{
 	"auth/approle":    {objects: []string{"role/"}},
 	"auth/cert":       {restrictions: []string{"config", "crls/"}, objects: []string{"certs/"}},
@@ -56,7 +56,7 @@ var mountLayouts = map[string]mountLayout{
 	"transit": {restrictions: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
 }
 
-// copy copies what is in the mount.
+// copy copies the mount's content.
 func (m *mount) copy(ctx context.Context) error {
 	c := mountLayouts[m.qualifiedType()]
 	if m.v2 {
@@ -103,7 +103,8 @@ func (m *mount) copy(ctx context.Context) error {
 	return nil
 }
 
-// reportIfUnreadable alerts if the token may not read the configuration of a secrets engine. That grants no access, so the content is still copied.
+// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. Missing that
+// configuration grants no access, so the content is still copied.
 func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	_, err := read(ctx, m.from, m.path+name)
 	if err == nil || isNotConfigured(err) || isFatal(err) {
@@ -113,13 +114,14 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	return true
 }
 
-// withholdContent reports that the mount stays empty, and deletes the logins that an earlier copy has created in it.
+// withholdContent reports that the mount stays empty. In an auth method, it also deletes the roles and users that an earlier sync
+// copied.
 func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
 	m.alert(m.path, "its content is not copied, because "+cause)
 	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
-	if m.mountType == "ldap" || m.mountType == "github" { // its configuration alone lets people log in, and cannot be deleted
+	if m.mountType == "ldap" || m.mountType == "github" { // the configuration is enough to allow logins, and cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
 			m.alert(m.path+"config", "this configuration exists on the new server and allows logins without the restriction; disable the auth method there")
 		}
@@ -140,7 +142,8 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	})
 }
 
-// copyAll copies an entry of a content, and reports whether all of it was copied. It deletes what a list no longer has.
+// copyAll copies one path of a mountLayout, and reports whether all of it was copied. It deletes objects that the old server no
+// longer lists.
 func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err error) {
 	if !strings.HasSuffix(name, "/") {
 		return m.copySingleton(ctx, name)
@@ -163,7 +166,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 		return false, err
 	}
 	m.prune(ctx, listedAll, m.path+name, names)
-	if m.qualifiedType() != m.mountType && name != "crls/" { // of an auth method; a CRL only restricts
+	if m.qualifiedType() != m.mountType && name != "crls/" { // only for auth methods; an extra CRL grants no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil
@@ -190,7 +193,7 @@ func (m *mount) copier(list string) func(ctx context.Context, apiPath string) (b
 	return m.copyObject
 }
 
-// copyObject copies a role or the like.
+// copyObject copies a role or similar object that needs no special handling.
 func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -199,7 +202,8 @@ func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// copySingleton copies the one object at a path, and reports the secret that it lacks. One that is not configured counts as copied.
+// copySingleton copies a path that holds a single object, and reports any secret in it that cannot be read. An object that is not
+// configured is treated as copied.
 func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	apiPath := m.path + name
 	data, err := read(ctx, m.from, apiPath)
@@ -227,7 +231,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		if isZero(data["roles"]) {
 			return true, nil
 		}
-	case "config/auto-tidy": // the rest needs no tidying here, and only feeds Vault's metrics
+	case "config/auto-tidy": // other data needs no tidying here, and the deleted fields only control Vault's metrics
 		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
@@ -250,7 +254,7 @@ func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
 	return true, fatalOnly(err)
 }
 
-// copyUser copies a user with a password that nobody knows.
+// copyUser copies a user. A new user gets a random password.
 func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -266,7 +270,8 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 	return copied, err
 }
 
-// copyGitHubMapping copies the policies of a team or user. Vault stores the whole request, but uses only a value that is a string.
+// copyGitHubMapping copies the policies of a team or user. Vault stores the whole request, but uses only the value field, and only
+// if it is a string.
 func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -283,7 +288,7 @@ func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, er
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// fatalOnly is err if the copy cannot go on with it.
+// fatalOnly returns err if the sync cannot continue after it, and nil otherwise.
 func fatalOnly(err error) error {
 	if isFatal(err) {
 		return err
@@ -291,7 +296,7 @@ func fatalOnly(err error) error {
 	return nil
 }
 
-// copyConnection copies a connection to a database, without its password.
+// copyConnection copies a database connection, without its password.
 func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -312,7 +317,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 	return copied, err
 }
 
-// copyDatabaseRole copies a role, unless its connection is not copied.
+// copyDatabaseRole copies a role if its connection was copied.
 func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {

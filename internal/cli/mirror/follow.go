@@ -11,12 +11,12 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventQueue are the paths of which the old server has told since they were last taken.
+// eventQueue collects the paths from the old server's events until they are drained.
 type eventQueue struct {
 	mu         sync.Mutex
 	paths      map[string]bool
-	ready      chan struct{} // has one once there are some
-	subscribed bool          // the server tells
+	ready      chan struct{} // signaled when a path is added
+	subscribed bool          // an event stream is open
 }
 
 func newEventQueue() *eventQueue {
@@ -48,14 +48,15 @@ func (n *eventQueue) setSubscribed(subscribed bool) (was bool) {
 	return was
 }
 
-// subscribe subscribes to the events of the old server, unless it has. It comes before a look at everything, so that nothing happens unseen between
-// the two. A server without events, or a token that may not have them, leaves it to the looks.
+// subscribe subscribes to the old server's events, unless it is already subscribed. It runs before a full sync, so that no change
+// is missed between the two. If the server does not support events or the token cannot subscribe, only the full syncs find
+// changes.
 func (m *Mirror) subscribe(ctx context.Context) {
 	if m.events.setSubscribed(true) {
 		return
 	}
 	client := *m.From.CloneConfig().HttpClient
-	client.Timeout = 0 // of one request; this one goes on
+	client.Timeout = 0 // the request timeout must not close the stream
 	if t, ok := reconnect.Base(client.Transport); ok {
 		client.Transport = eventstream.HTTP1(t)
 	}
@@ -72,13 +73,13 @@ func (m *Mirror) subscribe(ctx context.Context) {
 		return
 	}
 	go func() {
-		defer m.events.setSubscribed(false) // the next look subscribes again
+		defer m.events.setSubscribed(false) // the next full sync subscribes again
 		defer stream.Close()
 		_, _ = stream.Run(ctx, m.events.add)
 	}()
 }
 
-// followEvents waits for the next look at everything. Meanwhile it copies the secrets of which the old server tells that they have changed.
+// followEvents copies the secrets that events report as changed, until the next full sync is due.
 func (m *Mirror) followEvents(ctx context.Context) {
 	next := time.After(m.Interval)
 	for {
@@ -95,7 +96,7 @@ func (m *Mirror) followEvents(ctx context.Context) {
 	}
 }
 
-// handleEvent copies the secret that is read at a path, in the namespace where the copy begins.
+// handleEvent copies the secret at an event's path. The path is relative to the top-level namespace of the copy.
 func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -117,7 +118,7 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	}
 }
 
-// syncSecret copies a secret, or deletes it here if it is gone there.
+// syncSecret copies a secret, or deletes it on the new server if it was deleted on the old server.
 func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	copySecret, apiPath, name := m.copySecretV1, m.path+relPath, relPath
 	if m.v2 {
@@ -131,7 +132,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // else it is the new server's own
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // otherwise it was created on the new server
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

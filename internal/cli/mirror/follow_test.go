@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// A secret that ends on the old server ends on the new one only if it came from there, and nobody has written it there since.
+// A deletion on the old server is repeated on the new server only for a secret that was copied and not modified since.
 func TestDeletesOnlyWhatWasCopied(t *testing.T) {
 	var dstData map[string]any
 	deleted := 0

@@ -11,8 +11,8 @@ import (
 // identityCopy copies the entities and groups of a namespace.
 type identityCopy struct{ *namespaceCopy }
 
-// copyIdentities copies entities, groups and their aliases. The new server gives them IDs of its own.
-// An entity whose restriction is missing is copied disabled: without it, its next login would create an unrestricted one.
+// copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a restriction on an entity
+// cannot be copied, the entity is copied as disabled. Skipping it would let its next login create an unrestricted entity.
 func (r identityCopy) copyIdentities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
@@ -40,8 +40,8 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 	return nil
 }
 
-// eachIdentity calls do with each entity or group, and deletes those that the old server no longer has.
-// One that cannot be read may be disabled or have a deny policy, so then all logins are restricted.
+// eachIdentity calls fn for each entity or group, and deletes those that the old server no longer has. If any of them cannot be
+// read, all logins are withheld, because it may be disabled or have a deny policy.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
@@ -68,7 +68,7 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 	return nil
 }
 
-// pruneIdentities is prune for entities and groups. It deletes them by ID, because a path cannot hold every name.
+// pruneIdentities is like prune, for entities and groups. It deletes them by ID, because not every name can be used in a path.
 func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
 	prefix := "identity/" + kind + "/name/"
 	for apiPath := range r.takeDeleted(prefix, names) {
@@ -93,7 +93,8 @@ func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string
 	return secret.Data, nil
 }
 
-// restrictGroup passes a group's missing restriction on to its members. Any login of its alias's auth method may join an external group.
+// restrictGroup propagates a group's missing restriction to its members. For an external group, it also withholds the alias's auth
+// method, because any login through that method may join the group.
 func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
@@ -136,7 +137,7 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 	return nil
 }
 
-// putIdentity writes an entity or a group, and returns it as the new server has it, or nil.
+// putIdentity writes an entity or a group, and reads it back from the new server. It returns nil if that fails.
 func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
 	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
 		r.reportLoss("identity/"+kind+"/name/"+name, "the new server rejected it: "+summarizeError(err))
@@ -149,7 +150,8 @@ func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, wa
 	return dstData, fatalOnly(err)
 }
 
-// writeIdentity is write for an entity or a group. It sends the name in the body: in a path, "/org/dev" would address "org/dev".
+// writeIdentity is like writeIfChanged, for an entity or a group. It sends the name in the body, because in a path "/org/dev"
+// would address "org/dev".
 func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
 	apiPath := "identity/" + kind + "/name/" + name
 	want["name"] = name
@@ -167,7 +169,8 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 	return nil
 }
 
-// copyAlias copies an alias to its owner, unless the owner has it with the same custom_metadata. It reports whether the owner has it now.
+// copyAlias adds an alias to its entity or group, unless that already has the alias with the same custom_metadata. It reports
+// whether the alias exists afterwards.
 func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
 	accessor := r.accessors[asString(srcAlias["mount_accessor"])]
 	if accessor == "" {
@@ -184,7 +187,7 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		return true
 	case i >= 0 && srcAlias["custom_metadata"] == nil:
 		want["custom_metadata"] = map[string]any{}
-	case i < 0 && apiPath == "identity/entity-alias": // only the alias's own path shows these, and only its creation sets them
+	case i < 0 && apiPath == "identity/entity-alias": // these fields are only returned at the alias's own path, and can only be set on creation
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
 			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because the alias cannot be read: "+summarizeError(err))
@@ -199,7 +202,7 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 	return true
 }
 
-// copyGroup copies a group with its members, after the groups among them.
+// copyGroup copies a group with its members. It copies member groups first.
 func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
 	data := groups[id]
 	if visited[id] || data == nil {
@@ -228,7 +231,7 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 	return nil
 }
 
-// translateIDs are the IDs here of those that are known.
+// translateIDs maps old entity or group IDs to their IDs on the new server. It skips those that were not copied.
 func (r *namespaceCopy) translateIDs(ids any) []string {
 	all, _ := ids.([]any)
 	found := []string{}

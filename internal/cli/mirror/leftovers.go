@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// onlyOnTarget is the same for all objects, so that the report folds them.
+// onlyOnTarget has the same text for every object, so that the report folds them into one line.
 const onlyOnTarget = "only the new server has it, and it may grant access. If it was deleted on the old server, delete it on the new server too"
 
-// reportTargetOnly alerts about what the new server lists below prefix and the old one does not. It does nothing unless names are all that the old one has.
-// A restarted copy cannot tell an earlier copy from the new server's own object, so it deletes neither.
+// reportTargetOnly raises an alert for each object below prefix that exists only on the new server. It does nothing unless names
+// is the old server's complete list. It never deletes, because after a restart it cannot distinguish an earlier copy from an
+// object created on the new server.
 func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return
@@ -33,7 +34,7 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 // generatedEntity matches the path of an entity that a first login has created.
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
-// isLoginEntity reports whether a path of the new server is an entity that a login has created, and that has no policies.
+// isLoginEntity reports whether a path on the new server is an entity that a login created and that has no policies.
 func isLoginEntity(ctx context.Context, r *namespaceCopy, apiPath string) bool {
 	if !generatedEntity.MatchString(apiPath) {
 		return false

@@ -11,8 +11,8 @@ type mfaCopy struct {
 	mounts []*mount
 }
 
-// checkEnforcements reports the login MFA that the new server lacks, and restricts the logins that it applies to.
-// It cannot be copied: the API gives no second factors, and a person without one may enrol with the password alone.
+// checkEnforcements reports the login MFA enforcements that the new server lacks, and withholds the logins that they apply to.
+// They cannot be copied, because the API does not return second factors, and a user without one can enrol with only a password.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	const apiPath = "identity/mfa/login-enforcement"
 	names, listedAll, err := r.listSource(ctx, apiPath)
@@ -47,7 +47,8 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	return nil
 }
 
-// restrictUncovered restricts the logins that the old enforcement covers and the new one, here, does not. It reports whether there are any.
+// restrictUncovered withholds the logins that the old enforcement covers and the new server's enforcement does not. It reports
+// whether there are any.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)
@@ -74,7 +75,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 	return found
 }
 
-// newID returns the ID that an entity or a group has on the new server. If it cannot be read, the ID is "", and its logins stay withheld.
+// newID returns the ID that an entity or a group has on the new server. If the object cannot be read, it
+// returns "", and the object's logins stay withheld.
 func (r mfaCopy) newID(ctx context.Context, kind, id string) string {
 	old, _ := read(ctx, r.from, "identity/"+kind+"/id/"+id)
 	if old == nil {

@@ -1,9 +1,8 @@
-// Package mirror copies one server to another through the API that both have, and
-// goes on copying what changes. It takes what the token of the old server may read,
-// and says path by path what that API does not give.
+// Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the old
+// server's token can read, and reports each path whose data the API does not return.
 //
-// It remembers nothing outside of its process: it compares the two servers, and
-// copies where they differ. So whoever starts it again goes on where it was.
+// It stores no state outside the process. It compares the two servers and copies the differences, so a restarted copy resumes
+// where it stopped.
 package mirror
 
 import (
@@ -25,44 +24,45 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Config says what is copied where.
+// Config specifies the source and destination of a copy.
 type Config struct {
 	From, To *api.Client
-	Interval time.Duration     // between two looks at everything; 0: one look
-	Say      func(text string) // tells a person how it goes
+	Interval time.Duration     // time between full syncs; 0 syncs only once
+	Say      func(text string) // prints a progress message
 }
 
-// Mirror is one copy under way.
+// Mirror is a running copy from one server to another.
 type Mirror struct {
 	Config
 
 	mu       sync.Mutex
 	report   *takeover.Report
-	reported map[string]bool // paths in report.Lost
-	writes   int             // of this look
+	reported map[string]bool // the path and text of each entry in the report
+	writes   int             // in the current sync
 	states   map[string]syncState
 	events   *eventQueue
 
-	parameterCache sync.Map // by path: the parameters that the new server knows there
-	replaced       sync.Map // paths of the policies whose text on the new server this process has replaced
+	parameterCache sync.Map // the parameters that the new server accepts, by path
+	replaced       sync.Map // paths of the policies that this process has overwritten on the new server
 }
 
-// syncState is what the last look has found at a path of the old server.
+// syncState is what the last sync found at a path on the old server.
 type syncState struct {
 	sum     [sha256.Size]byte
-	created string // of a secret of version 2, as its last version
+	created string // created and version are set only for a KV v2 secret
 	version int64
 }
 
-// maxParallel is how many secrets are under way at once.
+// maxParallel is the number of secrets that are copied concurrently.
 const maxParallel = 8
 
-// New prepares a copy.
+// New returns a Mirror for c.
 func New(c Config) *Mirror {
 	return &Mirror{Config: c, states: map[string]syncState{}, events: newEventQueue()}
 }
 
-// Run copies everything once, and with an Interval goes on until ctx ends. The report is that of the last look that was whole.
+// Run copies everything once. If Interval is set, it keeps syncing until ctx is canceled. It returns the report of the last
+// complete sync.
 func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 	var last *takeover.Report
 	ctx, stop := context.WithCancel(ctx)
@@ -92,7 +92,7 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 	}
 }
 
-// summarizeSync says what a look has done.
+// summarizeSync returns a progress message for the last full sync.
 func (m *Mirror) summarizeSync(first bool) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -102,7 +102,7 @@ func (m *Mirror) summarizeSync(first bool) string {
 	return fmt.Sprintf("%d writes; now following changes", m.writes)
 }
 
-// fullSync compares everything, and copies what differs.
+// fullSync compares all data on both servers, and copies the differences.
 func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	m.mu.Lock()
 	m.report, m.reported, m.writes = takeover.NewReport(false), map[string]bool{}, 0
@@ -118,8 +118,9 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	return m.report, nil
 }
 
-// syncNamespace copies the namespace at below, seen from those of the two clients, with all below it. mfa are the restrictions of the namespaces above.
-// Restrictions come before what they restrict, so that no login ever works without them.
+// syncNamespace copies the namespace at nsPath and its descendants. The path is relative to each client's namespace. The mfa
+// argument holds the restrictions inherited from parent namespaces. Restrictions are copied before the objects that they restrict,
+// so that no login ever works without them.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
 		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
@@ -142,7 +143,7 @@ func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrict
 	return nil
 }
 
-// syncChildNamespaces copies those below r.
+// syncChildNamespaces copies the child namespaces of r.
 func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 	children, err := list(ctx, r.from, "sys/namespaces")
 	if err != nil && !isNotConfigured(err) {
@@ -165,7 +166,7 @@ func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// clientInNamespace is client in a namespace below its own.
+// clientInNamespace returns a client for the namespace at nsPath, relative to the given client's namespace.
 func clientInNamespace(client *api.Client, nsPath string) *api.Client {
 	if nsPath == "" {
 		return client
@@ -173,18 +174,18 @@ func clientInNamespace(client *api.Client, nsPath string) *api.Client {
 	return client.WithNamespace(path.Join(client.Namespace(), nsPath))
 }
 
-// namespaceCopy is one namespace of both servers.
+// namespaceCopy is the copy of one namespace from the old server to the new server.
 type namespaceCopy struct {
 	*Mirror
-	path        string // from the namespace where the copy begins; "" or with a slash at its end
+	path        string // relative to the top-level namespace of the copy; "" or ends in a slash
 	from, to    *api.Client
-	accessors   map[string]string // of mounts: those there, and here
-	identityIDs map[string]string // the same of the IDs of entities and groups
-	missing     *restrictions     // of this namespace
-	mfa         *restrictions     // of enforcements, which also apply to the namespaces below
+	accessors   map[string]string // maps old mount accessors to new ones
+	identityIDs map[string]string // maps old entity and group IDs to new ones
+	missing     *restrictions     // restrictions of this namespace that were not copied
+	mfa         *restrictions     // missing MFA enforcements, which also apply to child namespaces
 }
 
-// reportOnce adds an entry to the report, unless that has the same path and text.
+// reportOnce adds an entry to the report, unless the report already has one with the same path and text.
 func (m *Mirror) reportOnce(add func(r *takeover.Report, apiPath, text string), apiPath, text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -207,7 +208,7 @@ func (r *namespaceCopy) note(apiPath, text string) {
 	r.reportOnce((*takeover.Report).Note, r.path+apiPath, text)
 }
 
-// countWrite counts a write.
+// countWrite counts a write to the new server.
 func (m *Mirror) countWrite() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -220,27 +221,27 @@ func (m *Mirror) countObject(what string) {
 	m.report.Counts[what]++
 }
 
-// stateOf is that of a value, which JSON can have.
+// stateOf returns the state of a value, which must be encodable as JSON.
 func stateOf(value any) syncState {
 	encoded, _ := json.Marshal(value)
 	return syncState{sum: sha256.Sum256(encoded)}
 }
 
-// updateState says whether a path has another value now than at the last look, and remembers the present one.
+// updateState saves the current state of a path. It reports whether the state has changed, and returns the previous state.
 func (r *namespaceCopy) updateState(apiPath string, current syncState) (changed bool, previous syncState) {
 	previous = r.lastState(apiPath)
 	r.saveState(apiPath, current)
 	return previous.sum != current.sum, previous
 }
 
-// lastState is what the last look has found at a path; the zero state: nothing.
+// lastState returns what the last sync found at a path, or the zero state if it found nothing.
 func (r *namespaceCopy) lastState(apiPath string) syncState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.states[r.path+apiPath]
 }
 
-// saveState keeps what a path has for the next look.
+// saveState saves the state of a path for the next sync.
 func (r *namespaceCopy) saveState(apiPath string, current syncState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -251,7 +252,7 @@ func (r *namespaceCopy) saveState(apiPath string, current syncState) {
 	r.states[r.path+apiPath] = current
 }
 
-// clearState has the next look copy a path again.
+// clearState makes the next sync copy a path again.
 func (r *namespaceCopy) clearState(apiPath string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -261,7 +262,8 @@ func (r *namespaceCopy) clearState(apiPath string) {
 // slashNames matches the prefixes below which a slash is part of a name.
 var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
 
-// takeDeleted is what an earlier look has copied below prefix, and what is no more among names: its paths, and what was copied.
+// takeDeleted finds the paths below prefix that an earlier sync copied and that are missing from names. It removes them from the
+// saved states, and returns each path with its last state.
 func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -273,7 +275,7 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	for apiPath, copied := range r.states {
 		rest, ok := strings.CutPrefix(apiPath, r.path+prefix)
 		owner, _, nested := strings.Cut(rest, "/")
-		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // a role has more below it
+		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // a role has subpaths
 			continue
 		}
 		found[prefix+rest] = copied
@@ -282,7 +284,7 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	return found
 }
 
-// forEachParallel calls do for all names, some at once.
+// forEachParallel calls fn for each name, with at most maxParallel concurrent calls.
 func forEachParallel(ctx context.Context, names []string, fn func(context.Context, string) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxParallel)

@@ -9,21 +9,22 @@ import (
 	"sync/atomic"
 )
 
-// mount is one on both servers.
+// mount is a mount that is copied from the old server to the new server.
 type mount struct {
 	*namespaceCopy
-	path       string // with a slash at its end; "auth/" before that of an auth method
+	path       string // ends in a slash, and starts with "auth/" for an auth method
 	mountType  string
 	accessor   string // on the old server
-	v2         bool   // of KV
+	v2         bool   // KV version 2
 	tuneFailed bool   // its settings could not be copied
 	records    atomic.Int64
 }
 
-// builtinTypes are the types of mounts that every server has, and Vault's agent registry, which no client of the new server can use.
+// builtinTypes are the mount types that every server has. They include Vault's agent registry, which no client of the new server
+// can use.
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
-// enableMounts gives the new server the old one's mounts with their settings, and returns those whose content is to be copied.
+// enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.
 func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err error) {
 	for _, table := range []struct{ at, class string }{{"sys/auth", "auth/"}, {"sys/mounts", ""}} {
 		all, err := r.readSource(ctx, table.at)
@@ -61,7 +62,7 @@ func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err e
 	return mounts, nil
 }
 
-// tuneBuiltin copies what an operator has tuned on a mount that every server has.
+// tuneBuiltin copies the tuning of a built-in mount.
 func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing map[string]any) {
 	if existing == nil {
 		return
@@ -76,7 +77,7 @@ func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing
 	m.tuneFailed = len(want) > 0 && !m.writeOrReport(ctx, apiPath+"/tune", want)
 }
 
-// enable has the new server have the mount that entry describes.
+// enable enables and tunes the mount that entry describes on the new server. It reports whether the mount exists afterwards.
 func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[string]any) bool {
 	if _, known := mountLayouts[m.qualifiedType()]; !known {
 		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. If it is a plugin, register it on the new server and import a snapshot")
@@ -109,7 +110,8 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 	return true
 }
 
-// readLockout returns the mount's tuned user lockout, as the tune path takes it. Vault has it in the mount table, and Strongroom at the tune path.
+// readLockout returns the mount's user lockout settings, in the format that the tune path accepts. Vault returns them in the mount
+// table, and Strongroom at the tune path.
 func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[string]any) (config map[string]any, readable bool) {
 	tuned := asMap(asMap(entry["config"])["user_lockout_config"])
 	if tuned == nil && slices.Contains([]string{"auth/approle", "auth/ldap", "auth/userpass"}, m.qualifiedType()) {
@@ -128,7 +130,8 @@ func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[strin
 	return config, true
 }
 
-// qualifiedType is the mount's key in contents. A secrets engine and an auth method can have the same type, as LDAP and Kubernetes do.
+// qualifiedType returns the mount's key in mountLayouts. A secrets engine and an auth method can have the same type, as LDAP and
+// Kubernetes do.
 func (m *mount) qualifiedType() string {
 	if strings.HasPrefix(m.path, "auth/") {
 		return "auth/" + m.mountType

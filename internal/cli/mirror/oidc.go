@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// oidcCopy copies what a namespace has below identity/oidc.
+// oidcCopy copies a namespace's objects below identity/oidc.
 type oidcCopy struct{ *namespaceCopy }
 
 // copyOIDC copies the settings of identity tokens and OIDC providers. Signing keys and client secrets cannot be set through the API.
@@ -42,7 +42,7 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 	return r.reportAll(ctx, prefix+"client", "not copied, because its client ID and secret cannot be set; create it again, or import a snapshot")
 }
 
-// translateOIDC replaces what names something of the old server.
+// translateOIDC replaces the old server's IDs, accessors and issuer in data with values for the new server.
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
@@ -53,7 +53,8 @@ func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	case "assignment":
 		data["entity_ids"], data["group_ids"] = r.translateIDs(data["entity_ids"]), r.translateIDs(data["group_ids"])
 	case "provider":
-		// A read shows the whole issuer, also if it only follows from the server's address. A write takes its scheme and host.
+		// A read returns the full issuer URL, even if it is only derived from the server's address. A write accepts only the
+		// scheme and host.
 		issuer, err := url.Parse(asString(data["issuer"]))
 		delete(data, "issuer")
 		if err != nil || issuer.Host == "" || apiPath == "identity/oidc/provider/default" {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// isInformational reports whether a field of a response is not a setting, or tunes what the new server does not need.
+// isInformational reports whether a response field is not a setting, or is a setting that the new server does not need.
 func isInformational(name string, value any) bool {
 	return name == "schema" && value == "openldap" || slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
@@ -16,7 +16,7 @@ func isInformational(name string, value any) bool {
 	}, name)
 }
 
-// isSafeToDrop reports whether an object gives no more access without this parameter. Any other may be a restriction.
+// isSafeToDrop reports whether dropping this parameter grants no additional access. Any other parameter may be a restriction.
 func isSafeToDrop(name string) bool {
 	return slices.Contains([]string{
 		"password_policy", "schema", "allow_token_displayname",
@@ -27,7 +27,8 @@ func isSafeToDrop(name string) bool {
 // helpParameter matches a parameter in the help text of a path.
 var helpParameter = regexp.MustCompile(`(?m)^    (\w+) \(`)
 
-// supportedParameters returns the names that the new server knows at a path. It only warns of others, after it has stored the rest.
+// supportedParameters returns the parameters that the new server accepts at a path. They must be checked before a write, because
+// the server stores the known parameters and only warns about the others.
 func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string) ([]string, error) {
 	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil
@@ -44,7 +45,7 @@ func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string)
 	return names, nil
 }
 
-// putRestricted copies an object that may have restrictions, with all of them or not at all. It reports whether the new server has it.
+// putRestricted copies an object only if all its restrictions can be copied too. It reports whether the new server has the object.
 func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	if cause := r.missing.policyCause(data); cause != "" {
 		r.withhold(ctx, apiPath, data, cause)
@@ -85,7 +86,8 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	return true, nil
 }
 
-// reportRejected reports the new server's refusal of an object. An earlier copy may lack a restriction that the object has gained since, so it is deleted.
+// reportRejected reports that the new server rejected an object. It deletes any earlier copy, which may lack a restriction that
+// was added since.
 func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
 	if r.lastState(apiPath) != (syncState{}) {
 		r.withhold(ctx, apiPath, data, "the new server rejected it: "+summarizeError(err))

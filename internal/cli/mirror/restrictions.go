@@ -11,10 +11,10 @@ import (
 	"github.com/ryanuber/go-glob"
 )
 
-// restrictions are those of the old server that the new one lacks. Whatever they restrict is withheld.
-// Each value is a cause, worded to follow "because".
+// restrictions records the old server's restrictions that the new server lacks. The objects that they apply to are withheld. Each
+// value is a cause, worded to follow "because".
 type restrictions struct {
-	all        string            // of every login in the namespace
+	all        string            // applies to every login in the namespace
 	policies   map[string]string // by name
 	methods    map[string]string // by type or old accessor of an auth method
 	identities map[string]string // by old ID of an entity or a group
@@ -24,8 +24,8 @@ func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// policyCause returns the cause if an object assigns a policy that was not copied.
-// Any policy can restrict: its exact path takes precedence over another policy's wildcard.
+// policyCause returns the cause if an object assigns a policy that was not copied. Any policy can restrict access, because its
+// exact path takes precedence over another policy's wildcard.
 func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
 		for _, name := range asStrings(data[field]) {
@@ -47,7 +47,7 @@ func (s *restrictions) policyCause(data map[string]any) string {
 // accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
 type accessCopy struct{ *namespaceCopy }
 
-// checkSentinel restricts all logins if the old server has Sentinel policies, which only Vault Enterprise has.
+// checkSentinel withholds all logins if the old server has Sentinel policies, which only Vault Enterprise supports.
 func (r accessCopy) checkSentinel(ctx context.Context) error {
 	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
 		names, err := list(ctx, r.from, apiPath)
@@ -62,10 +62,10 @@ func (r accessCopy) checkSentinel(ctx context.Context) error {
 	return nil
 }
 
-// identityID matches what names an entity or a group by its ID.
+// identityID matches a reference to an entity or a group by its ID.
 var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
-// builtinPolicies are built in, and cannot be written.
+// builtinPolicies cannot be written.
 var builtinPolicies = []string{"root", "response-wrapping", "control-group"}
 
 // copyPolicies copies policies and password policies.
@@ -126,7 +126,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	return true, nil
 }
 
-// defaultPolicySum is the SHA-256 of the default policy of a new server. TestMirrorReportsReplacedPolicies fails if that changes.
+// defaultPolicySum is the SHA-256 of a new server's default policy. TestMirrorReportsReplacedPolicies fails if that policy
+// changes.
 const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
 // replacesOtherPolicy reports whether writing rules would replace a different text that this process did not write.
@@ -153,8 +154,9 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 	return template
 }
 
-// withhold reports that the object at a path is not copied, and deletes an earlier copy. data is the object on the old server.
-// An object that differs from it and that this process did not write stays: somebody has created it on the new server.
+// withhold reports that the object at a path is not copied, and deletes any earlier copy. The data argument is the object on the
+// old server. If the new server's object differs from it and this process did not write it, it is kept, because someone created it
+// there.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {
@@ -163,7 +165,7 @@ func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[s
 	r.alert(apiPath, reason)
 }
 
-// deleteEarlierCopy deletes an earlier copy, and reports whether the new server has nothing at the path now.
+// deleteEarlierCopy deletes an earlier copy of an object. It reports whether the path is empty on the new server afterwards.
 func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, data map[string]any) bool {
 	dstData, err := read(ctx, r.to, apiPath)
 	if err != nil || dstData == nil {
@@ -182,7 +184,7 @@ func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, d
 		return false
 	}
 	r.clearState(apiPath)
-	r.clearState(apiPath + "/role-id") // of an AppRole, deleted with it
+	r.clearState(apiPath + "/role-id") // deleting an AppRole also deletes its role ID
 	r.countWrite()
 	return true
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// copySecrets copies those of a KV mount, and with version 2 its settings.
+// copySecrets copies the secrets of a KV mount.
 func (m *mount) copySecrets(ctx context.Context) error {
 	prefix, copySecret := "", m.copySecretV1
 	if m.v2 {
@@ -25,7 +25,8 @@ func (m *mount) copySecrets(ctx context.Context) error {
 	return nil
 }
 
-// removeSecret deletes a secret on the new server that the old one has no more, unless somebody has written it on the new one since.
+// removeSecret deletes the new server's copy of a secret that was deleted on the old server. It keeps a secret that was modified
+// on the new server after it was copied.
 func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncState) {
 	dstData, err := read(ctx, m.to, apiPath)
 	switch {
@@ -41,7 +42,7 @@ func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncSta
 	}
 }
 
-// modifiedSinceCopy says whether somebody has written a secret on the new server since it was copied.
+// modifiedSinceCopy reports whether a secret was written on the new server after it was copied.
 func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool {
 	if m.v2 {
 		return asInt(dstData["current_version"]) > copied.version
@@ -49,7 +50,8 @@ func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool
 	return stateOf(dstData).sum != copied.sum
 }
 
-// walk calls do for all secrets below folder, which are listed below prefix, and returns their names; whole says that these are all.
+// walk lists folder recursively under the API prefix, and calls copySecret for each secret. It returns their names, and whether
+// every folder could be listed.
 func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error) (all []string, listedAll bool, err error) {
 	names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
 	if err != nil {
@@ -77,7 +79,7 @@ func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func
 	return all, listedAll, err
 }
 
-// copySecretV1 copies a secret of version 1.
+// copySecretV1 copies a KV v1 secret.
 func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	data, err := read(ctx, m.from, m.path+name)
 	if isFatal(err) {
@@ -101,7 +103,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	return nil
 }
 
-// copySecretV2 copies what differs of a secret of version 2.
+// copySecretV2 copies the changes to a KV v2 secret.
 func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	apiPath := m.path + "metadata/" + name
 	srcData, err := read(ctx, m.from, apiPath)
@@ -149,17 +151,17 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	return err
 }
 
-// versionedSecret are those of one secret on both servers, by their metadata.
+// versionedSecret holds the metadata of one KV v2 secret on both servers.
 type versionedSecret struct {
 	*mount
 	name             string
 	srcData, dstData map[string]any
 }
 
-// secretSettings of a secret.
+// secretSettings are the metadata fields that are copied with a secret.
 var secretSettings = []string{"cas_required", "custom_metadata", "delete_version_after", "max_versions"}
 
-// copy writes what the new server lacks.
+// copy writes the settings, versions and deletions that the new server lacks.
 func (s *versionedSecret) copy(ctx context.Context) error {
 	want := map[string]any{}
 	for _, name := range secretSettings {
@@ -187,7 +189,7 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 	return s.copyDeletions(ctx)
 }
 
-// copyVersion copies the data of version n. One without data that can be read becomes an empty one, so that the others keep their numbers.
+// copyVersion copies version n. If its data cannot be read, it writes an empty version, so that later versions keep their numbers.
 func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	data := map[string]any{}
 	v := asMap(asMap(s.srcData["versions"])[strconv.FormatInt(n, 10)])
@@ -209,7 +211,7 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	return err
 }
 
-// copyDeletions deletes and destroys the versions here that are so there.
+// copyDeletions deletes or destroys the versions that are deleted or destroyed on the old server.
 func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	var deleted, destroyed []string
 	for n, v := range asMap(s.srcData["versions"]) {
@@ -237,7 +239,8 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	return nil
 }
 
-// wasUndeleted says whether a version that is deleted here is not there: somebody has restored it, and its data was never copied.
+// wasUndeleted reports whether a version is deleted on the new server but not on the old server. Such a version was undeleted, and
+// its data was never copied.
 func (s *versionedSecret) wasUndeleted() bool {
 	for n, v := range asMap(s.dstData["versions"]) {
 		if other := asMap(asMap(s.srcData["versions"])[n]); other != nil && isDeleted(asMap(v)) && !isDeleted(other) {
@@ -247,7 +250,7 @@ func (s *versionedSecret) wasUndeleted() bool {
 	return false
 }
 
-// isDeleted says whether a version is deleted already.
+// isDeleted reports whether a version's deletion time has passed.
 func isDeleted(v map[string]any) bool {
 	deletedAt, err := time.Parse(time.RFC3339Nano, asString(v["deletion_time"]))
 	return err == nil && !deletedAt.After(time.Now())

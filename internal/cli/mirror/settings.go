@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// readSource reads a path of the old server. If that refuses, source reports a loss and returns nil, as it does if nothing is there.
+// readSource reads a path on the old server. It returns nil if the path does not exist. If the server rejects the read, it reports
+// a loss and also returns nil.
 func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[string]any, error) {
 	data, err := read(ctx, r.from, apiPath)
 	if err != nil && !isFatal(err) {
@@ -16,7 +17,7 @@ func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[str
 	return data, fatalOnly(err)
 }
 
-// copyFields copies the named fields of the object at a path, and reports whether the new server has it.
+// copyFields copies the given fields of the object at a path, and reports whether the new server has the object.
 func (r *namespaceCopy) copyFields(ctx context.Context, apiPath string, fields ...string) (bool, error) {
 	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
@@ -27,7 +28,7 @@ func (r *namespaceCopy) copyFields(ctx context.Context, apiPath string, fields .
 	return r.writeOrReport(ctx, apiPath, want), nil
 }
 
-// copyListed copies the named fields of all that is listed at a path.
+// copyListed copies the given fields of every object that is listed at a path.
 func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string, fields ...string) error {
 	names, listedAll, err := r.listSource(ctx, apiPath)
 	if err != nil {
@@ -46,10 +47,10 @@ func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string
 	return nil
 }
 
-// maxListedLosses is how many objects of one list are named that cannot be copied: there may be very many certificates.
+// maxListedLosses limits how many objects of one list the report names. A PKI mount can have a very large number of certificates.
 const maxListedLosses = 100
 
-// reportAll reports all that is listed at a path as lost.
+// reportAll reports every object that is listed at a path as lost.
 func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) error {
 	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
@@ -62,7 +63,8 @@ func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) e
 	return err
 }
 
-// prune deletes what is below prefix on the new server if the old one had it and has it no more. It does nothing unless names are all that the old one has.
+// prune deletes the copied objects below prefix that the old server no longer has. It does nothing unless names is the old
+// server's complete list.
 func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return
@@ -72,7 +74,7 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 	}
 }
 
-// remove deletes on the new server what the old one had, and has no more.
+// remove deletes the new server's copy of an object that was deleted on the old server.
 func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
 		r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
@@ -81,15 +83,15 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	r.countWrite()
 }
 
-// reportMFAMethods reports the methods of login MFA.
+// reportMFAMethods reports the login MFA methods as lost.
 func (r accessCopy) reportMFAMethods(ctx context.Context) error {
 	return r.reportAll(ctx, "identity/mfa/method", "not copied, because second factors cannot be read; create it again, or import a snapshot")
 }
 
-// clusterCopy copies what only the root namespace has.
+// clusterCopy copies the settings that exist only in the root namespace.
 type clusterCopy struct{ *namespaceCopy }
 
-// copyClusterSettings copies the settings of the whole cluster, unless the copy is of a namespace or into one.
+// copyClusterSettings copies the cluster-wide settings, if both the source and the destination are the root namespace.
 func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	if r.path != "" || r.from.Namespace() != "" {
 		return nil
@@ -121,7 +123,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	return r.copyAuditSettings(ctx)
 }
 
-// reportClusterSettings reports the settings of the old cluster, which a namespace of the new one cannot have.
+// reportClusterSettings reports the old cluster's settings, which cannot be copied into a namespace.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied into a namespace, because it applies to the whole cluster; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
@@ -155,14 +157,14 @@ func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	existing, _ := read(ctx, r.to, apiPath) // if that is refused, so are the writes, which are reported
+	existing, _ := read(ctx, r.to, apiPath) // if this read is denied, the writes are denied too, and are reported
 	for name, settings := range asMap(config["headers"]) {
 		if !equalJSON(settings, asMap(existing["headers"])[name]) {
 			r.writeOrReport(ctx, apiPath+"/"+name, asMap(settings))
 		}
 	}
 	devices, err := r.readSource(ctx, "sys/audit")
-	existing, _ = read(ctx, r.to, "sys/audit") // if that is refused, all devices are reported
+	existing, _ = read(ctx, r.to, "sys/audit") // if this read is denied, all devices are reported
 	for name := range devices {
 		if existing[name] == nil {
 			r.alert("sys/audit/"+name, "audit devices are not copied; enable one on the new server")

@@ -14,8 +14,8 @@ import (
 // transitCopy copies the keys of a transit mount.
 type transitCopy struct{ *mount }
 
-// copyKey copies a key with all its versions and settings, if the old server gives it.
-// It replaces a key on the new server only if that is an earlier state of the same key.
+// copyKey copies a key with all its versions and settings, if the old server allows a backup. It replaces a key on the new server
+// only if that is an earlier state of the same key.
 func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -44,7 +44,8 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 	return copied, fatalOnly(err)
 }
 
-// restoreKey restores the old server's backup of a key, unless that destroys key material. data and here are the key on the old and the new server.
+// restoreKey restores the old server's backup of a key, unless that would destroy key material. data and dstData describe the key
+// on the old and the new server.
 func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstData map[string]any) (bool, error) {
 	name := path.Base(apiPath)
 	backup, err := read(ctx, m.from, m.path+"backup/"+name)
@@ -125,7 +126,7 @@ func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int,
 			Latest int                   `json:"latest_version"`
 		} `json:"policy"`
 		Archive struct {
-			Keys []keyVersion `json:"keys"` // from Oldest; version 0 is blank
+			Keys []keyVersion `json:"keys"` // starts at Oldest; version 0 is blank
 		} `json:"archived_keys"`
 	}
 	raw, err := base64.StdEncoding.DecodeString(backup)

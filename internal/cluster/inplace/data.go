@@ -25,11 +25,11 @@ type vaultData struct {
 	peerKey     ed25519.PrivateKey
 }
 
-// checkpoint changes whenever Vault writes to its data.
+// checkpoint identifies a state of Vault's data. It changes whenever Vault writes.
 type checkpoint struct {
 	Source string `json:"source"`
 	position
-	Digest string `json:"digest,omitempty"` // of the records of storage "file"
+	Digest string `json:"digest,omitempty"` // hash of all records, for the file backend
 }
 
 // position identifies an entry of Vault's Raft log.
@@ -38,15 +38,15 @@ type position struct {
 	Index uint64 `json:"index"`
 }
 
-// after compares two logs as a Raft election does.
+// after reports whether p is more up to date than other, by the rule that Raft elections use.
 func (p position) after(other position) bool {
 	return p.Term > other.Term || p.Term == other.Term && p.Index > other.Index
 }
 
-// raftState is what a node knows of Vault's Raft cluster.
+// raftState is one node's view of Vault's Raft cluster.
 type raftState struct {
 	Last    position     `json:"last"`
-	NoLog   bool         `json:"no_log,omitempty"` // the log cannot be read, so it may go beyond Last
+	NoLog   bool         `json:"no_log,omitempty"` // the log cannot be read, so it may have entries after Last
 	Members []raftMember `json:"members"`
 }
 
@@ -115,7 +115,7 @@ func readCheckpoint(dir *foreign.Dir) (checkpoint, error) {
 	return m, err
 }
 
-// keyType is what Vault's users call their key shares.
+// keyType returns the name that Vault's users know their key shares by: "unseal" or "recovery".
 func (d *vaultData) keyType() string {
 	if d.seal.Auto() {
 		return "recovery"
@@ -125,7 +125,7 @@ func (d *vaultData) keyType() string {
 
 var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. Stop Vault, restart this server, and run the command again")
 
-// stream calls use with the encrypted records, in the format of Vault's snapshots.
+// stream calls consume with the encrypted records, in the format of a Vault snapshot.
 func (d *vaultData) stream(consume func(io.Reader) error) error {
 	dir, err := foreign.ReadDir(d.root)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
-// NodeID returns the ID that this server has stored, or else Vault's. It is empty if there is neither.
+// NodeID returns the node ID that this server has stored, or else the one that Vault stored. It returns "" if neither exists.
 func (v *Volume) NodeID() (string, error) {
 	id, err := readNodeID(v.Dir())
 	if id == "" && err == nil {
@@ -30,7 +30,8 @@ func readNodeID(dir string) (string, error) {
 	return strings.TrimSpace(string(content)), nil
 }
 
-// Resume completes the files of a member at startup: the last process may have died right after it saved its identity.
+// Resume writes any files that a member still lacks at startup. The previous process may have crashed right after saving its
+// identity.
 func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
 		return nil
@@ -43,7 +44,7 @@ func (v *Volume) Resume() error {
 	return v.FinishImport()
 }
 
-// Prepare readies the subdirectory before the node founds or joins a cluster. It removes what an interrupted import has left.
+// Prepare sets up the subdirectory before the node creates or joins a cluster. It removes the remains of an interrupted import.
 func (v *Volume) Prepare(nodeID string) error {
 	if v.InRoot() {
 		return nil
@@ -68,7 +69,7 @@ func (v *Volume) Prepare(nodeID string) error {
 	return v.writeCheckpoint()
 }
 
-// BeginImport is Prepare, and marks the Raft data that follows as disposable until FinishImport.
+// BeginImport calls Prepare, and creates a marker file. Until FinishImport, any Raft data in the subdirectory may be discarded.
 func (v *Volume) BeginImport(nodeID string) error {
 	if err := v.Prepare(nodeID); err != nil {
 		return err
@@ -76,19 +77,19 @@ func (v *Volume) BeginImport(nodeID string) error {
 	return v.writeFile(importingFile, nil)
 }
 
-// FinishImport removes the mark of BeginImport.
+// FinishImport removes the marker file that BeginImport created.
 func (v *Volume) FinishImport() error {
 	if !exists(v.path(importingFile)) {
 		return nil
 	}
-	// The first sync orders the removal of raft/, or the new identity, before that of the mark.
+	// The first sync makes the removal of raft/, or the new identity, durable before the marker is removed.
 	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	return nil
 }
 
-// AbortImport removes what BeginImport and a failed import have created. It removes only files that it knows.
+// AbortImport removes the files that BeginImport and a failed import created. It leaves all other files in place.
 func (v *Volume) AbortImport() error {
 	if exists(v.files().Identity()) || !exists(v.path(importingFile)) {
 		return nil
@@ -102,7 +103,7 @@ func (v *Volume) AbortImport() error {
 }
 
 func (v *Volume) writeCheckpoint() error {
-	var m checkpoint // zero without data, so that any later data differs
+	var m checkpoint // stays zero if Vault has no data, so that any later data differs from it
 	if v.data != nil {
 		m = v.data.checkpoint
 	}

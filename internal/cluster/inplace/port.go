@@ -21,8 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// Until a node is a member, it serves this protocol on its cluster port, where Vault's Raft configuration says that it is.
-// Both ends prove with TLS that they have data of the same Vault cluster. No unseal key is ever sent.
+// Until a node is a member, it serves this protocol on its cluster port, at its address in Vault's Raft configuration. Both sides
+// use TLS to prove that they have data from the same Vault cluster. No unseal key is ever sent.
 const (
 	statusPath = "/in-place/v1/status"
 	dataPath   = "/in-place/v1/data"
@@ -30,18 +30,18 @@ const (
 
 	certName = "strongroom-in-place"
 
-	peerTimeout = 10 * time.Second // to connect and get the response's header
+	peerTimeout = 10 * time.Second // to connect and receive the response headers
 	maxMessage  = 1 << 20
 )
 
-// What a connection to a cluster port can find instead of a node with the same data.
+// These errors describe a peer that responds on its cluster port, but is not a node with the same data.
 var (
 	errDifferentData = errors.New("it responds, but its data does not match; one of the two nodes missed a rekey or has another cluster's data")
 	errAlreadyMember = errors.New("it belongs to a Strongroom cluster")
 	errOtherProcess  = errors.New("it still runs Vault or another process")
 )
 
-// status is what a node tells its peers.
+// status is the state that a node reports to its peers.
 type status struct {
 	NodeID    string `json:"node_id"`
 	Importing bool   `json:"importing,omitempty"`
@@ -49,7 +49,7 @@ type status struct {
 	raftState
 }
 
-// joinRequest tells a peer where the new cluster is.
+// joinRequest gives a peer the address of the new cluster.
 type joinRequest struct {
 	APIAddr string `json:"api_addr"`
 }
@@ -82,7 +82,8 @@ func (d *vaultData) tlsConfig() (*tls.Config, error) {
 	}, nil
 }
 
-// Listen serves the peers at address until stop is called. join is called with the API address of a peer that has founded the cluster.
+// Listen serves peers at address until stop is called. It calls join with the API address of a peer that has created the new
+// cluster.
 func (v *Volume) Listen(address string, self Self, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
 	if address == "" || v == nil || v.data == nil || v.data.storage != foreign.Raft {
 		return func() {}, nil
@@ -123,16 +124,17 @@ func (v *Volume) Listen(address string, self Self, join func(ctx context.Context
 	}, nil
 }
 
-// Self is how this server is configured.
+// Self is this server's configured node ID and cluster address.
 type Self struct{ NodeID, ClusterAddr string }
 
-// status describes this node. Its ID is the one in Vault's Raft configuration, even if this server is configured with another.
+// status describes this node. It reports the ID from Vault's Raft configuration, even if this server is configured with a
+// different one.
 func (v *Volume) status(self Self) status {
 	s := status{NodeID: self.NodeID, Importing: v.importing.Load(), Stale: v.stale, raftState: v.data.raft}
 	if s.hasMember(self.NodeID) {
 		return s
 	}
-	stored, _ := readNodeID(v.root) // Vault stores none if its configuration has a node_id
+	stored, _ := readNodeID(v.root) // Vault stores no ID if its configuration sets node_id
 	for _, m := range s.Members {
 		if m.ID == stored || !s.hasMember(stored) && m.Address == self.ClusterAddr {
 			s.NodeID = m.ID
@@ -154,7 +156,7 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: peerTimeout}).DialContext,
 		TLSHandshakeTimeout: peerTimeout, ResponseHeaderTimeout: peerTimeout}
 	resp, err := transport.RoundTrip(req)
-	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // Vault rejects the handshake before it shows a certificate
+	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // Vault rejects the handshake before it sends a certificate
 		return nil, errOtherProcess
 	}
 	if err != nil {

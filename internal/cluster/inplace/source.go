@@ -17,20 +17,20 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Keys open Vault's data and authorize its import.
+// Keys unseal Vault's data and authorize its import.
 type Keys struct {
 	Shares [][]byte  // of the unseal key, or of the recovery key
-	Auto   seal.Auto // the configured seal; nil: Shamir
+	Auto   seal.Auto // the configured seal; nil for Shamir
 }
 
 // Source is the newest copy of Vault's data, unsealed.
 type Source struct {
 	Snapshot *foreign.Snapshot
 	Seal     seal.Config // without keys
-	Key      seal.Key    // what the shares combine to
+	Key      seal.Key    // the key reconstructed from the shares
 	Name     member.Name // zero if Vault was never unsealed
 	Origin   member.Origin
-	NodeID   string // of the node whose copy this is
+	NodeID   string // the node that this copy came from
 	Warning  string // about lost nodes; may be empty
 
 	MayLoseWrites bool // the lost nodes may have acknowledged writes that this copy lacks
@@ -39,7 +39,8 @@ type Source struct {
 	survey *survey
 }
 
-// Authorize checks keys against this node's data. Anyone can call it, so it reads no file until the keys are right. It writes nothing, and asks no peer.
+// Authorize verifies keys against this node's data. Unauthenticated clients can trigger it, so it reads no file until the keys are
+// verified. It writes nothing and contacts no peer.
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
@@ -74,7 +75,7 @@ func checkSeal(vault seal.Config, auto seal.Auto) error {
 	return nil
 }
 
-// unseal opens from, and returns the key that the shares combine to.
+// unseal unseals the snapshot, and returns the key reconstructed from the shares.
 func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
 	if len(keys.Shares) < d.seal.Threshold {
 		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
@@ -98,9 +99,9 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 	return seal.Key(combined), err
 }
 
-// Find asks the other members of Vault's cluster which has the newest data. lost are the IDs of those that are lost for good.
-// Until the Source is closed, this node tells its peers that it is importing. It does so before it asks them, so at most one
-// of two concurrent imports proceeds.
+// Find polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
+// permanently lost. Until the Source is closed, this node reports to its peers that it is importing. It sets that state before it
+// polls them, so at most one of two concurrent imports proceeds.
 func (v *Volume) Find(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
@@ -137,7 +138,8 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	return s.loadMetadata()
 }
 
-// loadMetadata reads the seal and the cluster's name from the newest data: this node may have missed a change of the recovery keys.
+// loadMetadata reads the seal configuration and the cluster name from the newest data, because this node may have missed a change
+// of the recovery keys.
 func (s *Source) loadMetadata() error {
 	barrier, err1 := s.Snapshot.Seal()
 	recovery, err2 := s.Snapshot.Recovery()
@@ -152,7 +154,7 @@ func (s *Source) loadMetadata() error {
 	return s.Seal.Validate()
 }
 
-// Close drops the copy and the keys.
+// Close discards the copy and zeroes the keys.
 func (s *Source) Close() {
 	if s.Snapshot != nil {
 		s.Snapshot.Close()
@@ -161,10 +163,11 @@ func (s *Source) Close() {
 	s.volume.importing.Store(false)
 }
 
-// stallTimeout is how long a peer may send nothing. It reads all of its data once before it sends any.
+// stallTimeout is how long a peer may go without sending data. It is long because a peer reads all of its data once before it
+// sends any.
 const stallTimeout = 5 * time.Minute
 
-// fetch calls use with the data of the peer at address.
+// fetch downloads the data of the peer at address and passes it to consume.
 func (d *vaultData) fetch(ctx context.Context, address string, consume func(io.Reader) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

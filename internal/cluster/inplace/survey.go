@@ -14,13 +14,13 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// survey is what the members of Vault's cluster have said.
+// survey holds the responses of the members of Vault's cluster.
 type survey struct {
 	newest    peer
-	responses map[string]peer // by node ID, with this node's
+	responses map[string]peer // by node ID, including this node
 }
 
-// peer is one member and its reply.
+// peer is one member and its response.
 type peer struct {
 	raftMember
 	status status
@@ -28,13 +28,13 @@ type peer struct {
 	self   bool
 }
 
-// pollMembers asks every member of Vault's cluster for its position. This node's list of members may be out of date, so it
-// also asks those that a node with newer data knows.
+// pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date, so it
+// also polls the members listed by any node with newer data.
 func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	local := v.status(self)
 	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
 	s.responses = map[string]peer{local.NodeID: s.newest}
-	if len(local.Members) == 1 { // a cluster of one is this node, whatever it is called now
+	if len(local.Members) == 1 { // the only member must be this node, even if its ID has changed
 		s.responses[local.Members[0].ID] = s.newest
 	}
 	for {
@@ -61,8 +61,8 @@ func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	}
 }
 
-// check refuses the import unless it can found the only cluster, from the newest data. lost are the IDs of nodes that
-// the operator has given up.
+// check returns an error unless the import would use the newest data and create the only new cluster. The lost argument lists the
+// IDs of nodes that the operator has declared lost.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
 	dataDiffers := false
@@ -98,7 +98,7 @@ func (s *survey) check(lost []string) error {
 	return nil
 }
 
-// blockingReason says why no import may run while the peer is in this state, even if it is declared lost.
+// blockingReason returns why the peer's state prevents an import, or "". The reason applies even if the peer is declared lost.
 func (p peer) blockingReason() string {
 	switch {
 	case p.self:
@@ -114,8 +114,8 @@ func (p peer) blockingReason() string {
 	return ""
 }
 
-// assessDataLoss says what is lost without the nodes that did not respond. Raft acknowledges a write when a majority has it in
-// its log, so any majority includes a node that has it.
+// assessDataLoss describes what is lost without the nodes that did not respond. Raft acknowledges a write once it is in the logs
+// of a majority, so any majority includes a node that has the write.
 func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	voters, present, unreadable := 0, 0, false
 	for _, m := range s.newest.status.Members {
@@ -146,7 +146,8 @@ func (s *survey) sortedPeers() []peer {
 	return peers
 }
 
-// Announce tells the peers where the new cluster is, so that they need no retry_join. A peer that misses this joins as any node does.
+// Announce sends the new cluster's address to the peers, so that they need no retry_join. A peer that misses it can join in the
+// usual way.
 func (s *Source) Announce(ctx context.Context, apiAddr string) {
 	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // a string always encodes
 	var wg sync.WaitGroup

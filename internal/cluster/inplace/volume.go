@@ -1,5 +1,5 @@
-// Package inplace owns a storage directory that Vault has used: where this server keeps its own data there, and which
-// node's copy of Vault's data is the newest. It never writes to Vault's files.
+// Package inplace manages a storage directory that Vault has used. It decides where this server keeps its own data in that
+// directory, and finds the node with the newest copy of Vault's data. It never writes to Vault's files.
 //
 // ADR 30 explains the design. docs/format/in-place.md describes the files and the protocol between nodes.
 package inplace
@@ -21,18 +21,19 @@ import (
 )
 
 const (
-	subdirectory = "strongroom" // of the storage path: Vault owns raft/
+	subdirectory = "strongroom" // inside the storage path, where Vault owns raft/
 
 	// Files in the subdirectory.
 	nodeIDFile    = "node-id"         // also marks the subdirectory as this server's
-	positionFile  = "vault-data.json" // the mark of Vault's data when this node became a member
+	positionFile  = "vault-data.json" // the checkpoint of Vault's data when this node became a member
 	importingFile = "importing"       // raft/ belongs to an import that has not finished
 )
 
-// Volume is a storage directory that has Vault's data, had it, or has no member's data yet. A nil Volume is any other directory. It is safe for concurrent use.
+// Volume is a storage directory that contains Vault's data, once contained it, or has no member's data yet. A nil Volume
+// represents any other directory. It is safe for concurrent use.
 type Volume struct {
 	root    string
-	data    *vaultData // nil: Vault was never initialized here, or its files were deleted or cannot be read
+	data    *vaultData // nil if Vault was never initialized here, or its files are deleted or unreadable
 	readErr error      // why Vault's files cannot be read
 	stale   bool       // Vault has run since this node became a member
 
@@ -41,15 +42,16 @@ type Volume struct {
 	lastRefusal atomic.Pointer[joinRefusal]
 }
 
-// joinRefusal is why this node did not join a cluster that invited it.
+// joinRefusal records why this node did not join a cluster that invited it.
 type joinRefusal struct {
 	text string
 	at   time.Time
 }
 
-// Open inspects the storage directory root and changes nothing. It returns nil if a member has its data in root itself.
+// Open inspects the storage directory root and changes nothing. It returns nil if a cluster member already stores its
+// data directly in root.
 func Open(root string) (*Volume, error) {
-	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could join a cluster beside Vault's files
+	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could join a cluster and store its data next to Vault's files
 		return nil, nil
 	}
 	v := &Volume{root: root}
@@ -89,7 +91,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// Dir is the directory of this server's own data. It may not exist yet.
+// Dir returns the directory for this server's own data. It may not exist yet.
 func (v *Volume) Dir() string {
 	if v.InRoot() {
 		return v.root
@@ -113,13 +115,14 @@ func (v *Volume) files() member.Files { return member.Files{Dir: v.Dir()} }
 
 func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.readErr != nil) }
 
-// Unreadable returns why Vault's data cannot be read, or nil. The error can name Vault's keys, so it is only for the log.
+// Unreadable returns why Vault's data cannot be read, or nil. The error can contain Vault's storage keys, so it is only for the
+// log.
 func (v *Volume) Unreadable() error { return v.readErr }
 
 // Stale reports whether Vault has run since this node became a member. The node must then not open its data.
 func (v *Volume) Stale() bool { return v != nil && v.stale }
 
-// Seal returns the type of Vault's seal and its numbers of key shares.
+// Seal returns Vault's seal type, and the number and threshold of its key shares.
 func (v *Volume) Seal() (seal.Config, bool) {
 	if v == nil || v.data == nil {
 		return seal.Config{}, false
@@ -127,7 +130,7 @@ func (v *Volume) Seal() (seal.Config, bool) {
 	return v.data.seal, true
 }
 
-// Notice tells people why a node does not serve, and what to do.
+// Notice explains to the operator why a node is not serving requests, and what to do.
 type Notice struct {
 	State string // Found or Conflict
 	Text  string
@@ -135,17 +138,17 @@ type Notice struct {
 
 // The states of a Notice.
 const (
-	Found    = "found"    // Vault's data waits for the import
+	Found    = "found"    // Vault's data is ready to be imported
 	Conflict = "conflict" // the operator must choose between Vault's data and this server's
 )
 
 // Err returns the notice as the error of a request.
 func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 
-// refusalTTL is how long a notice shows a refused invitation. The node asks for one every two seconds.
+// refusalTTL is how long a notice shows a refused invitation. The node requests a new invitation every two seconds.
 const refusalTTL = 15 * time.Second
 
-// Notice describes a node that is not a member. It is nil if the directory has no data of Vault.
+// Notice describes a node that is not a member. It returns nil if the directory has no Vault data.
 func (v *Volume) Notice() *Notice {
 	if !v.hasVaultData() {
 		return nil
@@ -170,7 +173,8 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one of them, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// MayJoin checks that a cluster with this origin has all of Vault's data that this node has. Otherwise joining would hide that data.
+// MayJoin returns an error unless a cluster with this origin has all the Vault data that this node has. Otherwise, joining would
+// hide that data.
 func (v *Volume) MayJoin(origin *member.Origin) error {
 	var text string
 	switch {

@@ -20,7 +20,8 @@ type oldDevice struct {
 	Local                         bool
 }
 
-// importAuditDevices imports the audit devices in a takeover in place. Otherwise their files and sockets are on other machines, so it says how to enable them.
+// importAuditDevices imports the audit devices during an in-place import. In any other import, their files and sockets are on
+// other machines, so it only reports the commands that enable them.
 func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
@@ -58,7 +59,7 @@ func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespac
 	return err
 }
 
-// enableCommand is the command line that enables d. It leaves out the options that can hold credentials.
+// enableCommand returns the command line that enables d. It omits the options that can contain credentials.
 func (d *oldDevice) enableCommand() string {
 	words := []string{"vault", "audit", "enable", "-path=" + shellQuote(strings.TrimSuffix(d.Path, "/"))}
 	if d.Description != "" {
@@ -84,7 +85,7 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// importAuditedHeaders imports the request headers that audit records show.
+// importAuditedHeaders imports the list of request headers that audit records include.
 func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var headers map[string]audit.Header
 	if _, err := r.readJSON(ns.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {

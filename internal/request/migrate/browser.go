@@ -10,13 +10,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Reasons for not importing a setting of the whole cluster.
+// These are the reasons for not importing a cluster-wide setting.
 const (
 	reasonClusterWide = "not imported into a namespace, because it applies to the whole cluster. Set it in the root namespace"
 	reasonAlreadySet  = "not imported: this cluster keeps its existing setting"
 )
 
-// importCORS imports which origins may use the API.
+// importCORS imports the CORS configuration.
 func (r settingsImporter) importCORS(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	const apiPath = "sys/config/cors"
 	var old struct {
@@ -61,7 +61,8 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 	return nil
 }
 
-// importBrowserSetting imports the setting at the path at, unless it is invalid. set returns false if the cluster has another value.
+// importBrowserSetting imports the setting at apiPath, unless it is invalid. The set function returns false if the cluster already
+// has a different value.
 func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
 	switch {
 	case ns.moved:

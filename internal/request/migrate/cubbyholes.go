@@ -14,7 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cubbyholeMount is the old mount at cubbyhole/. Damaged data may lack it: no record is then below the result.
+// cubbyholeMount returns the old mount at cubbyhole/. If damaged data lacks that mount, it returns an empty mount that matches no
+// records.
 func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	for _, m := range ns.mounts {
 		if m.mountType() == "cubbyhole" {
@@ -24,19 +25,19 @@ func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	return &oldMount{}
 }
 
-// cubbyholeRoot is the prefix of all old cubbyholes.
+// cubbyholeRoot returns the storage prefix of all old cubbyholes.
 func (ns *oldNamespace) cubbyholeRoot() string { return ns.cubbyholeMount().storagePrefix(ns) }
 
-// cubbyholePrefix is the prefix of a token's old cubbyhole.
+// cubbyholePrefix returns the storage prefix of a token's old cubbyhole.
 func (ns *oldNamespace) cubbyholePrefix(t *storedToken) string {
 	id := t.CubbyholeID
-	if id == "" { // a token with a chosen ID, or from before Vault 1.0
+	if id == "" { // a token with a custom ID, or from before Vault 1.0
 		id = fmt.Sprintf("%x", sha1.Sum([]byte(ns.cubbyholeMount().UUID+t.name)))
 	}
 	return ns.cubbyholeRoot() + id + "/"
 }
 
-// importCubbyhole imports the cubbyhole of old, or the response that it wraps, and notes that in t. It reports whether t is usable.
+// importCubbyhole imports the old token's cubbyhole or wrapped response, and updates t to match. It reports whether t is usable.
 func (r tokenImporter) importCubbyhole(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, t *token.Token) (bool, error) {
 	prefix := ns.cubbyholePrefix(old)
 	if t.Wraps {

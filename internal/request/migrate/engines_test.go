@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// flattenValues lists the values in v that are not zero, by their paths.
+// flattenValues collects the non-zero values in v, keyed by path.
 func flattenValues(into map[string]string, apiPath string, v any) map[string]string {
 	switch v := v.(type) {
 	case map[string]any:
@@ -40,7 +40,7 @@ func flattenValues(into map[string]string, apiPath string, v any) map[string]str
 	return into
 }
 
-// Each value that Vault responded with is the same here, and only the lossy mount has losses.
+// Every value that Vault returned is the same after the import, and only the lossy mount has losses.
 func TestEnginesOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "engines")
 	var values struct{ Responses map[string]any }

@@ -11,14 +11,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// destination is the namespace of this cluster that takes the old root namespace, and what the cluster has already.
+// destination is the namespace in this cluster that receives the old root namespace. It also holds the cluster's existing
+// namespaces and mounts.
 type destination struct {
 	*namespace.Namespace
 	tree   *namespace.Tree
-	mounts map[string]string // paths, by UUIDs
+	mounts map[string]string // mount paths, by UUID
 }
 
-// findDestination finds the namespace at path; "" is the root.
+// findDestination looks up the namespace at path. An empty path selects the root namespace.
 func findDestination(ctx context.Context, store storage.Store, path string) (*destination, error) {
 	tx := storage.Begin(store)
 	tree, err := namespace.Load(ctx, tx)
@@ -44,7 +45,7 @@ func findDestination(ctx context.Context, store storage.Store, path string) (*de
 	return h, nil
 }
 
-// displayName is the namespace for people.
+// displayName describes the destination in messages.
 func (h *destination) displayName() string {
 	if h.Root() {
 		return "this cluster"
@@ -52,7 +53,7 @@ func (h *destination) displayName() string {
 	return fmt.Sprintf("the namespace %q", strings.TrimSuffix(h.Path, "/"))
 }
 
-// checkNamespaceAvailable refuses a namespace of the old cluster that cannot come along with its ID and at that path.
+// checkNamespaceAvailable returns an error if this cluster already has a namespace with that ID or path.
 func (h *destination) checkNamespaceAvailable(id, path string) error {
 	for _, other := range []*namespace.Namespace{h.tree.ByID(id), h.tree.ByPath(path)} {
 		if other != nil {
@@ -62,7 +63,7 @@ func (h *destination) checkNamespaceAvailable(id, path string) error {
 	return nil
 }
 
-// describeKey names what is stored at key in the API's terms, where it can.
+// describeKey describes the object stored at key, in API terms where possible.
 func describeKey(key string) string {
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")

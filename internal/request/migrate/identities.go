@@ -15,14 +15,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Messages that the old identity store packs into its buckets, by their types.
+// These are the type URLs of the messages in the old identity store's buckets.
 const (
 	typeEntity       = "type.googleapis.com/identity.Entity"
 	typeGroup        = "type.googleapis.com/identity.Group"
 	typeLocalAliases = "type.googleapis.com/identity.LocalAliases"
 )
 
-// oldEntity is an entity with the settings of its TOTP secrets, by the IDs of their methods.
+// oldEntity is an entity with the settings of its TOTP secrets, keyed by method ID.
 type oldEntity struct {
 	*identity.Entity
 	secrets map[string]*mfa.Method
@@ -31,9 +31,11 @@ type oldEntity struct {
 // identityImporter imports the mount identity/.
 type identityImporter struct{ *importRun }
 
-// importIdentities imports the entities and groups of in, and its login MFA. Groups are read first: they say which entities are in them.
+// importIdentities imports a namespace's entities, groups and login MFA. Groups are read first, because they list their member
+// entities.
 //
-// No entity or group is ever left out. It may be disabled, have a deny policy or need a second factor, and a login would create a new one without that.
+// No entity or group is ever skipped. It may be disabled, have a deny policy or require a second factor, and a login would create
+// a new one without that restriction.
 func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace) error {
 	w := &batchWriter{store: r.store}
 	if err := (mfaImporter{r.importRun, w}).importConfig(ctx, ns); err != nil {
@@ -82,7 +84,7 @@ func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace
 	return r.reportUnread(prefix, ns.path+"identity/", r.report.Lose)
 }
 
-// readLocalAliases reads the aliases on local mounts, by the IDs of their entities.
+// readLocalAliases returns the aliases on local mounts, keyed by entity ID.
 func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, error) {
 	all := map[string][]identity.Alias{}
 	return all, r.eachPackedItem(typeLocalAliases, buckets, func(entity string, message []byte) error {
@@ -97,7 +99,8 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 	})
 }
 
-// importEntity stores e. If its name is not allowed here it gets another, and is disabled, because policy templates may depend on the name.
+// importEntity stores e. If its name is not valid here, the entity is renamed. It is then also disabled, because policy templates
+// may depend on the name.
 func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
 	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
@@ -110,7 +113,7 @@ func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *
 	return refuseImport(err, "the entity "+e.ID)
 }
 
-// importGroup stores g. If its name is not allowed here it gets another, unless a policy template may depend on the name.
+// importGroup stores g. If its name is not valid here, the group is renamed, unless a policy template may depend on the name.
 func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
 	ns.policies.recordAssigned(g.Policies)
 	r.report.Counts["groups"]++
@@ -123,7 +126,8 @@ func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *o
 	return refuseImport(err, "the group "+g.ID)
 }
 
-// refuseImport turns the refusal of something that can neither be stored nor left out into the error of the whole import.
+// refuseImport turns a validation error into an error that fails the whole import. It is for objects that can be neither stored
+// nor skipped.
 func refuseImport(err error, label string) error {
 	if engine.KindOf(err) == engine.Invalid {
 		return engine.Invalidf("nothing was imported, because %s is not valid here: %v. Change or delete it on the old server, and import again", label, err)
@@ -131,7 +135,7 @@ func refuseImport(err error, label string) error {
 	return err
 }
 
-// importGroups imports the groups, and returns those that each entity is in.
+// importGroups imports the groups, and returns the group IDs of each entity.
 func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
 	if err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
@@ -158,7 +162,7 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 	return members, nil
 }
 
-// countOrReport counts an imported object. If err says that this server refuses it, it reports a loss at that path instead.
+// countOrReport counts an imported object. If err is this server's rejection of the object, it reports a loss at apiPath instead.
 func (r *source) countOrReport(label, apiPath string, err error) error {
 	if rejection, ok := errors.AsType[*engine.Error](err); ok {
 		r.report.Lose(apiPath, "not imported: "+rejection.Error())
@@ -170,7 +174,8 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 	return err
 }
 
-// eachPackedItem calls item with the ID and message of each item in the buckets below prefix. All must be of the type kind.
+// eachPackedItem calls visit with the ID and message of each item in the buckets below prefix. All items must have the type
+// typeURL.
 func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
 	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
 		return takeover.Message(bucket, func(f takeover.Field) error {
@@ -195,7 +200,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 	})
 }
 
-// readPair reads a message of two fields.
+// readPair returns fields 1 and 2 of a message.
 func readPair(b []byte) (first, second []byte, err error) {
 	err = takeover.Message(b, func(f takeover.Field) error {
 		switch f.ID {
@@ -311,7 +316,7 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 	return g, members, err
 }
 
-// putMapEntry adds an entry of a map from text to text.
+// putMapEntry decodes an entry of a map<string, string> field and adds it to the map.
 func putMapEntry(to map[string]string, f takeover.Field) error {
 	key, value, err := f.Pair()
 	to[key] = value

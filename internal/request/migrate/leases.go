@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importLeases imports the leases of secrets, expired and irrevocable ones too: their secrets still work until this server revokes them.
-// The leases of tokens have been read with the tokens.
+// importLeases imports the leases of secrets. It includes expired and irrevocable leases, because their secrets still work until
+// this server revokes them. Token leases are read with the tokens.
 func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Pass(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
@@ -28,7 +28,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 		if _, err := r.readJSON(key, &old); err != nil {
 			return err
 		}
-		if old.Secret == nil { // of a token that is gone
+		if old.Secret == nil { // the lease of a token that no longer exists
 			continue
 		}
 		apiPath := ns.path + "sys/leases/lookup/" + old.ID
@@ -49,7 +49,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 	return w.flush(ctx)
 }
 
-// convertLease converts old, except for its owner.
+// convertLease converts an old lease. It does not set the owner.
 func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease, error) {
 	e := ns.findMount(old.Path)
 	if e == nil {
@@ -72,7 +72,7 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 	return l, nil
 }
 
-// bindToToken makes l end when the old server would have revoked it with the token raw.
+// bindToToken makes l expire when the old server would have revoked it along with its token, whose ID is raw.
 func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
@@ -95,14 +95,14 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 	return err
 }
 
-// capExpiry keeps l from lasting beyond a Unix time, even if it is renewed. 0 sets no limit.
+// capExpiry keeps l from lasting beyond the Unix time limit, even if it is renewed. A limit of 0 has no effect.
 func capExpiry(l *lease.Lease, limit int64) {
 	if limit != 0 {
 		l.Expires, l.Max = min(l.Expires, limit), min(l.Max, limit-l.Issued)
 	}
 }
 
-// findMount is the mount that answers path, or nil.
+// findMount returns the mount that serves path, or nil.
 func (ns *oldNamespace) findMount(path string) *mount.Entry {
 	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
 		if e, ok := ns.table.Find(path[:end] + "/"); ok {
@@ -112,7 +112,7 @@ func (ns *oldNamespace) findMount(path string) *mount.Entry {
 	return nil
 }
 
-// prepareEngine returns the engine of the mount e, which is shared until releasePrepared.
+// prepareEngine returns the engine of the mount e. The engine is cached until releasePrepared.
 func (r tokenImporter) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Mounted, error) {
 	if m := r.prepared[e.UUID]; m != nil {
 		return m, nil

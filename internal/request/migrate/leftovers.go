@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// journalKey marks an import that an earlier release did not finish. Those wrote directly to the cluster's storage.
+// journalKey marks an import that an earlier release did not finish. Those releases wrote directly to the cluster's storage.
 const journalKey = "core/import"
 
 type journal struct {
@@ -17,8 +17,9 @@ type journal struct {
 	Namespace string   `json:"namespace"` // ID of the target
 }
 
-// handleLeftovers refuses a target in which an earlier release has left half an import: nobody can tell its tokens and policies from
-// the cluster's own. For any other target it deletes that import's mount data, which nothing serves.
+// handleLeftovers rejects a destination in which an earlier release left a partial import. That import's tokens and policies
+// cannot be distinguished from the cluster's own. For any other destination, it deletes the partial import's data that belongs to
+// no mount.
 func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
 	unfinished := journal{Namespace: namespace.RootID}
 	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {

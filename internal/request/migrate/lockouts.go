@@ -12,10 +12,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// defaultLockout is how long Vault locks a user out if the mount does not say. The old server's configuration file is not available here.
+// defaultLockout is Vault's lockout duration for a mount that does not set one. The old server's configuration file is not
+// available here.
 const defaultLockout = 15 * time.Minute
 
-// importLockouts imports the users who are still locked out. A record's key names namespace, mount accessor and alias, and its value is the last failure.
+// importLockouts imports the users who are still locked out. A record's key contains the namespace, mount accessor and alias. Its
+// value is the time of the last failed login.
 func (r settingsImporter) importLockouts(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var locks []lockout.Lock
 	err := r.eachRecord(ns.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {

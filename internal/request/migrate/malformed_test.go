@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/migrate"
 )
 
-// corruptions are ways in which a record can be wrong.
+// corruptions are the ways in which the test damages a record.
 var corruptions = []func(r *rand.Rand, value []byte) []byte{
 	func(r *rand.Rand, v []byte) []byte { return v[:r.IntN(len(v)+1)] },
 	func(r *rand.Rand, v []byte) []byte { return append(v, byte(r.Uint32())) },
@@ -32,8 +32,8 @@ var corruptions = []func(r *rand.Rand, value []byte) []byte{
 	func(*rand.Rand, []byte) []byte { return nil },
 }
 
-// A record that is not as it should be is lost, or refuses the import. It crashes nothing, and no half of a mount is served after a refusal.
-// MALFORMED=N tries N records instead of a few.
+// A malformed record is either reported as lost or fails the import. It never causes a crash, and no mount is served after a
+// failed import. Set MALFORMED=N to try N records instead of a few.
 func TestMalformedRecords(t *testing.T) {
 	tries, err := strconv.Atoi(os.Getenv("MALFORMED"))
 	if err != nil {
@@ -45,7 +45,7 @@ func TestMalformedRecords(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if value, err := from.Get(key); err == nil { // those of the seal are no values
+		if value, err := from.Get(key); err == nil { // the seal's records cannot be decrypted with the keyring
 			plain[key] = slices.Clone(value)
 		}
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// mfaImporter imports second factors. Enforcements are always imported: one whose methods are missing refuses its logins.
+// mfaImporter imports login MFA. Enforcements are always imported, because an enforcement with missing methods rejects its logins.
 type mfaImporter struct {
 	*importRun
 	writer *batchWriter
 }
 
-// importConfig imports the methods and enforcements that are stored in the namespace in. Each names the namespace that it belongs to.
+// importConfig imports the methods and enforcements that are stored in ns. Each record specifies the namespace that it belongs to.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
@@ -27,7 +27,7 @@ func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	return r.eachRecord(ns.prefix+"sys/login-mfa/enforcement/", func(_ string, value []byte) error { return r.importEnforcement(ctx, ns, value) })
 }
 
-// owner is the imported namespace with the old ID id, or nil. A record without an ID belongs to in.
+// owner returns the imported namespace with the given old ID, or nil. A record without an ID belongs to ns.
 func (r mfaImporter) owner(ns *oldNamespace, id string) *oldNamespace {
 	if id == "" {
 		return ns
@@ -73,7 +73,8 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 	}))
 }
 
-// readTOTP reads the settings of a method, or those that an entity's secret was generated with. Their first six fields are the same.
+// readTOTP parses the settings of a method, or the settings that an entity's secret was generated with. The first six fields of
+// both messages are the same.
 func readTOTP(b []byte, isMethod bool) (*mfa.Method, error) {
 	m := &mfa.Method{Algorithm: "SHA1"}
 	err := takeover.Message(b, func(f takeover.Field) error {
@@ -128,7 +129,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	})
 }
 
-// readEnforcement refuses a field that it does not know: that could name more logins that need a second factor.
+// readEnforcement parses an enforcement. It rejects unknown fields, because they could require a second factor for more logins.
 func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err error) {
 	e = new(mfa.Enforcement)
 	stringFields := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}
@@ -150,15 +151,16 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 	return e, namespaceID, err
 }
 
-// importSecrets imports the TOTP secrets of an entity. Only those that the entity lists are valid: the old server may keep the key of a destroyed one.
+// importSecrets imports an entity's TOTP secrets. Only the secrets that the entity lists are valid, because the old server may
+// keep the key of a destroyed secret.
 func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *oldEntity) error {
 	for id, settings := range e.secrets {
 		m, ok := r.mfaMethods[id]
 		if !ok {
-			continue // the method was deleted, or is reported
+			continue // the method was deleted, or is already reported as lost
 		}
 		var stored struct{ Key string }
-		for _, n := range r.namespaces { // it is stored with the entity or in a namespace above
+		for _, n := range r.namespaces { // the key is stored in the entity's namespace or in an ancestor
 			if stored.Key == "" && strings.HasPrefix(ns.path, n.path) {
 				if _, err := r.readJSON(n.prefix+"sys/mfa/totpkeys/"+id+"/"+e.ID, &stored); err != nil {
 					return err
@@ -176,7 +178,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 	return nil
 }
 
-// readSecret reads an entry of an entity's secrets: the method's ID, and the secret's settings.
+// readSecret parses one entry of an entity's secrets, and returns the method's ID and the secret's settings.
 func readSecret(entry []byte) (method string, settings *mfa.Method, err error) {
 	id, secret, err := readPair(entry)
 	if err != nil {

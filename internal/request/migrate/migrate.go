@@ -1,7 +1,7 @@
-// Package migrate owns the import of a whole cluster from Vault or OpenBao. It converts the server's own records (mount tables,
-// policies, tokens, identities), and has each engine convert its mounts. It stages all of that, and commits it at once.
+// Package migrate imports a whole cluster from Vault or OpenBao. It converts the server's own records (mount tables, policies,
+// tokens and identities), and each engine converts the data of its mounts. The result is staged and then committed atomically.
 //
-// docs/format/foreign.md describes what it reads.
+// docs/format/foreign.md describes the source formats.
 package migrate
 
 import (
@@ -23,11 +23,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
-// Config is where an import goes.
+// Config describes the cluster that receives an import.
 type Config struct {
 	Store storage.Store // an open barrier
-	// Scratch is an empty store that holds the import until it is committed. Without one, the import writes directly to Store:
-	// that is for a cluster that nobody uses yet, and that the caller discards after an error.
+	// Scratch is an empty store that holds the import until it is committed. If it is nil, the import writes directly to Store.
+	// Leave it nil only for a cluster that is not in use yet, and that the caller discards after an error.
 	Scratch storage.Store
 	Mounts  *mount.Manager
 	Plugins *catalog.Catalog
@@ -35,27 +35,28 @@ type Config struct {
 	Logger  hclog.Logger
 }
 
-// Options say how.
+// Options control an import.
 type Options struct {
 	DryRun     bool // write nothing
 	FailOnLoss bool // write nothing if anything would be lost
-	// Namespace is the path of one of a running cluster that takes the old root namespace, with the others below it; "": the root of a new cluster.
+	// Namespace is the path of the existing namespace that receives the old root namespace and its descendants. If it is empty,
+	// the import goes to the root namespace of a new cluster.
 	Namespace string
-	// InPlace says that this cluster replaces the old one on the same machines, so its audit devices are imported too.
+	// InPlace means that this cluster replaces the old one on the same machines, so its audit devices are imported too.
 	InPlace bool
 }
 
-// importRun is one import.
+// importRun holds the state of one import.
 type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store             // what it writes to: staging, or else Config.Store
+	store    storage.Store             // receives the writes: staging if it is set, and otherwise Config.Store
 	staging  *stage.Store              // nil without Config.Scratch
-	prepared map[string]*mount.Mounted // engines that read leases and logins, by the UUIDs of their mounts
+	prepared map[string]*mount.Mounted // engines that convert leases and logins, by mount UUID
 }
 
-// Run imports the opened snapshot from. After an error the cluster is unchanged.
+// Run imports an unsealed snapshot. If it fails, the cluster is unchanged.
 func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (*takeover.Report, error) {
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
@@ -67,13 +68,13 @@ func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (
 		}
 		return r.importAll(ctx)
 	})
-	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // it names the record, so the step that read it adds nothing
+	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // the error identifies the record, so the wrapping context adds nothing
 		return nil, damage
 	}
 	return report, err
 }
 
-// importAll does all that plan has found.
+// importAll imports everything that plan has found.
 func (r *importRun) importAll(ctx context.Context) error {
 	for _, ns := range r.namespaces {
 		for _, m := range ns.mounts {

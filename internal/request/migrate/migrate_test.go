@@ -34,7 +34,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// The snapshot in testdata was taken of OpenBao 2.6.2. answers.json is what its API answered by path, and given.json what clients had got before.
+// The snapshot in testdata is from OpenBao 2.6.2. answers.json has its API responses by path, and given.json has the values that
+// it issued to clients.
 const testdataDir = "testdata/openbao-2.6.2/"
 
 func readTestdata[T any](t testing.TB, name string) (out T) {
@@ -57,7 +58,7 @@ func mountTypes() map[string]mount.Type {
 	}
 }
 
-// openSnapshot is the snapshot, unsealed.
+// openSnapshot returns the unsealed test snapshot.
 func openSnapshot(t testing.TB) *foreign.Snapshot {
 	t.Helper()
 	file, err := os.Open(testdataDir + "old.snap")
@@ -68,7 +69,7 @@ func openSnapshot(t testing.TB) *foreign.Snapshot {
 	return unsealSnapshot(t, file)
 }
 
-// unsealSnapshot is the snapshot in r, which the old unseal keys open.
+// unsealSnapshot opens the snapshot in r with the old unseal keys.
 func unsealSnapshot(t testing.TB, r io.Reader) *foreign.Snapshot {
 	t.Helper()
 	from, err := foreign.Open(r, t.TempDir())
@@ -111,7 +112,7 @@ func importSnapshot(t *testing.T, s *activetest.Server) *takeover.Report {
 	return report
 }
 
-// Every answer is what it was.
+// Every read returns the same response as on the old server.
 func TestAnswersStay(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		report := importSnapshot(t, s)
@@ -149,13 +150,14 @@ func roundTripJSON(t *testing.T, v any) (out any) {
 	return out
 }
 
-// unsupportedParameters are parameters of the old server that this one does not have; they were not set.
+// unsupportedParameters exist only on the old server. They were not set there.
 var unsupportedParameters = []string{
 	"current_metadata_version", "metadata_cas_required", "oauth2_metadata", "oidc_disable_confirmation", "token_policies_template_claims",
 	"token_strictly_bind_ip", "override_allowed_server_names", "status", "ocsp_ca_certificates", "ocsp_enabled", "ocsp_fail_open", "ocsp_query_all_servers", "ocsp_servers_override", "use_pre111_group_cn_behavior",
 }
 
-// differences are the ways in which the answer now lacks what it had. Nothing, an empty list and an empty object are alike.
+// differences lists the values of the old response that are missing or different in the new one. It treats null, an empty list and
+// an empty object as equal.
 func differences(apiPath string, before, after any) []string {
 	old, ok := before.(map[string]any)
 	if now, both := after.(map[string]any); ok && both {
@@ -174,7 +176,7 @@ func differences(apiPath string, before, after any) []string {
 	return []string{fmt.Sprintf("%s: was %v, is %v", apiPath, before, after)}
 }
 
-// What clients hold goes on working.
+// The tokens, credentials, ciphertexts and signatures that clients hold keep working.
 func TestClientsNoticeNothing(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		importSnapshot(t, s)
@@ -210,7 +212,7 @@ func TestClientsNoticeNothing(t *testing.T) {
 	})
 }
 
-// A dry run says the same, and writes nothing. What is here already is not overwritten.
+// A dry run returns the same report and writes nothing. Existing data is not overwritten.
 func TestDryRunAndRefusals(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		before := s.CountKeys("")
@@ -232,7 +234,7 @@ func TestDryRunAndRefusals(t *testing.T) {
 	})
 }
 
-// Certificates are known, the next list has the old revocations under a higher number, and the old authority signs new ones.
+// Old certificates can be read, and the old CA signs new ones. The next CRL has a higher number and keeps the old revocations.
 func TestCertificates(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		importSnapshot(t, s)

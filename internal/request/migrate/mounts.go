@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// planMount puts m into the table of in, or reports why it is not imported.
+// planMount adds m to the mount table of ns, or reports why it is not imported.
 func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	e, apiPath := m.entry(), ns.path+m.apiPath()
 	if e.Fixed() {
 		return r.tuneBuiltin(ns, m, e)
 	}
-	// Also if m is not imported: its policies, tokens and leases must not reach another mount at its path.
+	// Clear the path even if m is not imported. Its policies, tokens and leases must not apply to another mount at that path.
 	if err := r.clearMountPath(ctx, ns, e); err != nil {
 		return err
 	}
@@ -61,9 +61,10 @@ func unknownTuningReason(m *oldMount) string {
 	return fmt.Sprintf("not imported: it is tuned with %s, which this server does not support and which may restrict access. Reset the unsupported settings on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
-// tuneBuiltin gives one of the server's own mounts the settings of m. Its data is not an engine's, so its UUID stays.
+// tuneBuiltin applies the settings of m to one of the server's built-in mounts. The mount keeps its UUID, because no engine owns
+// its data.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
-	if len(m.Config.unknown) > 0 { // it cannot be withheld
+	if len(m.Config.unknown) > 0 { // a built-in mount cannot be withheld
 		return engine.Invalidf("nothing was imported: the built-in mount %s%s is required, but it is %s", ns.path, e.Path, unknownTuningReason(m))
 	}
 	existing, ok := ns.table.Find(e.Path)
@@ -74,20 +75,20 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset its tuning, and tune it again after the import", ns.path, e.Path)
 	}
-	if existing.Config = e.Config; !ns.moved { // the root namespace has that accessor already
+	if existing.Config = e.Config; !ns.moved { // for a moved root, this cluster's root namespace may already use that accessor
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}
 	return nil
 }
 
-// sameJSON reports whether two settings are stored alike.
+// sameJSON reports whether two values have the same JSON encoding.
 func sameJSON(a, b any) bool {
 	first, _ := json.Marshal(a) // settings always encode
 	second, _ := json.Marshal(b)
 	return string(first) == string(second)
 }
 
-// isUnusedBuiltin reports whether m is a mount that the old server created by itself, and that holds nothing.
+// isUnusedBuiltin reports whether m is an empty mount that the old server created automatically.
 func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error) {
 	if m.mountType() != "agent_registry" {
 		return false, nil
@@ -98,7 +99,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 	return true, nil
 }
 
-// importMount has the engine of m import its data.
+// importMount runs the import of the engine that serves m.
 func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	apiPath, prefix := ns.path+m.apiPath(), m.storagePrefix(ns)
 	if m.lossReason != "" {
@@ -106,7 +107,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	}
 	e, ok := ns.table.Find(m.apiPath())
 	if !ok || e.Fixed() {
-		return nil // its records are the server's own
+		return nil // the server imports the records of built-in mounts itself
 	}
 	mounted, err := r.Mounts.Prepare(ns.id, *e)
 	if err != nil {
@@ -142,7 +143,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	return r.reportUnread(prefix, apiPath, r.report.Lose)
 }
 
-// withholdMount withholds m, and deletes what was written of it: half a mount must not look whole.
+// withholdMount removes m and deletes the data written for it so far. A partly imported mount must not appear complete.
 func (r *importRun) withholdMount(ctx context.Context, ns *oldNamespace, m *oldMount, reason string) error {
 	r.report.Alert(ns.path+m.apiPath(), "the mount is not imported: "+reason)
 	delete(ns.issuers, m.apiPath())

@@ -12,7 +12,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// The database gets the users and passwords that Vault left in its own. The imported lease and passwords work there.
+// The test recreates the users and passwords that Vault left in its database. The imported lease and passwords must work with
+// them.
 func TestMySQLOfVault(t *testing.T) {
 	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
 	user := old.Value(t, "user")

@@ -11,7 +11,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// Templates whose values have a slash or are empty restrict as in Vault, and so does a lone max_wrapping_ttl.
+// Templates whose values are empty or contain a slash restrict access as in Vault. So does max_wrapping_ttl when it is set on its
+// own.
 func TestWhatVaultRefusedIsRefused(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	var values struct {

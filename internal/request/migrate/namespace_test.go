@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// exportRecords are those that an export of s has.
+// exportRecords returns the records that an export of s contains.
 func exportRecords(t *testing.T, s *activetest.Server) migrate.Records {
 	return func(visit func(key string, value []byte) error) error {
 		for key, err := range s.Store.Keys(t.Context(), "", "") {
@@ -37,7 +37,7 @@ func exportRecords(t *testing.T, s *activetest.Server) migrate.Records {
 	}
 }
 
-// checkOrgNamespace holds the answers in the namespace org against those that the old root gave.
+// checkOrgNamespace compares the responses in the namespace org with those of the old root namespace.
 func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Report) {
 	t.Helper()
 	responses := readTestdata[map[string]any](t, "answers.json")
@@ -76,7 +76,7 @@ func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Repo
 	}
 }
 
-// A snapshot comes into a namespace of a cluster that is in use, once.
+// A snapshot can be imported into a namespace of a cluster that is in use, but only once.
 func TestSnapshotIntoNamespace(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		s.Prepare()
@@ -90,7 +90,7 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 			t.Fatal(err)
 		}
 		checkOrgNamespace(t, s, report)
-		s.Must(s.Root, engine.Read, "secret/data/app/db", "") // what was here
+		s.Must(s.Root, engine.Read, "secret/data/app/db", "") // existing data is kept
 		s.Must(s.Root, engine.Update, "sys/namespaces/again", "")
 		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "already exists at") {
 			t.Errorf("the same once more: %v", err)
@@ -98,7 +98,7 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 	})
 }
 
-// An export does too, with what was lent.
+// An export can be imported into a namespace, with its leases.
 func TestExportIntoNamespace(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, old *activetest.Server) {
 		accounts := activetest.NewAccounts()

@@ -19,16 +19,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// oldOIDC is a role, client, scope, provider or assignment as the old server stores it: durations are nanoseconds.
+// oldOIDC is a role, client, scope, provider or assignment as the old server stores it. Durations are nanoseconds.
 type oldOIDC struct {
 	oidcapi.Adopted
-	Type              int           `json:"type"` // of a client; 1: public
+	Type              int           `json:"type"` // of a client; 1 means public
 	ClientCredentials bool          `json:"client_credentials"`
 	AuthorizationCode *bool         `json:"authorization_code"` // OpenBao only
 	TokenTTL          time.Duration `json:"token_ttl"`          // of a role
 }
 
-// oldSigningKey is a named key. Its former pairs stand with the public keys.
+// oldSigningKey is a named OIDC key. Its previous key pairs are stored separately, under public_keys/.
 type oldSigningKey struct {
 	Algorithm       string           `json:"signing_algorithm"`
 	VerificationTTL time.Duration    `json:"verification_ttl"`
@@ -43,7 +43,7 @@ type oldSigningKey struct {
 	} `json:"key_ring"`
 }
 
-// importOIDC takes over the identity tokens of in and its OpenID providers, which stand below a prefix.
+// importOIDC imports a namespace's identity token and OIDC provider configuration, which is stored below identityPrefix.
 func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
 	e, ok := ns.table.Find("identity/")
 	if !ok {
@@ -65,7 +65,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 		name := strings.TrimPrefix(key, identityPrefix+"oidc_tokens/named_keys/")
 		k, err := r.readSigningKey(key, identityPrefix)
 		if err != nil {
-			if name == "default" { // the built-in one would take its place, and allow every client
+			if name == "default" { // the built-in default key would replace it, and allow every client
 				return refuseImport(engine.Invalidf("%v", err), ns.path+"identity/oidc/key/default")
 			}
 			r.report.Lose(ns.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
@@ -89,7 +89,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 			if err != nil {
 				return err
 			}
-			if old == nil || kind == "assignment" && name == "allow_all" { // every server has the same
+			if old == nil || kind == "assignment" && name == "allow_all" { // built into every server
 				continue
 			}
 			if err := adopt(kind, name, func(req *engine.Request) error { return oidcapi.Adopt(req.Storage, kind, name, old.Adopted) }); err != nil {
@@ -100,7 +100,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 	return r.snapshot.Pass(identityPrefix + "oidc_tokens/public_keys/")
 }
 
-// readOIDCObject reads one of these, with durations as they are stored here. It returns nil for one that is withheld.
+// readOIDCObject reads an oldOIDC and converts its durations to seconds. It returns nil if the object is withheld.
 func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key string) (*oldOIDC, error) {
 	apiPath, old, fields := ns.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
 	for _, into := range []any{old, &fields} {
@@ -112,7 +112,7 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	if old.AuthorizationCode != nil && !*old.AuthorizationCode {
 		unknown = append(unknown, "authorization_code=false")
 	}
-	if len(unknown) > 0 && kind == "provider" && name == "default" { // the built-in one would take its place
+	if len(unknown) > 0 && kind == "provider" && name == "default" { // the built-in default provider would replace it
 		return nil, refuseImport(engine.Invalidf("it sets %s", strings.Join(unknown, ", ")), apiPath)
 	}
 	if len(unknown) > 0 {
@@ -127,8 +127,8 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	return old, nil
 }
 
-// readSigningKey is the named key at key, as it is stored here. One that was never used gets its first pairs.
-// It returns nil for an unused default key without restrictions, which every server has.
+// readSigningKey reads and converts a named key. If the key was never used, it generates the first key pairs. It returns nil for
+// an unused default key without restrictions, because every server has that key.
 func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
 	var old oldSigningKey
 	if _, err := r.readJSON(key, &old); err != nil {
@@ -175,7 +175,7 @@ func convertOrGenerateKeyPair(k *jose.JSONWebKey, algorithm string) (oidc.Pair, 
 	return convertKeyPair(k, algorithm)
 }
 
-// convertKeyPair is a key pair, or its public half alone if k is that.
+// convertKeyPair converts a JWK to a key pair. If k is a public key, the pair has no private key.
 func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err error) {
 	if k.Algorithm != "" {
 		algorithm = k.Algorithm

@@ -30,7 +30,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// storedRecords are the records of the snapshot in testdata, as they are stored.
+// storedRecords returns the encrypted records of the snapshot in testdata.
 func storedRecords(t *testing.T) map[string][]byte {
 	t.Helper()
 	file, err := os.ReadFile(testdataDir + "old.snap")
@@ -73,7 +73,7 @@ func parseStoredRecords(t *testing.T, snapshot []byte) map[string][]byte {
 	}
 }
 
-// snapshotWithIdentityRecords is the snapshot in testdata with further records, which the old server's identity store has.
+// snapshotWithIdentityRecords returns the snapshot in testdata, with more records in its identity store.
 func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *foreign.Snapshot {
 	t.Helper()
 	prefix := ""
@@ -93,13 +93,14 @@ func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *foreign.Sna
 	return patchedSnapshot(t, values)
 }
 
-// patchedSnapshot is the snapshot in testdata with other values.
+// patchedSnapshot returns the snapshot in testdata, with the given values replaced.
 func patchedSnapshot(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 	t.Helper()
 	return unsealSnapshot(t, repack(t, storedRecords(t), openSnapshot(t), values))
 }
 
-// repack is a snapshot of the stored records all, and of values, which it encrypts with a key of from.
+// repack builds a snapshot from the encrypted records in all and the plaintext records in values. It encrypts values with a key of
+// the given snapshot.
 func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values map[string][]byte) *bytes.Buffer {
 	t.Helper()
 	for term, key := range from.Keys() {
@@ -143,7 +144,7 @@ func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values 
 	return &out
 }
 
-// The keys of identity tokens go on verifying old ones and sign new ones; applications keep their IDs and secrets.
+// Imported signing keys verify old identity tokens and sign new ones. OIDC clients keep their IDs and secrets.
 func TestOpenID(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		pair := func(id string) (private, public jose.JSONWebKey) {
@@ -205,7 +206,7 @@ func TestOpenID(t *testing.T) {
 				t.Errorf("the key %s is not published: %s", id, published)
 			}
 		}
-		time.Sleep(time.Hour + time.Minute) // the next key signs, and the former one has gone
+		time.Sleep(time.Hour + time.Minute) // the next key now signs, and the previous key has expired
 		published = string(s.Must("", engine.Read, "identity/oidc/.well-known/keys", "").Raw.Body)
 		if strings.Contains(published, `"kid":"k1"`) || strings.Count(published, `"kid"`) != 3 {
 			t.Errorf("after the rotation the keys are %s", published)

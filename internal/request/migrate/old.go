@@ -27,24 +27,24 @@ type source struct {
 	report     *takeover.Report
 	namespaces []*oldNamespace
 	tokenTree  tokenTree
-	byID       map[string]*oldNamespace // by the IDs that they had
+	byID       map[string]*oldNamespace // by old namespace ID
 
-	mfaMethods map[string]mfa.Known // those that are imported, by ID
+	mfaMethods map[string]mfa.Known // the imported methods, by ID
 }
 
-// oldNamespace is a namespace of the old cluster, on its way here.
+// oldNamespace is a namespace of the old cluster that is being imported.
 type oldNamespace struct {
 	id, path string // "root" and "", or "a1b2C3" and "team/"
-	prefix   string // of its records: "", or "namespaces/<uuid>/"
+	prefix   string // storage prefix: "", or "namespaces/<uuid>/"
 	adopted  *namespace.Adopted
-	moved    bool // it was the root, and is none here
+	moved    bool // the old root namespace, imported into a non-root namespace
 	mounts   []*oldMount
-	table    mount.Table // here, as it will be
+	table    mount.Table // the mount table after the import
 
 	policies   policyUse
 	tokens     *token.Store
 	identities *identity.Store
-	issuers    map[string]string // UUIDs here of the auth methods, by their paths
+	issuers    map[string]string // new UUIDs of the auth methods, by path
 }
 
 // oldMount is an entry of the old server's mount tables.
@@ -68,7 +68,7 @@ type oldMount struct {
 	lossReason string // why it is not imported; "" if it is
 }
 
-// oldConfig is what tuning changes. Durations are nanoseconds.
+// oldConfig holds a mount's tunable settings. Durations are nanoseconds.
 type oldConfig struct {
 	DefaultLeaseTTL           time.Duration `json:"default_lease_ttl"`
 	MaxLeaseTTL               time.Duration `json:"max_lease_ttl"`
@@ -86,9 +86,9 @@ type oldConfig struct {
 		Reset     time.Duration `json:"lockout_counter_reset"`
 		Disable   bool          `json:"disable_lockout"`
 	} `json:"user_lockout_config"`
-	PluginName string `json:"plugin_name"` // the real type of a mount of the type "plugin"
+	PluginName string `json:"plugin_name"` // the real type of a mount whose type is "plugin"
 
-	unknown []string // the settings that this server does not know, and that may be restrictions
+	unknown []string // settings that this server does not support, and that may be restrictions
 }
 
 // UnmarshalJSON also fills c.unknown.
@@ -98,7 +98,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	if err := errors.Join(json.Unmarshal(b, (*plain)(c)), json.Unmarshal(b, &all)); err != nil {
 		return err
 	}
-	// These only allow features that this server does not have.
+	// These settings only enable features that this server does not have.
 	all.Drop("allowed_managed_keys", "delegated_auth_accessors", "identity_token_key", "override_pinned_version")
 	if c.unknown = unknownFields[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tunableTokenTypes) {
 		c.unknown = append(c.unknown, "token_type")
@@ -106,7 +106,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// unknownFields lists the non-zero members of r that the struct T has no JSON field for.
+// unknownFields returns the names of the non-zero fields of r that have no JSON field in the struct T.
 func unknownFields[T any](r takeover.Record) (names []string) {
 	fields := reflect.VisibleFields(reflect.TypeFor[T]())
 	for name := range r {
@@ -118,7 +118,7 @@ func unknownFields[T any](r takeover.Record) (names []string) {
 	return names
 }
 
-// apiPath is where the API has the mount.
+// apiPath returns the mount's path in the API.
 func (m *oldMount) apiPath() string {
 	if m.Table == "auth" {
 		return "auth/" + m.Path
@@ -126,7 +126,7 @@ func (m *oldMount) apiPath() string {
 	return m.Path
 }
 
-// storagePrefix is where the old server keeps what the mount's engine stores.
+// storagePrefix returns the prefix of the mount's data in the old server's storage.
 func (m *oldMount) storagePrefix(ns *oldNamespace) string {
 	if m.Table == "auth" {
 		return ns.prefix + "auth/" + m.UUID + "/"
@@ -134,13 +134,13 @@ func (m *oldMount) storagePrefix(ns *oldNamespace) string {
 	return ns.prefix + "logical/" + m.UUID + "/"
 }
 
-// mountType is the mount's type by its name here.
+// mountType returns this server's name for the mount's type.
 func (m *oldMount) mountType() string {
 	kind, _ := m.resolve()
 	return kind
 }
 
-// resolve returns the type and options that the mount has here. Old servers stored aliases as the type.
+// resolve returns the mount's type and options on this server. Old servers may store an alias such as kv-v2 as the type.
 func (m *oldMount) resolve() (kind string, options map[string]string) {
 	if kind = strings.TrimPrefix(m.Type, "ns_"); kind == "plugin" && m.Config.PluginName != "" {
 		kind = m.Config.PluginName
@@ -156,10 +156,10 @@ func (m *oldMount) resolve() (kind string, options map[string]string) {
 	return kind, m.Options
 }
 
-// tunableTokenTypes are the types of tokens that a mount can be tuned to, by their stored numbers.
+// tunableTokenTypes lists the token types that a mount can be tuned to, indexed by their stored numbers.
 var tunableTokenTypes = []string{"", "service", "batch", "default-service", "default-batch"}
 
-// entry is the mount as the table here has it.
+// entry converts m to an entry of this server's mount table.
 func (m *oldMount) entry() mount.Entry {
 	c := m.Config
 	kind, options := m.resolve()
@@ -181,7 +181,7 @@ func (m *oldMount) entry() mount.Entry {
 	return e
 }
 
-// seconds is d in whole seconds, rounded up: what lived is not cut short.
+// seconds converts d to whole seconds. It rounds up, so that no lifetime is shortened.
 func seconds(d time.Duration) int64 {
 	if d <= 0 {
 		return 0
@@ -189,7 +189,7 @@ func seconds(d time.Duration) int64 {
 	return int64((d-1)/time.Second) + 1
 }
 
-// readJSON reads the record at key into out, and says whether there is one.
+// readJSON decodes the record at key into out, and reports whether the record exists.
 func (r *source) readJSON(key string, out any) (bool, error) {
 	value, err := r.snapshot.Get(key)
 	if err != nil || value == nil {
@@ -201,12 +201,12 @@ func (r *source) readJSON(key string, out any) (bool, error) {
 	return true, nil
 }
 
-// readNamespaces reads the namespaces, those below others too, and what is mounted in them.
+// readNamespaces reads all namespaces, including nested ones, and their mount tables.
 func (r *source) readNamespaces() error {
 	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
 	r.mfaMethods = map[string]mfa.Known{}
 	r.namespaces, r.byID = []*oldNamespace{root}, map[string]*oldNamespace{namespace.RootID: root}
-	for i := 0; i < len(r.namespaces); i++ { // it grows
+	for i := 0; i < len(r.namespaces); i++ { // the loop appends child namespaces
 		prefix := r.namespaces[i].prefix + "core/namespaces/"
 		for key, err := range r.snapshot.Names(prefix) {
 			if err != nil {
@@ -252,7 +252,8 @@ func (r *source) readNamespaces() error {
 	return r.requireTable("core/auth", "auth/")
 }
 
-// requireTable fails if there are records below prefix, but no mount table at key. They would pass for the remains of disabled mounts.
+// requireTable fails if there are records below prefix, but no mount table at key. Those records would otherwise be mistaken for
+// the remains of disabled mounts.
 func (r *source) requireTable(key, prefix string) error {
 	for name, err := range r.snapshot.Names(key) {
 		if err != nil || name == key || strings.HasPrefix(name, key+"/") {
@@ -268,7 +269,7 @@ func (r *source) requireTable(key, prefix string) error {
 	return nil
 }
 
-// eachRecord calls visit with the value of every record below prefix, and the rest of its key.
+// eachRecord calls visit for every record below prefix, with the rest of its key and its value.
 func (r *source) eachRecord(prefix string, visit func(name string, value []byte) error) error {
 	for key, err := range r.snapshot.Names(prefix) {
 		if err != nil {
@@ -285,7 +286,7 @@ func (r *source) eachRecord(prefix string, visit func(name string, value []byte)
 	return nil
 }
 
-// readTableEntries reads a table of mounts or audit devices: one record with all entries, or one record for each.
+// readTableEntries reads a table of mounts or audit devices. The table is stored either as one record, or as one record per entry.
 func readTableEntries[T any](r *source, key string) ([]*T, error) {
 	var table struct{ Entries []*T }
 	if _, err := r.readJSON(key, &table); err != nil {

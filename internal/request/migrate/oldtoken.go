@@ -24,20 +24,20 @@ type oldToken struct {
 	Created        int64             `json:"creation_time"` // Unix seconds
 	TTL            time.Duration     `json:"ttl"`
 	ExplicitMaxTTL time.Duration     `json:"explicit_max_ttl"`
-	Role           string            `json:"role"` // of auth/token/; a login's role is in Meta
+	Role           string            `json:"role"` // a role of auth/token/; a login's role is in Meta
 	Period         time.Duration     `json:"period"`
 	EntityID       string            `json:"entity_id"`
 	BoundCIDRs     []string          `json:"bound_cidrs"`
 	CubbyholeID    string            `json:"cubbyhole_id"`
 
-	// The names of Vault 0.6.
+	// Vault 0.6 used these field names.
 	LegacyDisplayName    string        `json:"DisplayName"`
 	LegacyNumUses        int           `json:"NumUses"`
 	LegacyCreated        int64         `json:"CreationTime"`
 	LegacyExplicitMaxTTL time.Duration `json:"ExplicitMaxTTL"`
 }
 
-// oldLease is a lease as the old server stores it: of a token, or of a secret.
+// oldLease is the lease of a token or a secret, as the old server stores it.
 type oldLease struct {
 	ID     string          `json:"lease_id"`
 	Token  string          `json:"client_token"`
@@ -65,16 +65,16 @@ type oldLease struct {
 	Renewed time.Time `json:"last_renewal_time"`
 }
 
-// storedToken is a token with all else that the old server stores about it.
+// storedToken is a token together with its storage name and lease.
 type storedToken struct {
 	oldToken
-	name    string   // of its record: a salted hash of the token
-	unknown []string // members that are set and not supported, such as inline_policy
+	name    string   // the name of its record, which is a salted hash of the token
+	unknown []string // unsupported fields that are set, such as inline_policy
 	lease   oldLease
 	leased  bool
 }
 
-// eachToken calls visit with every token of in.
+// eachToken calls visit for every token in ns.
 func (r *source) eachToken(ns *oldNamespace, visit func(*storedToken) error) error {
 	for key, err := range r.snapshot.Names(ns.prefix + "sys/token/id/") {
 		if err != nil {
@@ -97,7 +97,8 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 		return nil, err
 	}
 	t := &storedToken{name: path.Base(key)}
-	// Only service tokens are stored, the key names the namespace, external_id is the long form, and internal_meta only informs.
+	// Four fields are safe to ignore. Only service tokens are stored, so type is redundant, and the key identifies the namespace.
+	// The external_id is the token's long format, and internal_meta is only informational.
 	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
 		return nil, takeover.Malformed("the record at %s", key)
 	}
@@ -119,7 +120,7 @@ func stricterLimit[T ~int | ~int64](a, b T) T {
 	return min(a, b)
 }
 
-// revoked reports whether the old server would refuse the token at now, and revoke it with its children and leases.
+// revoked reports whether the old server would reject the token at the time now, and revoke it with its children and leases.
 func (t *storedToken) revoked(now time.Time) bool {
 	switch {
 	case t.NumUses < 0:
@@ -132,7 +133,7 @@ func (t *storedToken) revoked(now time.Time) bool {
 
 func (t *storedToken) wraps() bool { return slices.Equal(t.Policies, []string{token.WrappingPolicy}) }
 
-// unixOrZero is t in Unix seconds, or 0 for the zero time.
+// unixOrZero returns t in Unix seconds, or 0 for the zero time.
 func unixOrZero(t time.Time) int64 {
 	if t.IsZero() {
 		return 0

@@ -12,7 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// plan reads what there is, checks that it collides with nothing here, and fills the mount tables in memory.
+// plan reads the old namespaces and mounts, and checks that they do not conflict with this cluster. It builds the mount tables in
+// memory.
 func (r *importRun) plan(ctx context.Context) error {
 	if err := r.readNamespaces(); err != nil {
 		return err
@@ -38,7 +39,7 @@ func (r *importRun) plan(ctx context.Context) error {
 	return nil
 }
 
-// openNamespace opens the mount table, identities and tokens of the namespace that in becomes.
+// openNamespace opens the mount table, identity store and token store that ns is imported into.
 func (r *importRun) openNamespace(ctx context.Context, ns *oldNamespace) (err error) {
 	ns.issuers = map[string]string{}
 	if ns.adopted == nil {
@@ -57,8 +58,9 @@ func (r *importRun) openNamespace(ctx context.Context, ns *oldNamespace) (err er
 	return err
 }
 
-// openDestination loads the mount table of the namespace that receives the import. It refuses one that has received an import's tokens,
-// since another import would revive those that were revoked. It also refuses one with identities, whose names could collide.
+// openDestination loads the mount table of the namespace that receives the import. It rejects a namespace that already has
+// imported tokens, because another import would revive revoked tokens. It also rejects a namespace that has identities, whose
+// names could collide.
 func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err error) {
 	if ns.table, err = mount.Load(ctx, storage.Begin(r.store), ns.id); err != nil {
 		return err
@@ -77,7 +79,8 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 	return nil
 }
 
-// clearMountPath removes an empty mount at the path of e. It refuses one with data, and an e whose data is in the cluster already.
+// clearMountPath removes an empty mount at the path of e. It fails if that mount has data, or if the data of e is already in the
+// cluster.
 func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e mount.Entry) error {
 	if apiPath, ok := r.dest.mounts[e.UUID]; ok {
 		return engine.Invalidf("nothing was imported: the mount %s%s already exists at %s; you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
@@ -98,7 +101,8 @@ func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e moun
 	return nil
 }
 
-// saveTables writes the mount tables and the new namespaces. It comes last, so that other namespaces may change until then.
+// saveTables writes the mount tables and the new namespaces. It runs last, so that earlier changes to other namespaces cause no
+// conflict.
 func (r *importRun) saveTables(ctx context.Context) error {
 	var adopted []namespace.Adopted
 	w := &batchWriter{store: r.store}

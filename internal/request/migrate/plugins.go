@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// registeredPlugin returns the plugin that serves m here, or nil if none has its name. at is the mount's path in the report.
+// registeredPlugin returns the registered plugin that serves m, or nil if no plugin has that name. apiPath is the mount's path in
+// the report.
 func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath string) (*mount.Plugin, error) {
 	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.mountType()}
 	e, err := r.Plugins.Get(ctx, r.Store, id)

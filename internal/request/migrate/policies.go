@@ -16,10 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// policyUse is what the import has learned about the policies of a namespace.
+// policyUse records how the policies of a namespace are used.
 type policyUse struct {
 	stored         map[string]bool // the names of the old server's policies
-	assigned       []string        // the names that entities and groups have, without repeats
+	assigned       []string        // distinct policy names of entities and groups that are not in stored
 	templated      []*policy.Policy
 	usesGroupNames bool // a template may depend on the name of a group
 }
@@ -36,11 +36,11 @@ func (u *policyUse) recordAssigned(names []string) {
 // oldPolicy is an ACL policy as the old server stores it.
 type oldPolicy struct {
 	Raw        string
-	Type       int       // 0: ACL
+	Type       int       // 0 means ACL
 	Expiration time.Time // OpenBao only
 }
 
-// importPolicies imports the ACL policies of in, and its password policies.
+// importPolicies imports a namespace's ACL policies and password policies.
 func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error {
 	for _, err := range r.snapshot.Names(ns.prefix + "sys/policy-") {
 		return cmp.Or(err, errSentinel)
@@ -59,7 +59,7 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 		switch {
 		case p.Type != 0:
 			return errSentinel
-		case name == policy.ResponseWrapping || name == "root": // every server has the same
+		case name == policy.ResponseWrapping || name == "root": // built into every server
 		case !p.Expiration.IsZero() && p.Expiration.Before(time.Now()) && name != "default":
 		default:
 			if err := w.do(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p) }); err != nil {
@@ -75,7 +75,8 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 
 var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
 
-// importPolicy stores one policy. It is never left out, because its holders would lose its restrictions: what is not understood denies.
+// importPolicy stores one policy. A policy is never skipped, because its holders would lose its restrictions. Any part that this
+// server cannot interpret denies access instead.
 func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
@@ -105,8 +106,8 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	return nil
 }
 
-// storePolicy stores a policy. It refuses the import if this cluster has another one of that name, since the holders of one would
-// get the other. Only an unchanged default policy is replaced.
+// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name, because the holders of
+// one policy would get the other. Only an unmodified default policy is replaced.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {
@@ -124,7 +125,7 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	return nil
 }
 
-// denyPaths is the text of a policy that denies the paths of p.
+// denyPaths returns the text of a policy that denies all paths in p.
 func denyPaths(p *policy.Policy) string {
 	paths := map[string]any{}
 	for _, rule := range p.Rules {

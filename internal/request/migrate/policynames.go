@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// checkExistingPolicies refuses the import if something in it names a policy that only this cluster has. In the old server, that name granted nothing.
-// It reads records again, so it runs after the unread ones are reported.
+// checkExistingPolicies fails the import if an imported object refers to a policy that only this cluster has. On the old server,
+// that name granted nothing. The check reads records again, so it runs after unread records are reported.
 func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace) error {
 	existing, err := acl.Open(ns.id, ns.identities).Names(ctx, storage.Begin(r.store))
 	if err != nil {
@@ -48,10 +48,11 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	return nil
 }
 
-// grantedPolicies returns the policy names and patterns in a stored JSON object. It knows no auth method: they all call such lists "…policies…".
+// grantedPolicies returns the policy names and patterns in a stored JSON object. It works for any auth method, because the names
+// of such lists always contain "policies".
 func grantedPolicies(record []byte) (names []string) {
 	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(record, &fields) // anything else names no policy
+	_ = json.Unmarshal(record, &fields) // a record that is not a JSON object has no policies
 	for key, value := range fields {
 		var list []string
 		if key = strings.ToLower(key); strings.Contains(key, "policies") && !strings.HasPrefix(key, "disallowed") && json.Unmarshal(value, &list) == nil {
@@ -61,7 +62,7 @@ func grantedPolicies(record []byte) (names []string) {
 	return names
 }
 
-// matchesPolicy reports whether pattern can stand for name. It takes everything from the first to the last "*" as one wildcard.
+// matchesPolicy reports whether pattern can match name. It treats everything from the first to the last "*" as one wildcard.
 func matchesPolicy(pattern, name string) bool {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(pattern)), "*")
 	if len(parts) == 1 {

@@ -26,10 +26,10 @@ type oldQuota struct {
 	SecondaryRate        float64 `json:"secondary_rate"`
 }
 
-// rule is the quota as it is stored here.
+// rule converts the quota to this server's format.
 func (q *oldQuota) rule() quota.Rule {
 	path := q.Mount + q.Suffix
-	if q.Namespace != namespace.RootID { // the paths of the others end in a slash
+	if q.Namespace != namespace.RootID { // the paths of other namespaces end in a slash
 		path = q.Namespace + path
 	}
 	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: path, Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
@@ -48,7 +48,7 @@ func (q *oldQuota) rule() quota.Rule {
 	return rule
 }
 
-// reportQuotas reports the quotas of an import into a namespace.
+// reportQuotas reports the quotas as lost. They cannot be imported into a namespace.
 func (r *importRun) reportQuotas() error {
 	for key, err := range r.snapshot.Names("sys/quotas/") {
 		if err != nil {
@@ -61,7 +61,7 @@ func (r *importRun) reportQuotas() error {
 	return r.snapshot.Pass("sys/quotas/")
 }
 
-// importQuotas imports the quotas of the cluster, which the root namespace has.
+// importQuotas imports the cluster's quotas, which are stored in the root namespace.
 func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 	if ns.adopted != nil {
 		return nil

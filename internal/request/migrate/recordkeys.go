@@ -17,12 +17,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importRecord stores a record of the export where it belongs here.
+// importRecord stores a record of the export at its key in this cluster.
 func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key string, value []byte) error {
 	if rest, ok := strings.CutPrefix(key, "mount/"); ok {
 		uuid, _, _ := strings.Cut(rest, "/")
 		m := p.mounts[uuid]
-		if m == nil { // of a disabled mount, or of a cubbyhole
+		if m == nil { // the data of a disabled mount or a cubbyhole
 			return nil
 		}
 		m.Records++
@@ -41,14 +41,14 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		nsID, rest, _ := strings.Cut(rest, "/")
 		if !slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool { return ns.id == nsID || ns.moved && nsID == namespace.RootID }) {
-			return nil // it was being deleted
+			return nil // the namespace was being deleted
 		}
-		for old, mapped := range p.builtinUUIDs { // tokens and leases name mounts by their UUIDs
+		for old, mapped := range p.builtinUUIDs { // tokens and leases refer to mounts by UUID
 			value = bytes.ReplaceAll(value, []byte(old), []byte(mapped))
 		}
 		return p.importNamespaceRecord(ctx, w, nsID, rest, value)
 	}
-	return nil // of the old cluster, or read by survey
+	return nil // specific to the old cluster, or already read by planExport
 }
 
 // put writes one record.
@@ -59,7 +59,7 @@ func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
 	})
 }
 
-// mapNamespace is the ID and the end of names of a namespace of the export.
+// mapNamespace returns the ID that a namespace of the export has in this cluster, and the suffix to append to its lease IDs.
 func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	if nsID == namespace.RootID {
 		return p.dest.ID, lease.Suffix(p.dest.ID)
@@ -67,7 +67,7 @@ func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	return nsID, ""
 }
 
-// importNamespaceRecord stores what a namespace has at rest.
+// importNamespaceRecord stores a record that belongs to a namespace. The rest argument is its key without the namespace prefix.
 func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWriter, nsID, rest string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	part, name, _ := strings.Cut(rest, "/")
@@ -105,7 +105,8 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 	return w.put(ctx, "ns/"+id+"/"+rest, value)
 }
 
-// keepsToken says whether a record of the tokens of ns comes along: of the old root only roles do.
+// keepsToken reports whether a record of a namespace's token store is imported. From the old root namespace, only roles are
+// imported.
 func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	kind, id, _ := strings.Cut(name, "/")
 	switch {
@@ -137,7 +138,7 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 	})
 }
 
-// importLease stores a lease, whose ID says which namespace it is of. Those of tokens are empty.
+// importLease stores a lease, whose ID encodes its namespace. The lease record of a token is empty.
 func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, leaseID string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	if len(value) == 0 {
@@ -160,7 +161,7 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 	return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID+suffix, text)
 }
 
-// importDueKey stores an item of the due index, which is called kind/time/item.
+// importDueKey stores an entry of the due index. Its key has the format kind/time/item.
 func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key string) error {
 	parts := strings.SplitN(key, "/", 3)
 	if len(parts) != 3 {
@@ -186,7 +187,7 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 		if tokenID, nsID := lease.Split(item); p.isTokenDropped(tokenID, nsID) {
 			return nil
 		}
-	} else if nsID, rest, ok := strings.Cut(item, "/"); ok { // <namespace>/<uuid>/<the engine's own>
+	} else if nsID, rest, ok := strings.Cut(item, "/"); ok { // <namespace>/<uuid>/<engine-specific key>
 		id, _ := p.mapNamespace(nsID)
 		uuid, engineKey, _ := strings.Cut(rest, "/")
 		if mapped, ok := p.builtinUUIDs[uuid]; ok {

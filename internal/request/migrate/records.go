@@ -14,10 +14,11 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// Records calls visit with all records of an export, in the order of their keys. It can be called again.
+// Records calls visit for each record of an export, in key order. It can be called more than once.
 type Records func(visit func(key string, value []byte) error) error
 
-// Place imports an export into a namespace of a running cluster, which becomes what the root was there.
+// Place imports an export into a namespace of a running cluster. That namespace receives the content of the export's root
+// namespace.
 func Place(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
 	return runAtomically(ctx, c, o, func(r *importRun) error {
 		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{}}
@@ -36,17 +37,17 @@ func Place(ctx context.Context, c Config, from Records, o Options) (*takeover.Re
 	})
 }
 
-// exportImporter is one import of an export into a namespace.
+// exportImporter imports an export into a namespace.
 type exportImporter struct {
 	*importRun
-	uuids         []string                   // of the mounts that come along
-	mounts        map[string]*takeover.Mount // the same, for the report
-	builtinUUIDs  map[string]string          // UUIDs of the server's own mounts in the old root: those here
-	parents       map[string]string          // of tokens of the other namespaces: ID.namespace, both
-	droppedTokens int                        // of the old root
+	uuids         []string                   // UUIDs of the imported mounts
+	mounts        map[string]*takeover.Mount // their report entries, by UUID
+	builtinUUIDs  map[string]string          // maps the old root's built-in mounts to the destination's
+	parents       map[string]string          // maps non-root tokens to their parents, both as ID.namespace
+	droppedTokens int                        // tokens of the old root namespace, and their descendants
 }
 
-// planExport reads the namespaces and mount tables, and sees that there is room for them.
+// planExport reads the namespaces and mount tables, and checks that they do not conflict with this cluster.
 func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 	var tree struct{ Namespaces []namespace.Namespace }
 	records, tables := map[string]namespace.Record{}, map[string]mount.Table{}
@@ -98,10 +99,10 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 	return nil
 }
 
-// recordPrefix is where the records of namespaces stand.
+// recordPrefix is the storage prefix of namespace records.
 const recordPrefix = "core/namespace/record/"
 
-// recordParent notes which token has made another.
+// recordParent records the parent of a token.
 func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	var t token.Token
 	if err := json.Unmarshal(value, &t); err != nil {
@@ -114,7 +115,7 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	return nil
 }
 
-// planMountTable fills the mount table of in with the entries of old.
+// planMountTable fills the mount table of ns with the entries of old.
 func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) (err error) {
 	if ns.moved {
 		if err := p.openDestination(ctx, ns); err != nil {
@@ -143,7 +144,8 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 	return nil
 }
 
-// isTokenDropped says whether the token of that ID and namespace does not come along: it, or what has made it, is of the old root.
+// isTokenDropped reports whether a token is not imported, because it or one of its ancestors is missing or belongs to the old root
+// namespace.
 func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	if nsID == namespace.RootID {
 		return true
@@ -156,7 +158,7 @@ func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	return p.isTokenDropped(parentID, parentNS)
 }
 
-// finishReport completes the report.
+// finishReport adds the imported mounts and the dropped tokens to the report.
 func (p *exportImporter) finishReport() {
 	for _, uuid := range p.uuids {
 		if m := p.mounts[uuid]; m.Records > 0 || m.Type != "cubbyhole" && m.Type != "identity" && m.Type != "system" && m.Type != "token" {
@@ -168,7 +170,7 @@ func (p *exportImporter) finishReport() {
 	}
 }
 
-// detachLease is l without what is not here: an owner that does not come along, and a place in the old quotas.
+// detachLease clears the lease's reference to the old quotas. It also clears the owner if that token is not imported.
 func (p *exportImporter) detachLease(l *lease.Lease, nsID string) {
 	l.Quota = ""
 	id, ownerNS, ok := strings.Cut(l.Owner, ".")

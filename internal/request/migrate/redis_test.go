@@ -12,7 +12,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// A real Redis has the users that Vault left. The imported connection logs in with the root password that Vault rotated.
+// The test recreates Vault's users in a real Redis server. The imported connection logs in with the root password that Vault
+// rotated.
 func TestRedisOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "redis")
 	server := redistest.New(t, redistest.Options{})

@@ -8,20 +8,22 @@ import (
 	"strings"
 )
 
-// internalPrefixes are the records about the old servers themselves and their keys, and copies of other records. None is a loss.
+// internalPrefixes match records about the old servers and their keys, and copies of other records. Skipping them is not a loss.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
 	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
 	"sys/billing/", "sys/counters/", "sys/mfa/totpkeys/", "sys/sscGenCounter", "sys/uiconfig_plaintext",
-	// Each mount in use has been read or reported by now. What is left belongs to disabled mounts, and to the cubbyholes of revoked tokens.
+	// Each mount in use has been read or reported by now. The remaining records belong to disabled mounts and to the cubbyholes of
+	// revoked tokens.
 	"auth/", "logical/",
 }
 
-// settingsImporter imports what belongs to no mount and no client: audit, CORS, lockouts.
+// settingsImporter imports the server-wide settings: audit, CORS, UI headers and lockouts.
 type settingsImporter struct{ *importRun }
 
-// importSettings imports the server's own settings, and reports the records that nothing has read. It runs last.
+// importSettings imports the server-wide settings, and reports the records that are still unread. It runs after everything else is
+// read.
 func (r *importRun) importSettings(ctx context.Context) error {
 	w, s := &batchWriter{store: r.store}, settingsImporter{r}
 	for _, ns := range r.namespaces {
@@ -41,7 +43,8 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	return r.checkExistingPolicies(ctx, r.namespaces[0])
 }
 
-// reportEmpty reports the empty files of the file backend. A crash or a full disk leaves them, in place of a record or as a temporary file.
+// reportEmpty reports the empty files of the file backend. A crash or a full disk can leave one, either as a record or as a
+// temporary file.
 func (r *source) reportEmpty() {
 	for _, key := range r.snapshot.Empty() {
 		report := r.report.Lose
@@ -52,7 +55,7 @@ func (r *source) reportEmpty() {
 	}
 }
 
-// reportUnsupported reports the settings that are known and never imported, and skips the bookkeeping.
+// reportUnsupported reports the known settings that are never imported, and skips the records in internalPrefixes.
 func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	for _, known := range []struct {
 		prefix, path, text string
@@ -82,7 +85,7 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 	return nil
 }
 
-// reportUnread reports the unread records below prefix at the API path at, one line for each feature, and marks them as read.
+// reportUnread reports the unread records below prefix, and marks them as read. It adds one entry at apiPath for each feature.
 func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
 	counts := map[string]int{}
 	for key, err := range r.snapshot.Unread(prefix) {
@@ -97,7 +100,7 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 	return r.snapshot.Pass(prefix)
 }
 
-// featureName is the first segment of a storage key that says what it is about.
+// featureName returns the first segment of a storage key that identifies a feature.
 func featureName(key string) string {
 	const uuidLength = 36
 	segments := strings.Split(key, "/")

@@ -27,7 +27,8 @@ import (
 // patch replaces old with new in the records whose keys begin with prefix. With old == "" it stores new at prefix.
 type patch struct{ prefix, old, new string }
 
-// loadRestricted loads the Vault with restrictions. Patches add what a Vault without a licence or a cloud account cannot store.
+// loadRestricted loads the recorded Vault that has restrictions. Patches add records that Vault cannot store without a licence or
+// a cloud account.
 func loadRestricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 	t.Helper()
 	c := vaultdata.Load(t, "restricted")
@@ -55,7 +56,7 @@ func policyRecord(name, text string, more ...string) patch {
 	return patch{"sys/policy/" + name, "", `{"Raw":` + activetest.Quote(text) + strings.Join(more, "") + `}`}
 }
 
-// passwordLogin returns the token that the password alone gets, or "".
+// passwordLogin logs in with only a password. It returns the token, or "" if the login does not issue one.
 func passwordLogin(s *activetest.Server, mount, user string) string {
 	resp, err := s.Do("", engine.Update, "auth/"+mount+"/login/"+user, `{"password":"pw"}`)
 	if err != nil || resp.Auth == nil {
@@ -120,7 +121,7 @@ func TestExpiringPolicyGrantsNothing(t *testing.T) {
 	}
 }
 
-// A policy of the new cluster never reaches imported tokens, users, roles, entities or groups.
+// A policy of the new cluster never applies to imported tokens, users, roles, entities or groups.
 func TestOwnPoliciesGrantNothing(t *testing.T) {
 	c := loadRestricted(t)
 	for name, want := range map[string]string{"wide": "another policy named", "of-token": "a token refers to", "of-user": "user of auth/userpass/ refers to",
@@ -135,7 +136,7 @@ func TestOwnPoliciesGrantNothing(t *testing.T) {
 	}
 }
 
-// What can neither be enforced nor withheld stops the import.
+// A restriction fails the import if it cannot be enforced and its object cannot be withheld.
 func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	for want, patches := range map[string][]patch{
 		"Sentinel policies":        {{"sys/policy-egp/hours", "", "{}"}},
@@ -280,7 +281,7 @@ func TestSettingsReadAsInVault(t *testing.T) {
 		c.Import(t, s)
 		for path, want := range recorded.Responses {
 			if aliases, ok := want.(map[string]any)["aliases"].([]any); ok {
-				aliases[0].(map[string]any)["custom_metadata"] = nil // Vault says {}
+				aliases[0].(map[string]any)["custom_metadata"] = nil // Vault returns {}
 			}
 			for _, diff := range differences(path, want, roundTripJSON(t, s.Must(s.Root, engine.Read, path, "").Data)) {
 				t.Error(diff)
@@ -379,7 +380,8 @@ func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
 	})
 }
 
-// A takeover in place has no active node yet. The first one loads the lockouts, and no later one locks an unlocked user again.
+// During an in-place import, there is no active node yet. The first active node loads the lockouts, and later ones do not lock an
+// unlocked user again.
 func TestLockoutsSurviveATakeoverInPlace(t *testing.T) {
 	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {

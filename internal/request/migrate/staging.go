@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
-// maxListedLosses is how many losses an error lists; a dry run lists all.
+// maxListedLosses limits how many losses an error lists. A dry run lists all of them.
 const maxListedLosses = 100
 
-// runAtomically has convert write an import to the staging store, and then commits all of it at once.
+// runAtomically calls convert to write an import to the staging store, and then commits it atomically.
 func runAtomically(ctx context.Context, c Config, o Options, convert func(r *importRun) error) (*takeover.Report, error) {
 	if o.DryRun && c.Scratch == nil {
 		return nil, errors.New("migrate: a dry run needs a scratch store")
@@ -41,7 +41,7 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	return r.report, nil
 }
 
-// commit makes the staged import visible, unless the options say otherwise.
+// commit makes the staged import visible, unless DryRun or FailOnLoss prevents it.
 func (r *importRun) commit(ctx context.Context) error {
 	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Whole() {
 		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.Losses(maxListedLosses))
@@ -60,7 +60,7 @@ func (r *importRun) commit(ctx context.Context) error {
 	return nil
 }
 
-// explainError turns the errors of staging and committing into errors that tell the user what to do.
+// explainError turns staging and commit errors into errors that tell the user what to do.
 func explainError(err error, h *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
 		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete it, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
@@ -78,7 +78,8 @@ func explainError(err error, h *destination) error {
 	return err
 }
 
-// requireEmpty reports whether the cluster has no key below prefix. If so, the import is only committed if that is still true.
+// requireEmpty reports whether the cluster has no key below prefix. If it has none, the commit later checks that
+// this is still true.
 func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
 		return false, err

@@ -73,7 +73,8 @@ func TestImportIsAllOrNothing(t *testing.T) {
 	}
 }
 
-// A request that collides with a running import wins, and the import changes nothing. Other requests do not disturb it.
+// A request that conflicts with a running import succeeds, and the import then changes nothing. Other requests do not affect the
+// import.
 func TestRequestsDuringAnImport(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, c := range []struct {
@@ -115,7 +116,7 @@ func TestRequestsDuringAnImport(t *testing.T) {
 	}
 }
 
-// A second import would revive revoked tokens, also after the mounts and identities of the first are gone.
+// A second import would revive revoked tokens, even after the mounts and identities of the first import are deleted.
 func TestSecondImportIsRefused(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -135,7 +136,8 @@ func TestSecondImportIsRefused(t *testing.T) {
 	})
 }
 
-// An earlier release's unfinished import blocks its own target. Another import deletes its unserved data, and no live mount's.
+// An earlier release's unfinished import blocks further imports into the same namespace. An import into another namespace deletes
+// its orphaned data, but not the data of a live mount.
 func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -157,7 +159,7 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	})
 }
 
-// What an operator has set before an import stays. Where the import would need to replace it, it is refused.
+// Settings that an operator made before an import are kept. An import that would need to replace them fails.
 func TestOwnSettingsAreNotOverwritten(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	for _, c := range []struct{ path, body, refusal string }{

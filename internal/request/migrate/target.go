@@ -43,7 +43,8 @@ type batchWriter struct {
 	tx    *storage.Tx
 }
 
-// commitBytes is how much a commit holds, give or take one write. It bounds the memory that an import takes, several times over.
+// commitBytes is the size at which a batch is committed, so a batch can exceed it by one write. An import's memory use is bounded
+// by a small multiple of it.
 const commitBytes = 2 << 20
 
 func (w *batchWriter) do(ctx context.Context, do func(tx *storage.Tx) error) error {
@@ -85,7 +86,7 @@ func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engin
 	})
 }
 
-// committer commits with the rest.
+// committer adds its writes to the import's current batch.
 type committer struct{ req *engine.Request }
 
 // Commit implements engine.Committer.

@@ -12,7 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// checkTemplates reports templated policies that grant an entity less than in the old server. There, a value may contain a slash.
+// checkTemplates reports templated policies that grant an entity less access than on the old server. The old server allows a slash
+// in a template value.
 func (r identityImporter) checkTemplates(ctx context.Context, ns *oldNamespace) error {
 	affected, example := map[string]int{}, map[string]string{}
 	prefix := "ns/" + ns.id + "/identity/entity/id/"

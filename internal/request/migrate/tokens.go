@@ -16,7 +16,7 @@ import (
 // tokenImporter imports tokens and their leases.
 type tokenImporter struct{ *importRun }
 
-// importTokensAndRoles imports the valid tokens of in with their cubbyholes, and the roles of auth/token/.
+// importTokensAndRoles imports a namespace's valid tokens with their cubbyholes, and the roles of auth/token/.
 func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
 	if err := r.readTokenTree(); err != nil {
 		return err
@@ -42,7 +42,7 @@ func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespac
 	return w.flush(ctx)
 }
 
-// oldKeys are the keys that open the batch tokens of in.
+// oldKeys returns the keys that decrypt the batch tokens of ns.
 func (r tokenImporter) oldKeys(ns *oldNamespace) token.OldKeys {
 	keys := token.OldKeys{Keys: map[uint32][]byte{}, Issuers: ns.issuers}
 	for term, key := range r.snapshot.Keys() {
@@ -71,7 +71,8 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 	})
 }
 
-// reportMovedTokens reports the tokens of an old root namespace that is not the root here. A token's ID encodes its namespace.
+// reportMovedTokens reports the tokens of an old root namespace that is imported into a non-root namespace. They are lost, because
+// a token's ID encodes its namespace.
 func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	valid := 0
 	err := r.eachToken(ns, func(old *storedToken) error {
@@ -101,7 +102,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		if issuer, ok = ns.table.Find("auth/token/"); !ok {
 			return fmt.Errorf("nothing is mounted at %sauth/token/", ns.path)
 		}
-		if t.Renewable && !t.Wraps { // nothing here could repeat the method's checks
+		if t.Renewable && !t.Wraps { // this server cannot repeat the auth method's checks
 			t.Renewable = false
 			r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
 		}
@@ -125,7 +126,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 	})
 }
 
-// importProof gives t what its auth method needs to renew it.
+// importProof sets the data that the auth method needs to renew t.
 func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token) error {
 	if !t.Renewable || issuer.Fixed() {
 		return nil
@@ -150,10 +151,11 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 	return err
 }
 
-// maxTTL is the limit, in seconds from its creation, on renewing a token or lease of the mount e. own is its own limit, or 0.
+// maxTTL returns the maximum lifetime of a token or lease of the mount e, in seconds. ownLimit is the token's or lease's own
+// maximum, or 0.
 //
-// An untuned mount has the limit of the server's configuration, and the old server's is not in its data. It was at least what has
-// been granted, so a renewal does not cut that short.
+// An untuned mount uses the limit in the server's configuration, which the old server's data does not contain. That limit was at
+// least the lifetime already granted, so a renewal does not shorten that lifetime.
 func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
 	limit := e.Config.MaxLeaseTTL
 	if limit == 0 {

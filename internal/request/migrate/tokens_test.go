@@ -20,12 +20,12 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// vaultClients is what test/vaultdata/tokens printed, and the server that it was imported into.
+// vaultClients holds the output of test/vaultdata/tokens, and the server that the data was imported into.
 type vaultClients struct {
 	Tokens map[string]struct {
 		Token, Cert string
 		Lookup      map[string]any
-		Renewal     int64 // seconds that Vault granted when asked for a year; 0: it refused
+		Renewal     int64 // seconds that Vault granted for a one-year increment; 0 if it refused
 	}
 	Wrapped map[string]struct {
 		Token            string
@@ -75,7 +75,7 @@ func (v *vaultClients) renew(name, cert string) (*gateway.Response, error) {
 
 func tokenBody(token string) string { return fmt.Sprintf(`{"token":%q}`, token) }
 
-// compareFields compares the members of want with those of got. Missing, null and empty are the same.
+// compareFields compares the fields of want with those of got. It treats missing, null and empty values as equal.
 func compareFields(t *testing.T, what string, want, got map[string]any, except ...string) {
 	t.Helper()
 	empty := func(v any) bool {
@@ -109,7 +109,7 @@ func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			// A limit that counts from the token's creation has come closer by the token's age.
+			// A limit that is measured from the token's creation is now closer by the token's age.
 			age := time.Now().Unix() - int64(c.Lookup["creation_time"].(float64))
 			if granted := int64(resp.Auth.LeaseDuration.Seconds()); granted > c.Renewal || granted < c.Renewal-age || resp.Auth.ClientToken != c.Token {
 				t.Errorf("%s: renewed by %d s as %s, and Vault granted %d s", name, granted, resp.Auth.ClientToken, c.Renewal)
@@ -223,7 +223,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 	})
 }
 
-// A lease ends when Vault would have revoked it, whatever becomes of its token.
+// A lease is revoked when Vault would have revoked it, whether or not its token is imported.
 func TestLeasesFollowTheirVaultTokens(t *testing.T) {
 	withVaultClients(t, func(t *testing.T, v *vaultClients) {
 		wantLive := func(when string, live ...string) {

@@ -2,23 +2,24 @@ package migrate
 
 import "time"
 
-// tokenState says what becomes of an old token. A child is never better off than its parent, and the later states are the worse.
+// tokenState is the outcome of the import for an old token. Higher values are more restrictive, and a child's state is never lower
+// than its parent's.
 type tokenState uint8
 
 const (
 	tokenImported tokenState = iota
-	tokenWithheld            // it is valid there, and not imported
+	tokenWithheld            // valid on the old server, but not imported
 	tokenRevoked             // it has expired, or was being revoked
 )
 
 // tokenKey identifies an old token in less memory than its ID.
 type tokenKey [16]byte
 
-// tokenNode is what children and leases need to know of a token.
+// tokenNode holds the details of a token that are needed to import its children and leases.
 type tokenNode struct {
 	ns          *oldNamespace
-	parent      tokenKey // zero: an orphan
-	expires     int64    // Unix seconds; 0: never. After resolve, the earliest among the token and its ancestors
+	parent      tokenKey // zero for an orphan
+	expires     int64    // Unix seconds, or 0 for never; resolve sets the earliest expiry of the token and its ancestors
 	state       tokenState
 	hasChildren bool
 	visiting    bool
@@ -75,7 +76,7 @@ func (tree tokenTree) resolve(n *tokenNode) {
 	}
 	n.visiting = true
 	if parent := tree[n.parent]; parent == nil {
-		n.parent = tokenKey{} // Vault accepts a token whose parent's record is missing, and its tidy makes it an orphan
+		n.parent = tokenKey{} // Vault accepts a token whose parent record is missing, and tidy makes it an orphan
 	} else {
 		tree.resolve(parent)
 		n.state, n.expires = max(n.state, parent.state), stricterLimit(n.expires, parent.expires)

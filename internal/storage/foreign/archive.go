@@ -18,24 +18,24 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Limits of what is read into memory at once.
+// These limits bound how much is read into memory at a time.
 const (
-	maxMetadataFile = 1 << 20  // bytes of each file beside the state
-	maxRecord       = 32 << 20 // bytes of one record; Vault takes 1 MiB unless told otherwise
+	maxMetadataFile = 1 << 20  // bytes of each file other than state.bin
+	maxRecord       = 32 << 20 // bytes of one record; Vault's default limit is 1 MiB
 	maxKey          = 32 << 10
 	maxEmptyKeys    = 1000 // keys without a value
 )
 
-// A block of the index ends after so many records or bytes.
+// An index block ends after this many records or bytes.
 const (
 	blockRecords = 16
 	blockBytes   = 16 << 10
 )
 
-// nativeSnapshotMagic is how the state of this server's own snapshots begins.
+// nativeSnapshotMagic is the start of the state in Strongroom's own snapshots.
 const nativeSnapshotMagic = "SRSTATE"
 
-// archiveError is what gzip and tar say of the bytes.
+// archiveError converts an error from gzip or tar to an ErrDamaged.
 func archiveError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return damagedSnapshot("it is truncated")
@@ -45,7 +45,7 @@ func archiveError(err error) error {
 
 var errNativeSnapshot = damagedSnapshot("it is a Strongroom snapshot; use 'vault operator raft snapshot restore'")
 
-// errorTrackingReader remembers its own failure, so that it is not taken for damage.
+// errorTrackingReader records read errors, so that they are not mistaken for a damaged snapshot.
 type errorTrackingReader struct {
 	reader io.Reader
 	err    error
@@ -59,9 +59,8 @@ func (s *errorTrackingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open receives a snapshot from r into a file without a name in dir ("": the
-// system's folder), and checks all of it. What is wrong with it is an ErrDamaged.
-// Its values stay encrypted, on the disk too, until Unseal.
+// Open copies a snapshot from r to an unlinked file in dir, and verifies it. If dir is "", it uses the system's temporary
+// directory. An invalid snapshot returns an ErrDamaged. The values stay encrypted on disk, and cannot be read until Unseal.
 func Open(r io.Reader, dir string) (*Snapshot, error) {
 	src := &errorTrackingReader{reader: r}
 	s, err := openArchive(src, dir)
@@ -95,7 +94,7 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	if err != nil {
 		return s, err
 	}
-	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // the compression's own checksum ends the file
+	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // the gzip checksum is at the end of the file
 		return s, archiveError(err)
 	}
 	for _, name := range []string{"meta.json", "state.bin"} {
@@ -109,7 +108,7 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	return s, nil
 }
 
-// readArchive reads the files of the archive, and returns their checksums and those that it states.
+// readArchive reads the files in the archive. It returns their computed checksums, and the checksums that SHA256SUMS declares.
 func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]string, err error) {
 	sums, declared = map[string]string{}, map[string]string{}
 	for {
@@ -136,7 +135,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 	}
 }
 
-// readMetadataFile reads a file that is not the state.
+// readMetadataFile reads a file other than state.bin.
 func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Hash, declared map[string]string) error {
 	if h.Size > maxMetadataFile {
 		return damagedSnapshot("%q is too large (%d bytes)", h.Name, h.Size)
@@ -162,7 +161,7 @@ func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Has
 	return nil
 }
 
-// copyAndIndex copies the records of the state into the file, and notes where they are.
+// copyAndIndex copies the records of the state to the file, and indexes their offsets.
 func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
 		return errNativeSnapshot
@@ -202,7 +201,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 		head = binary.AppendUvarint(head[:0], uint64(len(key)))
 		head = append(head, key...)
 		head = binary.AppendUvarint(head, uint64(len(value)))
-		_, _ = out.Write(head) // Flush tells
+		_, _ = out.Write(head) // Flush returns any error
 		if _, err := out.Write(value); err != nil {
 			return fmt.Errorf("foreign: receive snapshot: %w", err)
 		}
@@ -215,7 +214,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	return nil
 }
 
-// indexRecord counts a record, and begins a block with it if that is due.
+// indexRecord counts a record, and starts a new block with it if the current block is full.
 func (s *recordFile) indexRecord(key string) {
 	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})
@@ -223,7 +222,7 @@ func (s *recordFile) indexRecord(key string) {
 	s.count++
 }
 
-// appendN appends n bytes of r to b, which grows with what is there and not with what is promised.
+// appendN appends n bytes from r to b. The buffer grows only as data arrives, so a false length cannot cause a large allocation.
 func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 	const step = 1 << 20
 	for n > 0 {
@@ -240,7 +239,7 @@ func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 	return b, nil
 }
 
-// parseEntry reads a record of the state: a message of Protocol Buffers with the key as field 1 and the value as field 2.
+// parseEntry parses a record of the state. It is a Protocol Buffers message with the key in field 1 and the value in field 2.
 func parseEntry(b []byte) (key string, value []byte, err error) {
 	for len(b) > 0 {
 		number, wireType, n := protowire.ConsumeTag(b)
@@ -272,7 +271,7 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 	return key, value, nil
 }
 
-// cutRecord reads a record as index has written it.
+// cutRecord parses one record in the format that copyAndIndex writes.
 func cutRecord(b []byte) (key, value, rest []byte) {
 	size, n := binary.Uvarint(b)
 	key, b = b[n:n+int(size)], b[n+int(size):]

@@ -14,11 +14,11 @@ import (
 // Wrapped is a value that an auto seal has encrypted.
 type Wrapped struct {
 	SealType   string // as in the seal stanza
-	KeyID      string // which key of the seal, in the seal's own notation
+	KeyID      string // identifies the seal's key, in a format that depends on the seal
 	Ciphertext []byte
 	IV         []byte
-	DataKey    []byte // a cloud's key service encrypts only this key, which encrypts Ciphertext
-	Mechanism  uint64 // the cipher, in the seal's own numbering
+	DataKey    []byte // a cloud KMS encrypts only this key, which in turn encrypts Ciphertext
+	Mechanism  uint64 // the cipher, as a number that depends on the seal
 	Encoded    []byte // the whole message
 }
 
@@ -42,7 +42,7 @@ func (w Wrapped) Accepts(unwrapped []byte) bool {
 	return err == nil
 }
 
-// isAutoSealed tells the value from one under an unseal key, which has nothing but a ciphertext.
+// isAutoSealed reports whether an auto seal encrypted the value. A value encrypted with an unseal key has only a ciphertext.
 func (w Wrapped) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
@@ -50,17 +50,17 @@ func (w Wrapped) isAutoSealed() bool {
 var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, so the root key is not encrypted with the configured seal. "+
 	"Finish the migration in Vault and copy the data again, or use a snapshot from before the migration", ErrSeal)
 
-// ErrMultiSeal refuses the data of a Vault Enterprise cluster with several seals, whose format is not public.
+// ErrMultiSeal is returned for the data of a Vault Enterprise cluster with several seals, whose format is not public.
 var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
 	"Wait until Vault has rewrapped its data, then copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
 
-// Credentials open a snapshot: unseal keys, or the key that its auto seal has unwrapped.
+// Credentials unseal a snapshot. They are either unseal key shares, or the key that the auto seal has unwrapped.
 type Credentials struct {
 	Shares    [][]byte
 	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
 }
 
-// UnsealWith opens the snapshot with the kind of credentials that was given.
+// UnsealWith unseals the snapshot with whichever credentials c contains.
 func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 	if len(c.Unwrapped) > 0 {
 		return s.UnsealAuto(ctx, WithKey(c.Unwrapped))
@@ -71,7 +71,7 @@ func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 // Unwrapper decrypts what the old cluster's auto seal has encrypted.
 type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
 
-// parseWrapped reads the message in which every seal stores what it has encrypted.
+// parseWrapped parses the message in which all seal types store an encrypted value.
 func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	b = bytes.Clone(b)
 	blob, ok1 := parseMessage(b)
@@ -84,7 +84,7 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	return w, nil
 }
 
-// WithSeal unwraps with a seal that has the old cluster's key.
+// WithSeal returns an Unwrapper that uses a seal with the old cluster's key.
 func WithSeal(auto seal.Auto) Unwrapper {
 	return func(ctx context.Context, w Wrapped) (secret.Bytes, error) {
 		unwrapped, err := w.DecryptSealed(ctx, auto)
@@ -129,7 +129,8 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	return plain, nil
 }
 
-// WithKey unwraps the root key with what its seal has decrypted elsewhere: the data key if there is one, or else the ciphertext itself.
+// WithKey returns an Unwrapper that uses a value that was decrypted outside this server. That value is the plaintext of the data
+// key if there is one, and otherwise of the ciphertext.
 func WithKey(unwrapped secret.Bytes) Unwrapper {
 	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
 		if len(w.DataKey) == 0 {
@@ -165,7 +166,7 @@ func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
 	return sealing.Root, err
 }
 
-// UnsealAuto opens a snapshot that is under an auto seal.
+// UnsealAuto unseals a snapshot of a cluster that uses an auto seal.
 func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	w, err := s.readWrapped(storedKeysPath)
 	if err != nil {
@@ -196,7 +197,7 @@ func (s *Snapshot) Recovery() (Seal, error) {
 	return parseSeal(r.value)
 }
 
-// RecoveryKey returns the key that the recovery shares combine to. The caller zeroes it.
+// RecoveryKey returns the cluster's recovery key. The caller zeroes it.
 func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.Bytes, error) {
 	w, err := s.readWrapped(recoveryKeyPath)
 	if err != nil {
@@ -205,7 +206,7 @@ func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.By
 	return unwrap(ctx, w)
 }
 
-// VerifyRecovery returns the recovery key if shares combine to it, and an ErrKeys if they do not. The caller zeroes it.
+// VerifyRecovery returns the recovery key if shares reconstruct it, and an ErrKeys otherwise. The caller zeroes the key.
 func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares [][]byte) (secret.Bytes, error) {
 	c, err := s.Recovery()
 	if err != nil {

@@ -76,7 +76,7 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 	check(t, back.Unseal(loadRecording(t, "shamir-again").Keys))
 }
 
-// patchedSnapshot is the recorded snapshot called name, with some records replaced.
+// patchedSnapshot returns the named recorded snapshot with some records replaced.
 func patchedSnapshot(t testing.TB, name string, replaced map[string][]byte) []byte {
 	all := map[string][]byte{}
 	for r, err := range recordedSnapshot(t, name).recordsFrom("") {
@@ -91,7 +91,7 @@ func patchedSnapshot(t testing.TB, name string, replaced map[string][]byte) []by
 	return buildArchive(t, state)
 }
 
-// Vault writes the root key under the new seal first, and the seal's configuration after it.
+// During a seal migration, Vault first encrypts the root key with the new seal, and then writes the seal configuration.
 func TestInterruptedSealMigration(t *testing.T) {
 	for _, names := range [][2]string{{"shamir-again", "transit"}, {"transit", "shamir-again"}} {
 		root, _, err := recordedSnapshot(t, names[1]).getRaw(storedKeysPath)
@@ -109,7 +109,7 @@ func TestInterruptedSealMigration(t *testing.T) {
 	}
 }
 
-// No real server has written these: the messages follow go-kms-wrapping's definitions.
+// These messages were not recorded from a real server. They follow go-kms-wrapping's definitions.
 func TestStaticAndCloudSeals(t *testing.T) {
 	sealing, err := ReadSeal(bytes.NewReader(fileBytes(t, "testdata/transit.snap")))
 	check(t, err)

@@ -8,8 +8,9 @@ import (
 	"io"
 )
 
-// This file reads bbolt databases. The bbolt library maps the file and trusts it: a damaged page is a memory fault, a cycle of pages overflows the
-// stack, and every page that was read counts as the process's memory. This reader checks each offset and holds one path of pages at a time.
+// This file reads bbolt databases. The bbolt library memory-maps the file and trusts its contents. With the library, a damaged
+// page causes a memory fault, a cycle of pages overflows the stack, and every page read counts toward the process's memory. This
+// reader checks each offset, and keeps only the pages from the root to the current leaf in memory.
 
 const (
 	boltMagic     = 0xED0CDAED
@@ -39,7 +40,7 @@ type boltFile struct {
 // pairFunc is called with a key and its value, and returns false to stop.
 type pairFunc func(key, value []byte) (bool, error)
 
-// openBolt picks the newer valid one of the two meta pages, as bbolt does.
+// openBolt opens a database. Like bbolt, it uses the newest valid meta page of the two.
 func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
 	db := readBoltMeta(reader, 0)
 	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {
@@ -99,7 +100,7 @@ func (db *boltFile) readPage(id uint64) ([]byte, error) {
 	return page, nil
 }
 
-// scan calls visit with the pairs of a top-level bucket whose keys are not below start, in order. A missing bucket is empty.
+// scan calls visit for each pair in a top-level bucket, in key order, beginning at start. A missing bucket is treated as empty.
 func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
 	var header []byte
 	find := boltWalk{db: db, start: []byte(bucket), visit: func(key, value []byte) (bool, error) {
@@ -141,7 +142,7 @@ type boltWalk struct {
 	start     []byte
 	visit     pairFunc
 	lastKey   []byte // the previous key
-	pagesRead uint64 // pages so far: a tree cannot have more than the file
+	pagesRead uint64 // a valid tree cannot have more pages than the file
 }
 
 func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
@@ -181,7 +182,7 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	return true, nil
 }
 
-// boltElement is a pair of a leaf, or a branch's first key of a child.
+// boltElement is a key and value in a leaf page. In a branch page, it is a child and that child's first key.
 type boltElement struct {
 	key, value []byte
 	child      uint64

@@ -71,7 +71,7 @@ func TestReadsWhatBboltWrites(t *testing.T) {
 	}
 }
 
-// smallBolt is a database with a branch page, without its unused end.
+// smallBolt returns a database that has a branch page. The unused end of the file is removed.
 func smallBolt(t testing.TB) []byte {
 	name, pairs := filepath.Join(t.TempDir(), "db"), map[string][]byte{}
 	for n := range 40 {
@@ -84,7 +84,7 @@ func smallBolt(t testing.TB) []byte {
 	return file[:db.pages*db.pageSize]
 }
 
-// This includes every page that points to itself or to a sibling.
+// The corruptions include every page that points to itself or to a sibling.
 func TestDamagedPagesNeverCrash(t *testing.T) {
 	file, refused := smallBolt(t), 0
 	for at := range file {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Kind is a storage backend of Vault.
+// Kind is the type of a Vault storage backend.
 type Kind string
 
 // The backends whose directories can be read.
@@ -20,20 +20,20 @@ const (
 	File Kind = "file"
 )
 
-// Names in a data directory.
+// These are the names of files and subdirectories in a data directory.
 const (
 	stateFile  = "vault.db"
 	logFile    = "raft/raft.db"
 	nodeIDFile = "node-id"
 	coreDir    = "core"
 
-	identityFile = "node-identity.pem" // Strongroom's
+	identityFile = "node-identity.pem" // written by Strongroom
 )
 
 // ErrInUse means that a running server has the directory open.
 var ErrInUse = errors.New("a running Vault or OpenBao is using the data directory")
 
-// dirError is an ErrDamaged that speaks of a directory instead of a snapshot.
+// dirError is an ErrDamaged whose message refers to a directory instead of a snapshot.
 type dirError string
 
 func (e dirError) Error() string        { return "Vault's data directory cannot be read: " + string(e) }
@@ -41,7 +41,8 @@ func (e dirError) Is(target error) bool { return target == ErrDamaged }
 
 func damagedDir(format string, args ...any) error { return dirError(fmt.Sprintf(format, args...)) }
 
-// Detect returns the backend that has left data in dir, or "" if none has. It looks at file names only. If both have, it returns Raft.
+// Detect returns the backend whose data is in dir, or "" if there is no data. It checks only file names. If dir has data of both
+// backends, it returns Raft.
 func Detect(dir string) Kind {
 	switch {
 	case exists(dir, stateFile) || exists(dir, logFile):
@@ -70,31 +71,31 @@ type Server struct {
 	Voter       bool
 }
 
-// Info is what a data directory shows without keys.
+// Info describes a data directory, using only what can be read without keys.
 type Info struct {
 	Kind        Kind
 	Initialized bool
 	Seal        Seal      // zero unless Initialized
 	Recovery    Seal      // the recovery shares of an auto seal; zero if there are none
 	ClusterName string    // only newer versions store it unencrypted
-	Fingerprint string    // the same on all nodes of a cluster: a hash of its encrypted ID. "" before the first unseal
+	Fingerprint string    // a hash of the encrypted cluster ID, the same on all nodes; "" before the first unseal
 	Modified    time.Time // of vault.db; zero for File
-	TakenOver   bool      // a member of a Strongroom cluster has its data there too. It is false if the path selects the backend
+	TakenOver   bool      // the directory also has a Strongroom member's data; false if the path selects the backend
 
-	// The rest is for Raft.
+	// The remaining fields are set only for Raft.
 	NodeID  string   // "" if Vault's configuration set node_id, which Vault then does not store
 	Applied Position // the last entry that vault.db has applied
-	// Last is the last entry of raft/raft.db, or Applied if that is later. The records are read as of Last. Of a majority of voters,
-	// the one with the highest Last (by term, then index) has every acknowledged write.
+	// Last is the last entry of raft/raft.db, or Applied if that is later. The records are read as of Last. In any majority of
+	// voters, the voter with the highest Last (by term, then index) has every acknowledged write.
 	Last    Position
 	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown
 	Pending int      // writes after Applied, which are replayed from the log
 	Servers []Server // as of Last
 }
 
-// backend reads the stored records of one kind of directory.
+// backend reads the stored records of one type of data directory.
 type backend interface {
-	get(key string) ([]byte, error) // nil if there is none
+	get(key string) ([]byte, error) // returns nil if the key does not exist
 	each(visit func(key string, value []byte) error) error
 	close() error
 }
@@ -106,7 +107,7 @@ type Dir struct {
 	tempDir string // a temporary directory that Close removes
 }
 
-// Inspect reads what dir shows without keys. Like ReadDir, it changes nothing.
+// Inspect returns the Info of dir. Like ReadDir, it changes nothing.
 func Inspect(dir string) (Info, error) {
 	d, err := ReadDir(dir)
 	if err != nil {
@@ -115,8 +116,9 @@ func Inspect(dir string) (Info, error) {
 	return d.Info, d.Close()
 }
 
-// ReadDir opens a data directory. path may also name its vault.db or its core directory, which selects the backend.
-// It fails with ErrInUse while Vault runs on Raft data; the file backend has no lock. Damage is an ErrDamaged.
+// ReadDir opens a data directory. The path may also point to its vault.db or its core directory, which selects the backend.
+// ReadDir returns ErrInUse while Vault runs on Raft data; the file backend has no lock to detect. Damaged data returns an
+// ErrDamaged.
 func ReadDir(path string) (*Dir, error) {
 	path = filepath.Clean(path)
 	stat, err := os.Stat(path)
@@ -164,7 +166,7 @@ func (d *Dir) Close() error {
 	return err
 }
 
-// Sealing reads how the data is sealed.
+// Sealing returns the seal configuration of the data.
 func (d *Dir) Sealing() (Sealing, error) {
 	stored, err := d.backend.get(storedKeysPath)
 	if err != nil {
@@ -173,7 +175,7 @@ func (d *Dir) Sealing() (Sealing, error) {
 	return newSealing(d.Seal, stored)
 }
 
-// loadInfo fills in what the unencrypted records say.
+// loadInfo fills in Info from the unencrypted records.
 func (d *Dir) loadInfo() error {
 	values := map[string][]byte{}
 	for _, key := range []string{keyringPath, sealPath, recoveryConfigPath, clusterInfoPath, clusterNamePath} {

@@ -157,7 +157,7 @@ func TestDirectoryInUseIsRefused(t *testing.T) {
 	}
 }
 
-// The file backend has no lock, so a running server shows only by its writes.
+// The file backend has no lock, so a running server can only be detected by its writes.
 func TestChangingFilesAreRefused(t *testing.T) {
 	for name, change := range map[string]func(file string) error{
 		"deleted":   os.Remove,

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// SealRecords are the encrypted records that Unseal, UnsealAuto and VerifyRecovery read. They check keys without the rest of the data.
+// SealRecords are the encrypted records that Unseal, UnsealAuto and VerifyRecovery read. They are enough to verify keys without
+// the rest of the data.
 type SealRecords struct{ records recordFile }
 
 // Snapshot returns a new, sealed snapshot of the records.
@@ -16,7 +17,7 @@ func (r SealRecords) Snapshot() *Snapshot {
 	return s
 }
 
-// SealRecords copies those records into memory. They stay valid after Close.
+// SealRecords copies the seal records into memory. They stay valid after Close.
 func (d *Dir) SealRecords() (SealRecords, error) {
 	s := recordFile{cached: cachedBlock{number: 1}} // its only block is in memory, so it needs no file
 	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
@@ -35,8 +36,8 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 	return SealRecords{s}, nil
 }
 
-// EncryptedRootKey returns the stored ciphertext of the root key, or of the keyring in a cluster from before Vault 1.3.
-// All nodes of a cluster have the same one, and a rekey replaces it.
+// EncryptedRootKey returns the stored ciphertext of the root key. For a cluster from before Vault 1.3, it returns that of the
+// keyring. The value is the same on all nodes of a cluster, and a rekey replaces it.
 func (d *Dir) EncryptedRootKey() ([]byte, error) {
 	value, err := d.backend.get(storedKeysPath)
 	if value == nil && err == nil {

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// fileDir is the directory of storage "file". The record a/b is the file a/_b.
+// fileDir is the data directory of the file backend. The record a/b is stored in the file a/_b.
 type fileDir string
 
 func readFileDir(dir string) (*Dir, error) {
@@ -33,7 +33,8 @@ func (f fileDir) get(key string) ([]byte, error) {
 	return value, err
 }
 
-// read returns nil for an empty file, which a crash or a full disk leaves and Vault treats as no record.
+// read returns the value of key, or nil if its file is empty. A crash or a full disk can leave an empty file, and Vault treats it
+// as a missing record.
 func (f fileDir) read(key string) ([]byte, error) {
 	dir, base := path.Split(key)
 	name := filepath.Join(string(f), dir, "_"+base)
@@ -85,7 +86,7 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 		var value []byte
 		if strings.HasSuffix(name, "/") {
 			err = f.walk(prefix+name, visit)
-		} else if value, err = f.read(prefix + name); err == nil { // an empty file too, so that the import can report it
+		} else if value, err = f.read(prefix + name); err == nil { // visit empty files too, so that the import can report them
 			err = visit(prefix+name, value)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
@@ -98,7 +99,8 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 	return nil
 }
 
-// list returns the names below prefix in the order of their keys, which is not that of the files. Directories end in a slash.
+// list returns the names below prefix. They are sorted by key, which differs from the order of the file names. Directory names end
+// in a slash.
 func (f fileDir) list(prefix string) ([]string, error) {
 	dir := filepath.Join(string(f), prefix)
 	entries, err := os.ReadDir(dir)
@@ -108,13 +110,13 @@ func (f fileDir) list(prefix string) ([]string, error) {
 	var names []string
 	for _, e := range entries {
 		name, isDir := e.Name(), e.IsDir()
-		if prefix == "" && (name == "lost+found" || strings.HasPrefix(name, ".")) { // the file system's own
+		if prefix == "" && (name == "lost+found" || strings.HasPrefix(name, ".")) { // these belong to the file system
 			continue
 		}
-		if prefix == "" && name == "strongroom" { // this server's data, after an import in place
+		if prefix == "" && name == "strongroom" { // this server's data, after an in-place import
 			continue
 		}
-		if e.Type()&fs.ModeSymlink != 0 { // Vault follows links. The system's limit on links in a path stops a loop
+		if e.Type()&fs.ModeSymlink != 0 { // Vault follows symlinks; the OS limit on links in a path stops loops
 			stat, err := os.Stat(filepath.Join(dir, name))
 			if err != nil {
 				return nil, damagedDir("%v", err)

@@ -1,8 +1,8 @@
-// Package foreign reads Raft snapshots and data directories of Vault and OpenBao with the keys of
-// their owner. It gives what those servers have stored as keys and plain values,
-// and never interprets a value. It knows which records nobody has asked for.
+// Package foreign reads the Raft snapshots and data directories of Vault and OpenBao, given their unseal keys or auto seal. It
+// returns the stored records as keys and decrypted values, and never interprets a value. It tracks which records have not been
+// read.
 //
-// docs/format/foreign.md describes what it reads.
+// docs/format/foreign.md describes the formats.
 package foreign
 
 import (
@@ -17,13 +17,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Errors of this package, which others are wrapped in.
+// The errors of this package wrap these errors.
 var (
-	// ErrDamaged: the file is no whole snapshot of Vault or OpenBao.
+	// ErrDamaged means that the file is not a complete Vault or OpenBao snapshot.
 	ErrDamaged = errors.New("this is not a complete Vault or OpenBao snapshot")
-	// ErrKeys: the keys do not open the snapshot.
+	// ErrKeys means that the keys do not unseal the snapshot.
 	ErrKeys = errors.New("the unseal keys do not open this snapshot; provide the keys that the cluster had when the snapshot was taken")
-	// ErrSeal: the snapshot is under a seal that cannot be opened here.
+	// ErrSeal means that this server cannot use the snapshot's seal.
 	ErrSeal = errors.New("the snapshot's seal cannot be opened")
 )
 
@@ -38,50 +38,50 @@ func (e RecordError) Error() string {
 	return "Vault's data is damaged: " + string(e) + ". Restore that record from a backup, or use another snapshot or another node's directory"
 }
 
-// Is makes it match ErrDamaged.
+// Is makes a RecordError match ErrDamaged.
 func (e RecordError) Is(target error) bool { return target == ErrDamaged }
 
 func damagedRecord(format string, args ...any) error {
 	return RecordError(fmt.Sprintf(format, args...))
 }
 
-// Snapshot is an opened snapshot. It is used by one goroutine at a time.
+// Snapshot is an open snapshot. It is not safe for concurrent use.
 type Snapshot struct {
-	Taken time.Time // when its last entry was written, as far as the archive says; zero: unknown
+	Taken time.Time // the time of its last entry, according to the archive; zero if unknown
 	recordFile
 	ring      keyring
 	keys      map[uint32]secret.Bytes
 	unsealKey secret.Bytes
 }
 
-// recordFile holds the encrypted records in the order of their keys, in a file without a name.
+// recordFile holds the encrypted records in an unlinked file, sorted by key.
 type recordFile struct {
 	file  *os.File
 	size  int64
 	count int
-	// blocks begins with the first record. Between two of them are a few records, so
-	// that the index of a million takes a few megabytes.
+	// blocks is a sparse index that starts at the first record. Each block covers a few records, so the index of a million records
+	// takes a few megabytes.
 	blocks   []block
-	readBits []uint64     // a bit for each record that was asked for
+	readBits []uint64     // one bit per record, set once it is read or skipped
 	hidden   map[int]bool // numbers of the records that are temporary files
 	empty    []string     // keys without a value, which are not records
 	cached   cachedBlock
 }
 
-// block is a run of records in the file.
+// block is a sequence of consecutive records in the file.
 type block struct {
-	key    string // of the first
+	key    string // key of the first record
 	offset int64
-	first  int // number of the first
+	first  int // number of the first record
 }
 
-// cachedBlock is the block that was read last.
+// cachedBlock is the most recently read block.
 type cachedBlock struct {
-	number int // 1 is the first; 0: none
+	number int // starts at 1; 0 if no block is cached
 	bytes  []byte
 }
 
-// Close lets go of the file, which is gone then.
+// Close zeroes the keys and closes the temporary file, which deletes it.
 func (s *Snapshot) Close() error {
 	for _, k := range s.keys {
 		k.Zero()
@@ -91,20 +91,21 @@ func (s *Snapshot) Close() error {
 	return s.file.Close()
 }
 
-// Len is the number of records.
+// Len returns the number of records.
 func (s *Snapshot) Len() int { return s.count }
 
-// Empty returns the keys that have no value: empty files of the file backend. Vault treats them as missing, and so does Get.
+// Empty returns the keys that have no value, which come from empty files in the file backend. Vault treats them as missing, and so
+// does Get.
 func (s *Snapshot) Empty() []string { return s.empty }
 
-// record is a stored pair. Its value is valid until the next is read.
+// record is a stored key and value. The value is valid until the next record is read.
 type record struct {
 	number int
 	key    string
 	value  []byte
 }
 
-// recordsFrom yields the records whose keys are not below key, in their order.
+// recordsFrom yields the records in key order, beginning at key.
 func (s *recordFile) recordsFrom(key string) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		blockNumber := max(sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].key > key }), 1)
@@ -128,7 +129,7 @@ func (s *recordFile) recordsFrom(key string) iter.Seq2[record, error] {
 	}
 }
 
-// loadBlock reads a block; 1 is the first.
+// loadBlock reads a block. Block numbers start at 1.
 func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 	if s.cached.number == blockNumber {
 		return s.cached.bytes, nil
@@ -145,7 +146,7 @@ func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 	return b, nil
 }
 
-// getRaw is the stored value of key; found is false if there is none.
+// getRaw returns the record at key without decrypting it.
 func (s *recordFile) getRaw(key string) (r record, found bool, err error) {
 	for r, err := range s.recordsFrom(key) {
 		return r, err == nil && r.key == key, err
@@ -153,12 +154,12 @@ func (s *recordFile) getRaw(key string) (r record, found bool, err error) {
 	return record{}, false, nil
 }
 
-// Names yields the keys that begin with prefix, in their order.
+// Names yields the keys that begin with prefix, in sorted order.
 func (s *Snapshot) Names(prefix string) iter.Seq2[string, error] {
 	return s.filterKeys(prefix, func(int) bool { return true })
 }
 
-// Unread yields those of Names that nobody has got or passed over.
+// Unread yields the keys that begin with prefix and whose records have been neither read nor skipped.
 func (s *Snapshot) Unread(prefix string) iter.Seq2[string, error] {
 	return s.filterKeys(prefix, func(n int) bool { return s.readBits[n/64]&(1<<(n%64)) == 0 })
 }
@@ -176,12 +177,12 @@ func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Se
 	}
 }
 
-// Forget has all records count as unread again.
+// Forget marks all records as unread.
 func (s *Snapshot) Forget() { clear(s.readBits) }
 
 func (s *recordFile) markRead(number int) { s.readBits[number/64] |= 1 << (number % 64) }
 
-// Get returns the plain value of key, or nil if there is none.
+// Get returns the decrypted value of key, or nil if the key does not exist.
 func (s *Snapshot) Get(key string) ([]byte, error) {
 	r, found, err := s.getRaw(key)
 	if err != nil || !found {
@@ -195,7 +196,7 @@ func (s *Snapshot) Get(key string) ([]byte, error) {
 	return decompress(key, plain)
 }
 
-// Return has the record at key count as unread again.
+// Return marks the record at key as unread.
 func (s *Snapshot) Return(key string) error {
 	r, found, err := s.getRaw(key)
 	if found {
@@ -204,7 +205,7 @@ func (s *Snapshot) Return(key string) error {
 	return err
 }
 
-// Pass notes that the records that begin with prefix are known and not needed.
+// Pass marks the records that begin with prefix as known and not needed.
 func (s *Snapshot) Pass(prefix string) error {
 	for r, err := range s.recordsFrom(prefix) {
 		if err != nil {

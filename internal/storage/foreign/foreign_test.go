@@ -21,7 +21,7 @@ import (
 
 const testdataDir = "../../request/migrate/testdata/openbao-2.6.2/"
 
-// loadSnapshot is a snapshot of OpenBao with the shares of its unseal key.
+// loadSnapshot returns an OpenBao snapshot and its unseal key shares.
 func loadSnapshot(t testing.TB) (file []byte, shares [][]byte) {
 	t.Helper()
 	file, err := os.ReadFile(testdataDir + "old.snap")
@@ -89,7 +89,7 @@ func TestReadsARealSnapshot(t *testing.T) {
 	}
 }
 
-// buildArchive is a snapshot of these records, as Vault packs it.
+// buildArchive packs state into a snapshot archive, as Vault does.
 func buildArchive(t testing.TB, state []byte) []byte {
 	t.Helper()
 	meta := []byte(`{"Version":1}`)
@@ -114,7 +114,7 @@ func buildArchive(t testing.TB, state []byte) []byte {
 	return out.Bytes()
 }
 
-// encodeRecord is a record of the state.
+// encodeRecord encodes one record of the state.
 func encodeRecord(key string, value []byte) []byte {
 	m := protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), []byte(key))
 	m = protowire.AppendBytes(protowire.AppendTag(m, 2, protowire.BytesType), value)
@@ -147,7 +147,7 @@ func TestIndex(t *testing.T) {
 	}
 }
 
-// Whatever is no snapshot is refused, and says why.
+// An invalid snapshot is rejected with an error that gives the reason.
 func TestRefusals(t *testing.T) {
 	file, _ := loadSnapshot(t)
 	altered := slices.Clone(file)
@@ -175,7 +175,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// No state makes the reader fail in another way than it should.
+// Any state either opens or fails with ErrDamaged.
 func FuzzState(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(append(encodeRecord("a", []byte("1")), encodeRecord("core/seal-config", []byte(`{"secret_threshold":1}`))...))

@@ -9,8 +9,8 @@ import (
 	"github.com/klauspost/compress/snappy"
 )
 
-// decompress undoes the compression that Vault puts on some records. It marks them by a first byte that no JSON begins with, so a value of any other
-// kind may begin with it too: what does not decompress is taken as it is.
+// decompress reverses the compression that Vault applies to some records. Vault marks them with a first byte that cannot start
+// JSON. A value that is not JSON can start with the same byte, so a value that fails to decompress is returned unchanged.
 func decompress(path string, value []byte) ([]byte, error) {
 	if len(value) < 2 {
 		return value, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Where a cluster keeps what opens the rest.
+// These are the storage paths of a cluster's seal configuration, keys and identity.
 const (
 	sealPath       = "core/seal-config"
 	storedKeysPath = "core/hsm/barrier-unseal-keys"
@@ -23,17 +23,17 @@ const (
 	clusterNamePath    = "core/cluster/local/name"
 )
 
-// Seal says how a snapshot is sealed.
+// Seal is the seal configuration of a snapshot.
 type Seal struct {
 	Type      string `json:"type"`
 	Shares    int    `json:"secret_shares"`
 	Threshold int    `json:"secret_threshold"`
 }
 
-// Shamir says whether unseal keys open the snapshot.
+// Shamir reports whether the snapshot is unsealed with unseal keys.
 func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
-// Seal reads how the snapshot is sealed.
+// Seal returns the snapshot's seal configuration.
 func (s *Snapshot) Seal() (Seal, error) {
 	r, found, err := s.getRaw(sealPath)
 	if err != nil {
@@ -52,7 +52,7 @@ func parseSeal(value []byte) (c Seal, err error) {
 	return c, nil
 }
 
-// combine returns the key that the first shares combine to.
+// combine reconstructs the key from the first Threshold shares.
 func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	if s.Threshold < 1 || s.Threshold > 255 {
 		return nil, damagedRecord("the seal configuration has an invalid key threshold (%d)", s.Threshold)
@@ -70,7 +70,7 @@ func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	return key, nil
 }
 
-// Unseal opens the snapshot with shares of its cluster's unseal key.
+// Unseal unseals the snapshot with shares of its cluster's unseal key.
 func (s *Snapshot) Unseal(shares [][]byte) error {
 	c, err := s.Seal()
 	if err != nil {
@@ -99,10 +99,11 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 	return nil
 }
 
-// UnsealKey is the key that the shares given to Unseal combined to; nil under an auto seal. Close zeroes it.
+// UnsealKey returns the key that Unseal reconstructed from the shares, or nil with an auto seal. Close zeroes it.
 func (s *Snapshot) UnsealKey() secret.Bytes { return s.unsealKey }
 
-// rootKey is the key of the keyring, which since Vault 1.3 is stored under the unseal key. Before, it was the unseal key itself.
+// rootKey returns the key that encrypts the keyring. Since Vault 1.3, it is stored encrypted with the unseal key. In earlier
+// versions, it is the unseal key itself.
 func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	r, found, err := s.getRaw(storedKeysPath)
 	if err != nil {
@@ -126,7 +127,7 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	return parseStoredKeys(plain)
 }
 
-// parseStoredKeys returns the root key in the plaintext of the record at storedPath.
+// parseStoredKeys extracts the root key from the plaintext of the record at storedKeysPath.
 func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 	var keys [][]byte
 	if err := json.Unmarshal(plain, &keys); err != nil || len(keys) == 0 {
@@ -135,13 +136,13 @@ func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 	return keys[0], nil
 }
 
-// keyring has the encryption keys by their terms.
+// keyring maps terms to encryption keys.
 type keyring map[uint32]cipher.AEAD
 
-// Keys are the encryption keys of the old storage by their terms. Its batch tokens are under them too.
+// Keys returns the old barrier's encryption keys, by term. The old server also encrypted its batch tokens with them.
 func (s *Snapshot) Keys() map[uint32]secret.Bytes { return s.keys }
 
-// openKeyring reads the keyring with the root key.
+// openKeyring decrypts the keyring with the root key.
 func (s *Snapshot) openKeyring(root secret.Bytes) error {
 	r, found, err := s.getRaw(keyringPath)
 	if err != nil {
@@ -186,7 +187,7 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// decryptGCM decrypts a nonce with the ciphertext behind it.
+// decryptGCM decrypts an AES-GCM ciphertext that starts with its nonce.
 func decryptGCM(key, ciphertext, additionalData []byte) ([]byte, error) {
 	c, err := newCipher(key)
 	if err != nil || len(ciphertext) < c.NonceSize() {
@@ -195,10 +196,10 @@ func decryptGCM(key, ciphertext, additionalData []byte) ([]byte, error) {
 	return c.Open(nil, ciphertext[:c.NonceSize()], ciphertext[c.NonceSize():], additionalData)
 }
 
-// valueHeaderSize is what stands before the nonce: the term of the key, and the version of the form.
+// valueHeaderSize is the number of bytes before the nonce. They hold the key's term and the format version.
 const valueHeaderSize = 5
 
-// decrypt decrypts a stored value. Version 2 of the form binds it to its path.
+// decrypt decrypts a stored value. Format version 2 authenticates the path as additional data.
 func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 	if len(ciphertext) < valueHeaderSize+12 {
 		return nil, damagedRecord("the value at %s is malformed", path)

@@ -11,7 +11,7 @@ type messageField struct {
 	varint uint64
 }
 
-// maxFields bounds the memory that parsing a message takes.
+// maxFields limits the memory used to parse a message.
 const maxFields = 1 << 17
 
 // parseMessage returns false if b is malformed.

@@ -31,7 +31,8 @@ func IsPacked(r io.Reader) bool {
 	return err == nil && h.Name != "meta.json" && h.Name != "state.bin"
 }
 
-// ReadPacked opens the one data directory in a tar archive. It unpacks the archive below tempDir until Close.
+// ReadPacked opens the single data directory in a tar archive. It unpacks the archive into tempDir, and Close removes the unpacked
+// files.
 func ReadPacked(r io.Reader, tempDir string) (d *Dir, err error) {
 	temp, err := os.MkdirTemp(tempDir, "vault-import-") // mode 0700
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Sealing is what a client must know to ask for the right keys.
+// Sealing describes the seal, so that a client can prompt for the right keys.
 type Sealing struct {
 	Seal
-	Root Wrapped // the root key under an auto seal
+	Root Wrapped // the encrypted root key, with an auto seal
 }
 
-// newSealing takes the value at storedPath.
+// newSealing builds a Sealing from the seal configuration and the value at storedKeysPath.
 func newSealing(c Seal, stored []byte) (Sealing, error) {
 	if c.Shamir() {
 		return Sealing{Seal: c}, nil
@@ -32,7 +32,7 @@ func newSealing(c Seal, stored []byte) (Sealing, error) {
 	return Sealing{c, root}, err
 }
 
-// ReadSeal reads how the snapshot in r is sealed, and no further. It checks nothing else.
+// ReadSeal reads the snapshot in r only as far as its seal configuration. It does not verify the snapshot.
 func ReadSeal(r io.Reader) (Sealing, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {

@@ -20,11 +20,11 @@ const (
 	serversKey   = "latest_config"
 )
 
-// raftDir is the directory of storage "raft": vault.db, and on top of it the writes that only the log has.
+// raftDir is the data directory of the Raft backend. It presents vault.db, overlaid with the writes that are only in the log.
 type raftDir struct {
 	files   []*os.File
 	state   *boltFile
-	pending map[string][]byte // nil: deleted
+	pending map[string][]byte // a nil value means that the key is deleted
 }
 
 func readRaftDir(statePath string) (*Dir, error) {
@@ -53,7 +53,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	if err := readApplied(r.state, info); err != nil {
 		return err
 	}
-	if filepath.Base(statePath) != stateFile { // a renamed copy: the files beside it may be another node's
+	if filepath.Base(statePath) != stateFile { // a renamed copy: the files next to it may belong to another node
 		return nil
 	}
 	dir := filepath.Dir(statePath)
@@ -74,7 +74,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	return err
 }
 
-// open takes a shared lock, which conflicts with the exclusive one of a running server.
+// open opens a bbolt file with a shared lock, which conflicts with the exclusive lock of a running server.
 func (r *raftDir) open(name string) (*boltFile, error) {
 	file, _, err := openRegular(name)
 	if err != nil {

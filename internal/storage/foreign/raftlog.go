@@ -7,10 +7,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A follower learns that an entry is committed only from the leader's next message. So its log can hold acknowledged writes that its vault.db lacks.
-// Replaying the whole log gives the state that this node would have after winning an election. That may include a write whose client got no response.
+// A follower learns that an entry is committed only from the leader's next message. So its log can hold acknowledged writes that
+// its vault.db lacks. Replaying the whole log gives the state that this node would have after winning an election. That state may
+// include a write whose client got no response.
 
-// Operations in an entry of the log.
+// These are the operation types in a log entry.
 const (
 	opDelete  = 1
 	opPut     = 2
@@ -66,7 +67,7 @@ func decodeMsgpack(b []byte, into any) error {
 	return codec.NewDecoderBytes(b, handle).Decode(into)
 }
 
-// add takes the next entry.
+// add processes the next log entry.
 func (r *replayer) add(e logEntry) error {
 	last := r.info.Last
 	if e.Index > last.Index && e.Term < last.Term {
@@ -135,7 +136,7 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	return data, true, true
 }
 
-// apply returns false for an operation that it does not know, such as OpenBao's conditional transactions.
+// apply records the writes of a command. It returns false for an unknown operation, such as OpenBao's conditional transactions.
 func (r *replayer) apply(data []byte) bool {
 	entry, ok1 := parseMessage(data)
 	operations, ok2 := entry.repeated(1)

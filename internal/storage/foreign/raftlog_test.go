@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Vault's own vault.db is the reference for what its log means.
+// Replaying the log must produce the same records as Vault's own vault.db.
 func TestReplayMatchesVault(t *testing.T) {
 	current, behind, empty := recordedDir(t, "raft"), recordedDir(t, "behind"), recordedDir(t, "raft")
 	check(t, os.Remove(filepath.Join(empty, stateFile)))

@@ -17,8 +17,8 @@ var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop th
 
 // Stream returns the records in the format of a Raft snapshot. Close it before the Dir.
 //
-// The records are read twice, because tar needs their size first. So damage is found before anything is sent,
-// and a server that still writes to the file backend is noticed: the stream then fails before its checksums.
+// The records are read twice, because tar needs their size first. This finds damage before anything is sent. It also detects a
+// server that is still writing to the file backend, in which case the stream fails before it sends the checksums.
 func (d *Dir) Stream() (io.ReadCloser, error) {
 	if !d.Initialized {
 		return nil, damagedDir("it was never initialized, or its node never joined the cluster")
@@ -67,7 +67,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	return size, [sha256.Size]byte(hash.Sum(nil)), err
 }
 
-// writeSnapshot writes the archive around a state of this size and checksum.
+// writeSnapshot writes the snapshot archive. The state must have the given size and checksum.
 func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
 	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // the level is valid; ciphertext does not compress

@@ -2,13 +2,14 @@ package foreign
 
 import "strings"
 
-// The file backend writes a record to a file whose name has a random number or ".temp" appended, and then renames it. A crash leaves that file behind,
-// and 'operator migrate' copies it to other backends. Its name could be a real record's, but its value is bound to the key without the suffix.
+// The file backend writes a record to a temporary file and then renames it. The temporary name has a random number or ".temp"
+// appended. A crash leaves that file behind, and 'operator migrate' copies it to other backends. The name alone could belong to a
+// real record, but the value only decrypts with the path that lacks the suffix.
 
-// maxTempDigits is the length of the longest random number.
+// maxTempDigits is the maximum length of the random suffix.
 const maxTempDigits = 10
 
-// hideTempFiles hides the records that are such files.
+// hideTempFiles hides the records that are leftover temporary files.
 func (s *recordFile) hideTempFiles(ring keyring) error {
 	hidden := map[int]bool{}
 	for r, err := range s.recordsFrom("") {
@@ -35,7 +36,7 @@ func (k keyring) isTempFile(r record) bool {
 	}
 	for _, key := range targets {
 		switch key {
-		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // not under the keyring
+		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // not encrypted with the keyring
 			return true
 		}
 		if decrypts(key) {
@@ -45,7 +46,7 @@ func (k keyring) isTempFile(r record) bool {
 	return false
 }
 
-// tempTargets returns the keys of which key could be a temporary file.
+// tempTargets returns the keys for which key could be a temporary name.
 func tempTargets(key string) (targets []string) {
 	if target, ok := strings.CutSuffix(key, ".temp"); ok {
 		return []string{target}

@@ -10,16 +10,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Recipients are who can open an export. Each one of them can alone.
+// Recipients are the keys that an export is encrypted to. Any one of them can decrypt it.
 type Recipients struct {
 	age []age.Recipient
 	pgp []seal.PGPKey
 }
 
-// maxRecipients bounds the work that one request asks for.
+// maxRecipients limits the work that one request can cause.
 const maxRecipients = 100
 
-// ParseRecipients reads age recipients ("age1…") or PGP keys as ParsePGPKey takes them. One file cannot be for both.
+// ParseRecipients parses age recipients ("age1…"), or PGP keys in a format that ParsePGPKey accepts. An export cannot use both.
 func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 	var r Recipients
 	switch {
@@ -45,7 +45,7 @@ func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 	return r, nil
 }
 
-// parseAge reads a recipient of either kind that age has: of today, or one that withstands quantum computers.
+// parseAge parses an X25519 or a post-quantum hybrid age recipient.
 func parseAge(text string) (age.Recipient, error) {
 	if recipient, err := age.ParseX25519Recipient(text); err == nil {
 		return recipient, nil
@@ -53,10 +53,10 @@ func parseAge(text string) (age.Recipient, error) {
 	return age.ParseHybridRecipient(text)
 }
 
-// None says that the export is not to be encrypted.
+// None reports whether there are no recipients, in which case the export is not encrypted.
 func (r Recipients) None() bool { return len(r.age)+len(r.pgp) == 0 }
 
-// Encrypt is a writer that encrypts to w for the recipients. Its Close ends the encryption, and leaves w open.
+// Encrypt returns a writer that encrypts to the recipients and writes to w. Closing it finishes the encryption and leaves w open.
 func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	switch {
 	case len(r.age) > 0:
@@ -67,7 +67,7 @@ func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	return nopWriteCloser{w}, nil
 }
 
-// nopWriteCloser is a writer without encryption.
+// nopWriteCloser writes without encryption, and its Close does nothing.
 type nopWriteCloser struct{ io.Writer }
 
 func (nopWriteCloser) Close() error { return nil }

@@ -1,9 +1,8 @@
-// Package plain owns the file that an export of a cluster is: all that the cluster
-// keeps, decrypted, as lines of JSON that people can read and other programs can
-// load. It writes and reads such files as streams, one record at a time. It does not
-// know what a record means, and never decides who may have one.
+// Package plain reads and writes export files. An export contains a cluster's data, decrypted, as JSON lines that people can read
+// and other tools can load. Files are streamed one record at a time. The package does not interpret records or authorize access to
+// them.
 //
-// The form is specified in docs/format/export.md.
+// The format is specified in docs/format/export.md.
 package plain
 
 import (
@@ -14,13 +13,13 @@ import (
 	"time"
 )
 
-// Format is how the first line names the form, and Version is the one that this release writes.
+// Format is the format name in the first line. Version is the format version that this release writes.
 const (
 	Format  = "strongroom-export"
 	Version = 1
 )
 
-// Header is the first line.
+// Header is the first line of an export.
 type Header struct {
 	Format        string    `json:"format"`
 	Version       int       `json:"version"`
@@ -30,32 +29,32 @@ type Header struct {
 	ServerVersion string    `json:"server_version"`
 }
 
-// Record is one stored value. Exactly one of Record, JSON, Text and Base64 has it.
+// Record is one stored value. Exactly one of Record, JSON, Text and Base64 is set.
 type Record struct {
-	Key    string          `json:"key"`             // as docs/format/ has it
-	Mount  string          `json:"mount,omitempty"` // path of the mount that keeps it
-	Type   string          `json:"type,omitempty"`  // of that mount
+	Key    string          `json:"key"`             // the storage key, as described in docs/format/
+	Mount  string          `json:"mount,omitempty"` // path of the mount that owns the record
+	Type   string          `json:"type,omitempty"`  // type of that mount
 	Record json.RawMessage `json:"record,omitempty"`
 	JSON   json.RawMessage `json:"json,omitempty"`
 	Text   *string         `json:"text,omitempty"`
 	Base64 []byte          `json:"base64,omitempty"`
 }
 
-// footer is the last line. A file without one was cut short.
+// footer is the last line of an export. A file without it is truncated.
 type footer struct {
 	Records *int64 `json:"records"`
-	Sum     string `json:"sha256,omitempty"` // of all lines before it; absent once somebody has changed them on purpose
+	Sum     string `json:"sha256,omitempty"` // of all earlier lines; a user who edits the file removes it
 }
 
-// ErrDamaged: the file is no export, is cut short, or was altered.
+// ErrDamaged means that the file is not an export, is truncated, or was modified.
 var ErrDamaged = errors.New("the file is damaged or is not an export")
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }
 
-// Holds says whether an export has the record at key. All others are of the running
-// cluster itself: its members, its seal, its keys and its audit devices.
+// Holds reports whether an export includes the record at key. The excluded records belong to the running cluster itself: its
+// members, seal, keys and audit devices.
 func Holds(key string) bool {
 	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", "core/snapshot-auto/config/", "lease/", "mount/"} {
 		if strings.HasPrefix(key, prefix) {

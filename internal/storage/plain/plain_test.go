@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// loadTestVector is the export of docs/format/export.md.
+// loadTestVector returns the example export in docs/format/export.md.
 func loadTestVector(t testing.TB) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/format/export.md")
@@ -37,7 +37,7 @@ type storedRecord struct {
 
 func pack(_ string, record json.RawMessage) ([]byte, error) { return kv.Readable{}.Pack(record) }
 
-// readExport is all that an export holds.
+// readExport returns the header and all records of an export.
 func readExport(from io.Reader) (h plain.Header, found []storedRecord, err error) {
 	r, err := plain.NewReader(from)
 	if err != nil {
@@ -128,7 +128,7 @@ func TestRecipients(t *testing.T) {
 	}
 }
 
-// What is read is written again to the same values, and nothing that is wrong panics.
+// Any export that can be read survives a round trip, and invalid input never causes a panic.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(loadTestVector(f)))
 	f.Add([]byte(strings.Replace(loadTestVector(f), `,"sha256"`, `,"other"`, 1)))

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxLine bounds a line: a value of the largest size, with every character escaped.
+// maxLine limits the length of a line. It allows for the largest value, with every character escaped.
 const maxLine = 2*storage.MaxBatch + 64<<10
 
 // Reader reads an export.
@@ -28,7 +28,7 @@ type Reader struct {
 	done    bool
 }
 
-// NewReader reads the first line of an export. What is wrong with the file is an ErrDamaged.
+// NewReader reads the first line of an export. An invalid file returns an ErrDamaged.
 func NewReader(r io.Reader) (*Reader, error) {
 	in := &Reader{in: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
 	if head, _ := in.in.Peek(1); string(head) != "{" {
@@ -66,7 +66,7 @@ func (r *Reader) readLine() error {
 	}
 }
 
-// Next returns the next record, whose Key is greater than the one before. io.EOF says that the file is whole and has no more.
+// Next returns the next record. Keys are in ascending order. It returns io.EOF once it has read and verified the whole file.
 func (r *Reader) Next() (*Record, error) {
 	if r.done {
 		return nil, io.EOF
@@ -97,7 +97,7 @@ func (r *Reader) Next() (*Record, error) {
 	return &line.Record, nil
 }
 
-// checkFooter sees that the last line is right and that nothing follows it.
+// checkFooter verifies the last line, and checks that nothing follows it.
 func (r *Reader) checkFooter(records int64, sum string) error {
 	if records != r.count {
 		return damaged("it has %d records instead of %d", r.count, records)
@@ -114,10 +114,10 @@ func (r *Reader) checkFooter(records int64, sum string) error {
 	return io.EOF
 }
 
-// Empty says whether nothing but the key is stored.
+// Empty reports whether the stored value is empty.
 func (r *Record) Empty() bool { return r.Text != nil && *r.Text == "" }
 
-// Value is the stored value; pack reads the form that an engine of that type has given it.
+// Value returns the stored value. It calls pack to convert an engine's readable format back to bytes.
 func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
 	encodings := 0
 	for _, present := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {

@@ -23,7 +23,7 @@ type Writer struct {
 	count int64
 }
 
-// NewWriter begins an export with h, whose Format and Version it sets.
+// NewWriter starts an export with the header h. It sets the header's Format and Version.
 func NewWriter(w io.Writer, h Header) (*Writer, error) {
 	out := &Writer{out: bufio.NewWriterSize(w, 64<<10), sum: sha256.New()}
 	h.Format, h.Version = Format, Version
@@ -35,7 +35,7 @@ func NewWriter(w io.Writer, h Header) (*Writer, error) {
 	return out, out.writeLine()
 }
 
-// writeLine writes the line.
+// writeLine terminates the buffered line and writes it.
 func (w *Writer) writeLine() error {
 	w.line = append(w.line, '\n')
 	w.sum.Write(w.line)
@@ -48,8 +48,8 @@ func (w *Writer) writeLine() error {
 	return nil
 }
 
-// Put writes the record at key, which the mount at path has; "": none has it. record is
-// the value in a readable form that the engine of that type can read back; nil: it has none.
+// Put writes one record. mountPath is the path of the mount that owns it, or "" if it belongs to no mount. If record is not nil,
+// it is the value in a readable format that the mount's engine can convert back.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {
@@ -72,28 +72,28 @@ func (w *Writer) Put(key string, value []byte, mountPath, mountType string, reco
 	return w.writeLine()
 }
 
-// appendField appends the name of a member, with what stands before it, and a text.
+// appendField appends prefix, which ends with a field name, and then text as a JSON string.
 func (w *Writer) appendField(prefix, text string) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // text always encodes
+	_ = e.Encode(text) // a string always encodes
 	w.line = append(append(w.line, prefix...), bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
 }
 
-// isSingleLineJSON says whether value is JSON that can stand in a line as it is, to the byte.
+// isSingleLineJSON reports whether value is JSON that can be embedded in a line unchanged.
 func isSingleLineJSON(value []byte) bool {
 	return len(value) > 0 && (value[0] == '{' || value[0] == '[') && !bytes.ContainsAny(value, "\r\n") && utf8.Valid(value) && json.Valid(value)
 }
 
-// isPrintable says whether value is text, which JSON keeps as it is.
+// isPrintable reports whether value is text that JSON encoding preserves exactly.
 func isPrintable(value []byte) bool {
 	return utf8.Valid(value) && !strings.ContainsFunc(string(value), func(r rune) bool {
 		return r == utf8.RuneError || !unicode.IsPrint(r) && r != '\n' && r != '\t' && r != '\r'
 	})
 }
 
-// Close ends the export. The writer below it stays open.
+// Close writes the footer and flushes the export. The underlying writer stays open.
 func (w *Writer) Close() error {
 	text, err := json.Marshal(footer{&w.count, hex.EncodeToString(w.sum.Sum(nil))})
 	if err != nil {

@@ -20,22 +20,22 @@ import (
 )
 
 const (
-	scratchPattern = ".import-*" // also that of the files that receive an import
+	scratchPattern = ".import-*" // also matches the temporary files of an uploaded import
 	memtableSize   = 8 << 20
 	cacheSize      = 4<<20 + 2*memtableSize // Pebble takes its memtables out of the cache
-	// reserve is the disk space that staging leaves to the running server, beyond the room that the commit will need.
+	// diskReserve is the disk space that staging leaves free for the running server, in addition to the space for the commit.
 	diskReserve = 96 << 20
 )
 
-// NoRoomError says that the disk is too full to stage and commit the changes. Its sizes are bytes.
+// NoRoomError means that the disk is too full to stage and commit the changes. The sizes are in bytes.
 type NoRoomError struct{ Free, Needed uint64 }
 
 func (e *NoRoomError) Error() string {
 	return fmt.Sprintf("only %d MiB of disk space is free, but more than %d MiB is needed", e.Free>>20, e.Needed>>20)
 }
 
-// Scratch is a temporary storage.Store for staged changes. Its values are encrypted with a key that exists only in memory, so the
-// files that a crash leaves cannot be read. It ignores the checks of batches. One goroutine uses it at a time.
+// Scratch is a temporary storage.Store for staged changes. Its values are encrypted with a key that exists only in memory, so
+// files left by a crash cannot be read. It ignores a batch's checks. It is not safe for concurrent use.
 type Scratch struct {
 	db      *pebble.DB
 	fs      vfs.FS
@@ -45,7 +45,7 @@ type Scratch struct {
 	size    uint64 // bytes written
 }
 
-// OpenScratch creates a Scratch in a new folder inside dir. With "" it stays in memory.
+// OpenScratch creates a Scratch in a new subdirectory of dir. If dir is "", the Scratch is kept in memory.
 func OpenScratch(dir string) (s *Scratch, err error) {
 	key := secret.NewKey()
 	defer key.Zero()
@@ -74,9 +74,9 @@ func OpenScratch(dir string) (s *Scratch, err error) {
 // Close deletes the Scratch.
 func (s *Scratch) Close() error { return errors.Join(s.db.Close(), os.RemoveAll(s.dir)) }
 
-// RemoveLeftovers deletes what an import had in dir when the server crashed.
+// RemoveLeftovers deletes the temporary files that an import left in dir when the server crashed.
 func RemoveLeftovers(dir string) error {
-	entries, _ := os.ReadDir(dir) // a missing folder has none
+	entries, _ := os.ReadDir(dir) // a missing directory has nothing to remove
 	for _, e := range entries {
 		if matched, _ := filepath.Match(scratchPattern, e.Name()); matched {
 			if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
@@ -115,7 +115,7 @@ func (s *Scratch) Version(ctx context.Context, key string) (uint64, error) {
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. It knows of none.
+// FolderChanges implements storage.Store. It does not track changes.
 func (s *Scratch) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
@@ -128,7 +128,7 @@ func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[stri
 			yield("", fmt.Errorf("stage: list: %w", err))
 			return
 		}
-		defer func() { _ = it.Close() }() // repeats it.Error
+		defer func() { _ = it.Close() }() // Close returns the same error as it.Error
 		for ok := it.SeekGE([]byte(max(prefix, after))); ok && ctx.Err() == nil; ok = it.Next() {
 			key := string(it.Key())
 			if !strings.HasPrefix(key, prefix) || key != after && !yield(key, nil) {
@@ -147,13 +147,13 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 		return err
 	}
 	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
-	// The commit writes everything twice more: to the log, and to the state.
+	// The commit writes everything twice more: once to the Raft log, and once to the state.
 	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < diskReserve+2*s.size {
 		return &NoRoomError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
 	}
 	s.version++
 	batch := s.db.NewBatch()
-	defer func() { _ = batch.Close() }() // frees memory; Commit has reported
+	defer func() { _ = batch.Close() }() // only frees memory; Commit reports any error
 	var stored []byte
 	for _, w := range b.Writes {
 		var err error

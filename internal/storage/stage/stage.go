@@ -1,5 +1,5 @@
-// Package stage owns changes that are too large for one batch. A Store collects them beside the real store, where nothing serves or
-// sweeps them. Commit makes all of them visible at once. A Store that is dropped has changed nothing.
+// Package stage handles changes that are too large for one batch. A Store collects them outside the real store, where they are
+// neither served nor swept. Commit makes all of them visible atomically. Discarding a Store without committing it changes nothing.
 package stage
 
 import (
@@ -12,24 +12,24 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// stagedVersionOffset is added to the versions of staged keys, so that they differ from all versions of the base.
+// stagedVersionOffset is added to the versions of staged keys, so that they differ from all versions in the base store.
 const stagedVersionOffset = 1 << 62
 
-// Store is a storage.Store that reads as base would after Commit. One goroutine uses it at a time.
+// Store is a storage.Store whose reads return what base would contain after Commit. It is not safe for concurrent use.
 type Store struct {
 	base          storage.Store
 	staged        storage.Store
 	readVersions  map[string]uint64 // the versions of the keys that were found in base
-	deleted       map[string]bool   // keys of base
+	deleted       map[string]bool   // keys to delete from base
 	emptyPrefixes []string
 }
 
-// New stages changes to base in staged, which is empty.
+// New returns a Store that collects changes to base in staged, which must be empty.
 func New(base, staged storage.Store) *Store {
 	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
-// ExistsError says that a staged key exists in the base, and that the writer did not know.
+// ExistsError means that a staged change affects a key that exists in the base store and that the writer never read.
 type ExistsError struct{ Key string }
 
 func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
@@ -62,7 +62,7 @@ func (s *Store) Version(ctx context.Context, key string) (uint64, error) {
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. It knows of none.
+// FolderChanges implements storage.Store. It does not track changes.
 func (s *Store) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
@@ -73,7 +73,8 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
 		baseKey, baseErr, more := next()
-		// upTo yields the keys of the base before key, and skips key itself. With "" it yields all that are left.
+		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", it yields all the
+		// rest.
 		yieldBaseKeysBefore := func(key string) bool {
 			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
 				if baseErr != nil {
@@ -99,8 +100,8 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 	}
 }
 
-// Apply implements storage.Store. It only stages the batch, so it never calls Applied.
-// It has one writer, and Commit checks what was read from the base, so it need not look at the batch's checks.
+// Apply implements storage.Store. It only stages the batch, so it never calls Applied. It can ignore the batch's checks, because
+// there is only one writer and Commit checks everything that was read from the base.
 func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	for _, w := range b.Writes {
 		if !w.Delete {
@@ -120,7 +121,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	return s.staged.Apply(ctx, storage.Batch{Writes: b.Writes})
 }
 
-// RequireEmpty makes Commit fail if the base has a key that begins with prefix by then.
+// RequireEmpty makes Commit fail if the base has a key that begins with prefix at commit time.
 func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
 // Check returns an *ExistsError if Commit would overwrite a key of the base that was never read.

@@ -52,7 +52,8 @@ func listPairs(t *testing.T, s storage.Store, prefix, after string) (all []strin
 	return all
 }
 
-// A Store reads like a store that was written directly. Its base is unchanged until Commit, and equal to that store afterwards.
+// A Store returns the same data as a store that was written directly. Its base is unchanged until Commit, and equals that store
+// afterwards.
 func TestModel(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -118,7 +119,7 @@ func TestScratchFilesAreEncryptedAndRemoved(t *testing.T) {
 	}
 	var all []byte
 	if err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		content, _ := os.ReadFile(path) // folders have none
+		content, _ := os.ReadFile(path) // directories have no content
 		all = append(all, content...)
 		return err
 	}); err != nil {
