@@ -7,33 +7,33 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// ErrMessage: a value is no message of Protocol Buffers.
+// ErrMessage means that a value is not a Protocol Buffers message.
 var ErrMessage = Malformed("a stored message")
 
-// Field is a field of a stored message: a number or bytes.
+// Field is one field of a Protocol Buffers message. It holds either a number or bytes.
 type Field struct {
 	ID     int
 	Number uint64
 	Bytes  []byte
 }
 
-// Message calls field with the fields of a message of Protocol Buffers, in their
-// order. Those of fixed width are left out: no record that is read has any.
-func Message(b []byte, field func(f Field) error) error {
+// Message calls visit for each field of a Protocol Buffers message, in order. It skips fixed-width fields, because none of the
+// records that an import reads has any.
+func Message(b []byte, visit func(f Field) error) error {
 	for len(b) > 0 {
-		id, kind, n := protowire.ConsumeTag(b)
+		id, wireType, n := protowire.ConsumeTag(b)
 		if n < 0 {
 			return ErrMessage
 		}
 		b = b[n:]
 		f := Field{ID: int(id)}
-		switch kind {
+		switch wireType {
 		case protowire.VarintType:
 			f.Number, n = protowire.ConsumeVarint(b)
 		case protowire.BytesType:
 			f.Bytes, n = protowire.ConsumeBytes(b)
 		default:
-			if n = protowire.ConsumeFieldValue(id, kind, b); n < 0 {
+			if n = protowire.ConsumeFieldValue(id, wireType, b); n < 0 {
 				return ErrMessage
 			}
 			b = b[n:]
@@ -43,33 +43,34 @@ func Message(b []byte, field func(f Field) error) error {
 			return ErrMessage
 		}
 		b = b[n:]
-		if err := field(f); err != nil {
+		if err := visit(f); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Nanoseconds is a timestamp, since 1970, or a duration: both are seconds and nanoseconds. What int64 does not hold is the most that it does.
+// Nanoseconds decodes a Timestamp or Duration message. A timestamp counts from the Unix epoch. A value that overflows an int64
+// becomes math.MaxInt64.
 func (f Field) Nanoseconds() (int64, error) {
-	var seconds, rest int64
+	var seconds, nanos int64
 	err := Message(f.Bytes, func(f Field) error {
 		switch f.ID {
 		case 1:
 			seconds = int64(f.Number)
 		case 2:
-			rest = int64(f.Number)
+			nanos = int64(f.Number)
 		}
 		return nil
 	})
-	const most = math.MaxInt64 / int64(time.Second)
-	if seconds >= most || seconds <= -most {
+	const maxSeconds = math.MaxInt64 / int64(time.Second)
+	if seconds >= maxSeconds || seconds <= -maxSeconds {
 		return math.MaxInt64, err
 	}
-	return seconds*int64(time.Second) + rest, err
+	return seconds*int64(time.Second) + nanos, err
 }
 
-// Pair is an entry of a map from text to text.
+// Pair decodes an entry of a map<string, string> field.
 func (f Field) Pair() (key, value string, err error) {
 	err = Message(f.Bytes, func(f Field) error {
 		switch f.ID {

@@ -17,20 +17,20 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Keys open Vault's data and authorize its import.
+// Keys unseal Vault's data and authorize its import.
 type Keys struct {
 	Shares [][]byte  // of the unseal key, or of the recovery key
-	Auto   seal.Auto // the configured seal; nil: Shamir
+	Auto   seal.Auto // the configured seal; nil for Shamir
 }
 
 // Source is the newest copy of Vault's data, unsealed.
 type Source struct {
 	Snapshot *foreign.Snapshot
 	Seal     seal.Config // without keys
-	Key      seal.Key    // what the shares combine to
+	Key      seal.Key    // the key reconstructed from the shares
 	Name     member.Name // zero if Vault was never unsealed
 	Origin   member.Origin
-	NodeID   string // of the node whose copy this is
+	NodeID   string // the node that this copy came from
 	Warning  string // about lost nodes; may be empty
 
 	MayLoseWrites bool // the lost nodes may have acknowledged writes that this copy lacks
@@ -39,11 +39,12 @@ type Source struct {
 	survey *survey
 }
 
-// Authorize checks keys against this node's data. Anyone can call it, so it reads no file until the keys are right. It writes nothing, and asks no peer.
+// Authorize verifies keys against this node's data. Unauthenticated clients can trigger it, so it reads no file until the keys are
+// verified. It writes nothing and contacts no peer.
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
-		return engine.Invalidf("this node's storage directory has no data of Vault: run the command on a node that has, or import a snapshot")
+		return engine.Invalidf("this node's storage directory has no Vault data; run the command on a node that has the data, or import a snapshot")
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
 	}
@@ -64,55 +65,55 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 func checkSeal(vault seal.Config, auto seal.Auto) error {
 	switch {
 	case !vault.Auto() && auto != nil:
-		return engine.Invalidf("nothing was imported: Vault has unseal keys, but this server has seal %q. Remove that stanza, import, and then migrate the seal", auto.Type())
+		return engine.Invalidf("nothing was imported: Vault uses unseal keys, but this server is configured with seal %q. Remove the seal stanza, run the import, and then migrate the seal", auto.Type())
 	case vault.Auto() && (auto == nil || auto.Type() != vault.Type):
-		return engine.Invalidf("nothing was imported: Vault has seal %q, but this server does not. Copy Vault's seal stanza. "+
-			"If Strongroom lacks that seal, migrate Vault to unseal keys first, or import a snapshot", vault.Type)
+		return engine.Invalidf("nothing was imported: Vault uses seal %q, but this server does not. Copy Vault's seal stanza into this server's configuration. "+
+			"If Strongroom does not support that seal, migrate Vault to unseal keys first, or import a snapshot", vault.Type)
 	case vault.Validate() != nil:
 		return engine.Invalidf("nothing was imported: Vault has no recovery keys that could authorize the import. Import a snapshot instead")
 	}
 	return nil
 }
 
-// unseal opens from, and returns the key that the shares combine to.
-func (d *data) unseal(ctx context.Context, from *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
+// unseal unseals the snapshot, and returns the key reconstructed from the shares.
+func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
 	if len(keys.Shares) < d.seal.Threshold {
-		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyKind(), len(keys.Shares))
+		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
 	}
-	var held secret.Bytes
+	var combined secret.Bytes
 	if keys.Auto == nil {
-		err = from.Unseal(keys.Shares)
-		held = append(held, from.UnsealKey()...)
-	} else if held, err = from.VerifyRecovery(ctx, foreign.WithSeal(keys.Auto), keys.Shares); err == nil {
-		err = from.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
+		err = snapshot.Unseal(keys.Shares)
+		combined = append(combined, snapshot.UnsealKey()...)
+	} else if combined, err = snapshot.VerifyRecovery(ctx, foreign.WithSeal(keys.Auto), keys.Shares); err == nil {
+		err = snapshot.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
 	}
-	if err == nil && len(held) != secret.KeySize {
-		err = engine.Invalidf("nothing was imported: Vault's key has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(held), secret.KeySize)
+	if err == nil && len(combined) != secret.KeySize {
+		err = engine.Invalidf("nothing was imported: Vault's key has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
 	}
 	if err != nil {
-		held.Zero()
+		combined.Zero()
 	}
 	if errors.Is(err, foreign.ErrKeys) {
-		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another one", d.keyKind())
+		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another node", d.keyType())
 	}
-	return seal.Key(held), err
+	return seal.Key(combined), err
 }
 
-// Find asks the other members of Vault's cluster which has the newest data. lost are the IDs of those that are lost for good.
-// Until the Source is closed, this node tells its peers that it is importing. It does so before it asks them, so at most one
-// of two concurrent imports proceeds.
+// Find polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
+// permanently lost. Until the Source is closed, this node reports to its peers that it is importing. It sets that state before it
+// polls them, so at most one of two concurrent imports proceeds.
 func (v *Volume) Find(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
-	s := &Source{volume: v, survey: v.survey(ctx, self)}
+	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
 	if err := s.survey.check(lost); err != nil {
 		s.Close()
 		return nil, err
 	}
 	if len(lost) > 0 {
-		s.Warning, s.MayLoseWrites = s.survey.risk()
-		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault there again.", strings.Join(lost, ", "), s.Warning)
+		s.Warning, s.MayLoseWrites = s.survey.assessDataLoss()
+		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault on the excluded nodes again.", strings.Join(lost, ", "), s.Warning)
 	}
-	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.mark.Source, Index: s.survey.newest.status.Last.Index}
+	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.checkpoint.Source, Index: s.survey.newest.status.Last.Index}
 	return s, nil
 }
 
@@ -126,7 +127,7 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	if newest.self {
 		err = d.stream(receive)
 	} else if err = d.fetch(ctx, newest.Address, receive); err != nil {
-		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but it cannot be copied from there (%v). Run the command on that node", newest.ID, err)
+		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying it failed (%v). Run the command on that node", newest.ID, err)
 	}
 	if err != nil {
 		return err
@@ -134,25 +135,26 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	if s.Key, err = d.unseal(ctx, s.Snapshot, keys); err != nil {
 		return err
 	}
-	return s.describe()
+	return s.loadMetadata()
 }
 
-// describe reads the seal and the cluster's name from the newest data: this node may have missed a change of the recovery keys.
-func (s *Source) describe() error {
+// loadMetadata reads the seal configuration and the cluster name from the newest data, because this node may have missed a change
+// of the recovery keys.
+func (s *Source) loadMetadata() error {
 	barrier, err1 := s.Snapshot.Seal()
 	recovery, err2 := s.Snapshot.Recovery()
 	info, err3 := s.Snapshot.Get("core/cluster/local/info")
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	s.Seal = sealOf(barrier, recovery)
+	s.Seal = sealConfig(barrier, recovery)
 	if info != nil && json.Unmarshal(info, &s.Name) != nil {
 		return foreign.RecordError("the value at core/cluster/local/info is malformed")
 	}
 	return s.Seal.Validate()
 }
 
-// Close drops the copy and the keys.
+// Close discards the copy and zeroes the keys.
 func (s *Source) Close() {
 	if s.Snapshot != nil {
 		s.Snapshot.Close()
@@ -161,21 +163,22 @@ func (s *Source) Close() {
 	s.volume.importing.Store(false)
 }
 
-// stallTimeout is how long a peer may send nothing. It reads all of its data once before it sends any.
+// stallTimeout is how long a peer may go without sending data. It is long because a peer reads all of its data once before it
+// sends any.
 const stallTimeout = 5 * time.Minute
 
-// fetch calls use with the data of the peer at address.
-func (d *data) fetch(ctx context.Context, address string, use func(io.Reader) error) error {
+// fetch downloads the data of the peer at address and passes it to consume.
+func (d *vaultData) fetch(ctx context.Context, address string, consume func(io.Reader) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stalled := time.AfterFunc(stallTimeout, cancel)
 	defer stalled.Stop()
-	body, err := d.call(ctx, http.MethodGet, address, dataPath, nil)
+	body, err := d.doRequest(ctx, http.MethodGet, address, dataPath, nil)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	return use(watchedReader{body, stalled})
+	return consume(watchedReader{body, stalled})
 }
 
 // watchedReader restarts a timer at each read.

@@ -14,13 +14,13 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// survey is what the members of Vault's cluster have said.
+// survey holds the responses of the members of Vault's cluster.
 type survey struct {
-	newest  peer
-	replies map[string]peer // by node ID, with this node's
+	newest    peer
+	responses map[string]peer // by node ID, including this node
 }
 
-// peer is one member and its reply.
+// peer is one member and its response.
 type peer struct {
 	raftMember
 	status status
@@ -28,32 +28,32 @@ type peer struct {
 	self   bool
 }
 
-// survey asks every member of Vault's cluster for its position. This node's list of members may be out of date, so it
-// also asks those that a node with newer data knows.
-func (v *Volume) survey(ctx context.Context, self Self) *survey {
-	own := v.status(self)
-	s := &survey{newest: peer{raftMember: raftMember{ID: own.NodeID}, status: own, self: true}}
-	s.replies = map[string]peer{own.NodeID: s.newest}
-	if len(own.Members) == 1 { // a cluster of one is this node, whatever it is called now
-		s.replies[own.Members[0].ID] = s.newest
+// pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date, so it
+// also polls the members listed by any node with newer data.
+func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
+	local := v.status(self)
+	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
+	s.responses = map[string]peer{local.NodeID: s.newest}
+	if len(local.Members) == 1 { // the only member must be this node, even if its ID has changed
+		s.responses[local.Members[0].ID] = s.newest
 	}
 	for {
 		var round []peer
 		for _, m := range s.newest.status.Members {
-			if _, asked := s.replies[m.ID]; !asked {
+			if _, polled := s.responses[m.ID]; !polled {
 				round = append(round, peer{raftMember: m})
 			}
 		}
 		if len(round) == 0 {
 			return s
 		}
-		var all sync.WaitGroup
+		var wg sync.WaitGroup
 		for i := range round {
-			all.Go(func() { round[i].status, round[i].err = v.data.askStatus(ctx, round[i].raftMember) })
+			wg.Go(func() { round[i].status, round[i].err = v.data.fetchStatus(ctx, round[i].raftMember) })
 		}
-		all.Wait()
+		wg.Wait()
 		for _, p := range round {
-			s.replies[p.ID] = p
+			s.responses[p.ID] = p
 			if p.err == nil && p.status.Last.after(s.newest.status.Last) {
 				s.newest = p
 			}
@@ -61,36 +61,36 @@ func (v *Volume) survey(ctx context.Context, self Self) *survey {
 	}
 }
 
-// check refuses the import unless it can found the only cluster, from the newest data. lost are the IDs of nodes that
-// the operator has given up.
+// check returns an error unless the import would use the newest data and create the only new cluster. The lost argument lists the
+// IDs of nodes that the operator has declared lost.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
-	differs := false
-	for _, p := range s.sorted() {
-		if reason := p.blocks(); reason != "" {
+	dataDiffers := false
+	for _, p := range s.sortedPeers() {
+		if reason := p.blockingReason(); reason != "" {
 			blockers = append(blockers, fmt.Sprintf("  %s at %s: %s", p.ID, p.Address, reason))
 		} else if s.newest.status.hasMember(p.ID) && p.err != nil && !slices.Contains(lost, p.ID) {
 			missing = append(missing, fmt.Sprintf("  %s at %s: %v", p.ID, p.Address, p.err))
 			flags = append(flags, "-lost-node="+p.ID)
-			differs = differs || errors.Is(p.err, errOtherData)
+			dataDiffers = dataDiffers || errors.Is(p.err, errDifferentData)
 		}
 	}
 	if len(blockers) > 0 {
 		return engine.Invalidf("nothing was imported, because the cluster is in use on another node:\n%s", strings.Join(blockers, "\n"))
 	}
 	for _, id := range lost {
-		if p, known := s.replies[id]; !known {
+		if p, known := s.responses[id]; !known {
 			return engine.Invalidf("nothing was imported: the lost node %q is not a member of Vault's cluster", id)
 		} else if p.err == nil {
-			return engine.Invalidf("nothing was imported: node %q is not lost, it responds. Run the command without it", id)
+			return engine.Invalidf("nothing was imported: node %q responds, so it is not lost. Run the command again without -lost-node for that node", id)
 		}
 	}
 	if len(missing) > 0 {
-		risk, _ := s.risk()
-		advice := "Start Strongroom on them, with the same cluster address, and run the command again.\nIf they are lost for good, and the import has not run there"
-		if differs {
-			advice = "First run the command on a node that responds, with Vault's latest keys. If it accepts them, continue there.\n" +
-				"If only this node accepts them, and the nodes that do not respond are lost for good"
+		risk, _ := s.assessDataLoss()
+		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf they are permanently lost and the import has not run on them"
+		if dataDiffers {
+			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue there.\n" +
+				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"
 		}
 		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n%s, add %s. %s",
 			strings.Join(missing, "\n"), advice, strings.Join(flags, " "), risk)
@@ -98,28 +98,28 @@ func (s *survey) check(lost []string) error {
 	return nil
 }
 
-// blocks says why no import may run while the peer is in this state, even if it is declared lost.
-func (p peer) blocks() string {
+// blockingReason returns why the peer's state prevents an import, or "". The reason applies even if the peer is declared lost.
+func (p peer) blockingReason() string {
 	switch {
 	case p.self:
-	case errors.Is(p.err, errOtherProgram):
-		return "it still runs Vault, or another program. Replace it with Strongroom, and run the command again."
-	case errors.Is(p.err, errMember):
-		return "it belongs to a Strongroom cluster, or is founding one. Unseal it, then unseal this node to join it. Without retry_join, run \"vault operator raft join\" here first."
+	case errors.Is(p.err, errOtherProcess):
+		return "it still runs Vault or another process. Replace it with Strongroom, and run the command again."
+	case errors.Is(p.err, errAlreadyMember):
+		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. Without retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
-		return "an import is running there. If that one fails too, run the command again on one node only."
+		return "an import is running on it. If that import also fails, run the command again on one node only."
 	case p.status.Stale:
-		return "it has data of an earlier import. Follow what \"vault status\" says there."
+		return "it has data from an earlier import. Run \"vault status\" on that node and follow the instructions."
 	}
 	return ""
 }
 
-// risk says what is lost without the nodes that did not respond. Raft acknowledges a write when a majority has it in
-// its log, so any majority includes a node that has it.
-func (s *survey) risk() (text string, loses bool) {
+// assessDataLoss describes what is lost without the nodes that did not respond. Raft acknowledges a write once it is in the logs
+// of a majority, so any majority includes a node that has the write.
+func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	voters, present, unreadable := 0, 0, false
 	for _, m := range s.newest.status.Members {
-		if p := s.replies[m.ID]; !m.NonVoter {
+		if p := s.responses[m.ID]; !m.NonVoter {
 			voters++
 			if p.err == nil {
 				present++
@@ -130,34 +130,35 @@ func (s *survey) risk() (text string, loses bool) {
 	last := s.newest.status.Last.Index
 	switch {
 	case present <= voters/2:
-		return fmt.Sprintf("Only %d of %d voters responded: all that Vault wrote after Raft index %d is lost, revocations included.", present, voters, last), true
+		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
 	case unreadable && present < voters: // otherwise the leader, which applies a write before it acknowledges it, has responded
-		return fmt.Sprintf("Vault's Raft log cannot be read: writes after Raft index %d may be lost, revocations included.", last), true
+		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
 }
 
-func (s *survey) sorted() []peer {
-	var all []peer
-	for _, p := range s.replies {
-		all = append(all, p)
+func (s *survey) sortedPeers() []peer {
+	var peers []peer
+	for _, p := range s.responses {
+		peers = append(peers, p)
 	}
-	slices.SortFunc(all, func(a, b peer) int { return strings.Compare(a.ID, b.ID) })
-	return all
+	slices.SortFunc(peers, func(a, b peer) int { return strings.Compare(a.ID, b.ID) })
+	return peers
 }
 
-// Announce tells the peers where the new cluster is, so that they need no retry_join. A peer that misses this joins as any node does.
+// Announce sends the new cluster's address to the peers, so that they need no retry_join. A peer that misses it can join in the
+// usual way.
 func (s *Source) Announce(ctx context.Context, apiAddr string) {
 	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // a string always encodes
-	var all sync.WaitGroup
-	for _, p := range s.survey.replies {
+	var wg sync.WaitGroup
+	for _, p := range s.survey.responses {
 		if !p.self && p.err == nil {
-			all.Go(func() {
-				if body, err := s.volume.data.call(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message)); err == nil {
+			wg.Go(func() {
+				if body, err := s.volume.data.doRequest(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message)); err == nil {
 					body.Close()
 				}
 			})
 		}
 	}
-	all.Wait()
+	wg.Wait()
 }

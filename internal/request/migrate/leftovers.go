@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// journalKey marks an import that an earlier release did not finish. Those wrote directly to the cluster's storage.
+// journalKey marks an import that an earlier release did not finish. Those releases wrote directly to the cluster's storage.
 const journalKey = "core/import"
 
 type journal struct {
@@ -17,18 +17,19 @@ type journal struct {
 	Namespace string   `json:"namespace"` // ID of the target
 }
 
-// handleLeftovers refuses a target in which an earlier release has left half an import: nobody can tell its tokens and policies from
-// the cluster's own. For any other target it deletes that import's mount data, which nothing serves.
-func handleLeftovers(ctx context.Context, store storage.Store, h *home, dryRun bool) error {
-	left := journal{Namespace: namespace.RootID}
-	if found, err := storage.GetJSON(ctx, store, journalKey, &left); err != nil || !found {
+// handleLeftovers rejects a destination in which an earlier release left a partial import. That import's tokens and policies
+// cannot be distinguished from the cluster's own. For any other destination, it deletes the partial import's data that belongs to
+// no mount.
+func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
+	unfinished := journal{Namespace: namespace.RootID}
+	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {
 		return err
 	}
-	if left.Namespace == h.ID {
-		return engine.Invalidf("nothing was imported: an earlier release left half an import in %s, and its tokens and policies may be in force; import into a new cluster or namespace", h.called())
+	if unfinished.Namespace == h.ID {
+		return engine.Invalidf("nothing was imported: an earlier release left a partial import in %s, and its tokens and policies may be active; import into a new cluster or namespace", h.displayName())
 	}
-	for _, uuid := range left.Mounts {
-		if _, served := h.mounts[uuid]; served || dryRun {
+	for _, uuid := range unfinished.Mounts {
+		if _, mounted := h.mounts[uuid]; mounted || dryRun {
 			continue
 		}
 		if disabled, err := mount.Disabled(ctx, store, uuid); err != nil {

@@ -1,7 +1,7 @@
-// Package migrate owns the import of a whole cluster from Vault or OpenBao. It converts the server's own records (mount tables,
-// policies, tokens, identities), and has each engine convert its mounts. It stages all of that, and commits it at once.
+// Package migrate imports a whole cluster from Vault or OpenBao. It converts the server's own records (mount tables, policies,
+// tokens and identities), and each engine converts the data of its mounts. The result is staged and then committed atomically.
 //
-// docs/format/foreign.md describes what it reads.
+// docs/format/foreign.md describes the source formats.
 package migrate
 
 import (
@@ -23,11 +23,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
-// Config is where an import goes.
+// Config describes the cluster that receives an import.
 type Config struct {
 	Store storage.Store // an open barrier
-	// Scratch is an empty store that holds the import until it is committed. Without one, the import writes directly to Store:
-	// that is for a cluster that nobody uses yet, and that the caller discards after an error.
+	// Scratch is an empty store that holds the import until it is committed. If it is nil, the import writes directly to Store.
+	// Leave it nil only for a cluster that is not in use yet, and that the caller discards after an error.
 	Scratch storage.Store
 	Mounts  *mount.Manager
 	Plugins *catalog.Catalog
@@ -35,65 +35,66 @@ type Config struct {
 	Logger  hclog.Logger
 }
 
-// Options say how.
+// Options control an import.
 type Options struct {
 	DryRun     bool // write nothing
 	FailOnLoss bool // write nothing if anything would be lost
-	// Namespace is the path of one of a running cluster that takes the old root namespace, with the others below it; "": the root of a new cluster.
+	// Namespace is the path of the existing namespace that receives the old root namespace and its descendants. If it is empty,
+	// the import goes to the root namespace of a new cluster.
 	Namespace string
-	// InPlace says that this cluster replaces the old one on the same machines, so its audit devices are imported too.
+	// InPlace means that this cluster replaces the old one on the same machines, so its audit devices are imported too.
 	InPlace bool
 }
 
-// run is one import.
-type run struct {
+// importRun holds the state of one import.
+type importRun struct {
 	Config
 	*source
-	options Options
-	store   storage.Store             // what it writes to: staging, or else Config.Store
-	staging *stage.Store              // nil without Config.Scratch
-	lenders map[string]*mount.Mounted // engines that read leases and logins, by the UUIDs of their mounts
+	options  Options
+	store    storage.Store             // receives the writes: staging if it is set, and otherwise Config.Store
+	staging  *stage.Store              // nil without Config.Scratch
+	prepared map[string]*mount.Mounted // engines that convert leases and logins, by mount UUID
 }
 
-// Run imports the opened snapshot from. After an error the cluster is unchanged.
-func Run(ctx context.Context, c Config, from *foreign.Snapshot, o Options) (*takeover.Report, error) {
+// Run imports an unsealed snapshot. If it fails, the cluster is unchanged.
+func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (*takeover.Report, error) {
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
 	}
-	report, err := atomically(ctx, c, o, func(r *run) error {
-		r.from = from
+	report, err := runAtomically(ctx, c, o, func(r *importRun) error {
+		r.snapshot = snapshot
 		if err := r.plan(ctx); err != nil {
 			return err
 		}
-		return r.work(ctx)
+		return r.importAll(ctx)
 	})
-	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // it names the record, so the step that read it adds nothing
+	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // the error identifies the record, so the wrapping context adds nothing
 		return nil, damage
 	}
 	return report, err
 }
 
-// work does all that plan has found.
-func (r *run) work(ctx context.Context) error {
-	for _, in := range r.realms {
-		for _, m := range in.mounts {
-			err := r.mount(ctx, in, m)
-			if refusal, ok := errors.AsType[*engine.Error](err); ok && refusal.Kind == engine.Invalid {
-				err = r.leaveOut(ctx, in, m, refusal.Error())
+// importAll imports everything that plan has found.
+func (r *importRun) importAll(ctx context.Context) error {
+	for _, ns := range r.namespaces {
+		for _, m := range ns.mounts {
+			err := r.importMount(ctx, ns, m)
+			if rejection, ok := errors.AsType[*engine.Error](err); ok && rejection.Kind == engine.Invalid {
+				err = r.withholdMount(ctx, ns, m, rejection.Error())
 			}
 			if err != nil {
-				return fmt.Errorf("import %s%s: %w", in.path, m.apiPath(), err)
+				return fmt.Errorf("import %s%s: %w", ns.path, m.apiPath(), err)
 			}
 		}
 	}
-	for _, in := range r.realms {
-		for _, part := range []func(context.Context, *realm) error{r.policies, identityStore{r}.identities, identityStore{r}.checkTemplates, holders{r}.tokens, holders{r}.leases, r.quotas} {
-			if err := part(ctx, in); err != nil {
-				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(in.path, "/"), "root"), err)
+	for _, ns := range r.namespaces {
+		for _, step := range []func(context.Context, *oldNamespace) error{r.importPolicies, identityImporter{r}.importIdentities, identityImporter{r}.checkTemplates, tokenImporter{r}.importTokensAndRoles, tokenImporter{r}.importLeases, r.importQuotas} {
+			if err := step(ctx, ns); err != nil {
+				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(ns.path, "/"), "root"), err)
 			}
 		}
 	}
-	if err := r.rest(ctx); err != nil {
+	if err := r.importSettings(ctx); err != nil {
 		return err
 	}
 	return r.saveTables(ctx)

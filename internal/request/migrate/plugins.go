@@ -10,9 +10,10 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// registeredPlugin returns the plugin that serves m here, or nil if none has its name. at is the mount's path in the report.
-func registeredPlugin(ctx context.Context, r *run, m *oldMount, at string) (*mount.Plugin, error) {
-	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.kind()}
+// registeredPlugin returns the registered plugin that serves m, or nil if no plugin has that name. apiPath is the mount's path in
+// the report.
+func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath string) (*mount.Plugin, error) {
+	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.mountType()}
 	e, err := r.Plugins.Get(ctx, r.Store, id)
 	if err != nil || len(e.Versions) == 0 {
 		return nil, err
@@ -22,7 +23,7 @@ func registeredPlugin(ctx context.Context, r *run, m *oldMount, at string) (*mou
 		return p, nil
 	}
 	if p.Version, err = r.Plugins.Choose(ctx, r.Store, id, ""); err == nil && m.Version != "" {
-		r.report.Note(at, fmt.Sprintf("the old server ran version %s of the %s, and this one runs another: check that it reads that data", m.Version, id))
+		r.report.Note(apiPath, fmt.Sprintf("the old server ran version %s of the %s, and this server runs a different version; check that the new version can read the imported data", m.Version, id))
 	}
 	return p, err
 }

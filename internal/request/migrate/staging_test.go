@@ -73,7 +73,8 @@ func TestImportIsAllOrNothing(t *testing.T) {
 	}
 }
 
-// A request that collides with a running import wins, and the import changes nothing. Other requests do not disturb it.
+// A request that conflicts with a running import succeeds, and the import then changes nothing. Other requests do not affect the
+// import.
 func TestRequestsDuringAnImport(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, c := range []struct {
@@ -115,7 +116,7 @@ func TestRequestsDuringAnImport(t *testing.T) {
 	}
 }
 
-// A second import would revive revoked tokens, also after the mounts and identities of the first are gone.
+// A second import would revive revoked tokens, even after the mounts and identities of the first import are deleted.
 func TestSecondImportIsRefused(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -135,7 +136,8 @@ func TestSecondImportIsRefused(t *testing.T) {
 	})
 }
 
-// An earlier release's unfinished import blocks its own target. Another import deletes its unserved data, and no live mount's.
+// An earlier release's unfinished import blocks further imports into the same namespace. An import into another namespace deletes
+// its orphaned data, but not the data of a live mount.
 func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -147,7 +149,7 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 		}}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "half an import") {
+		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "a partial import") {
 			t.Errorf("into the same namespace: %v", err)
 		}
 		if _, err := s.Session.Import(t.Context(), old.Open(t), migrate.Options{Namespace: "team"}); err != nil || s.CountKeys("mount/unserved/") != 0 {
@@ -157,12 +159,12 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	})
 }
 
-// What an operator has set before an import stays. Where the import would need to replace it, it is refused.
+// Settings that an operator made before an import are kept. An import that would need to replace them fails.
 func TestOwnSettingsAreNotOverwritten(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	for _, c := range []struct{ path, body, refusal string }{
 		{"sys/policies/acl/default", `{"policy":"path \"live/secret\" { capabilities = [\"deny\"] }"}`, `"default" was changed`},
-		{"sys/auth/token/tune", `{"max_lease_ttl":"1h"}`, "auth/token/ is tuned here"},
+		{"sys/auth/token/tune", `{"max_lease_ttl":"1h"}`, "auth/token/ is already tuned"},
 		{"sys/quotas/config", `{"enable_rate_limit_audit_logging":true}`, ""},
 	} {
 		old.Run(t, func(t *testing.T, s *activetest.Server) {

@@ -14,11 +14,11 @@ import (
 // Wrapped is a value that an auto seal has encrypted.
 type Wrapped struct {
 	SealType   string // as in the seal stanza
-	KeyID      string // which key of the seal, in the seal's own notation
+	KeyID      string // identifies the seal's key, in a format that depends on the seal
 	Ciphertext []byte
 	IV         []byte
-	DataKey    []byte // a cloud's key service encrypts only this key, which encrypts Ciphertext
-	Mechanism  uint64 // the cipher, in the seal's own numbering
+	DataKey    []byte // a cloud KMS encrypts only this key, which in turn encrypts Ciphertext
+	Mechanism  uint64 // the cipher, as a number that depends on the seal
 	Encoded    []byte // the whole message
 }
 
@@ -42,25 +42,25 @@ func (w Wrapped) Accepts(unwrapped []byte) bool {
 	return err == nil
 }
 
-// byAutoSeal tells the value from one under an unseal key, which has nothing but a ciphertext.
-func (w Wrapped) byAutoSeal() bool {
+// isAutoSealed reports whether an auto seal encrypted the value. A value encrypted with an unseal key has only a ciphertext.
+func (w Wrapped) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
 
-var errMigrating = fmt.Errorf("%w: its root key is not under the seal that its configuration names, so a seal migration was interrupted. "+
-	"Finish the migration in Vault and copy the data again, or use a snapshot from before it", ErrSeal)
+var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, so the root key is not encrypted with the configured seal. "+
+	"Finish the migration in Vault and copy the data again, or use a snapshot from before the migration", ErrSeal)
 
-// ErrMultiSeal refuses the data of a Vault Enterprise cluster with several seals, whose format is not public.
-var ErrMultiSeal = fmt.Errorf("%w: it is under several seals of Vault Enterprise. Remove all but one seal and enable_multiseal in Vault, "+
-	"wait until it has rewrapped its data, and copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
+// ErrMultiSeal is returned for the data of a Vault Enterprise cluster with several seals, whose format is not public.
+var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
+	"Wait until Vault has rewrapped its data, then copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
 
-// Credentials open a snapshot: unseal keys, or the key that its auto seal has unwrapped.
+// Credentials unseal a snapshot. They are either unseal key shares, or the key that the auto seal has unwrapped.
 type Credentials struct {
 	Shares    [][]byte
 	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
 }
 
-// UnsealWith opens the snapshot with the kind of credentials that was given.
+// UnsealWith unseals the snapshot with whichever credentials c contains.
 func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 	if len(c.Unwrapped) > 0 {
 		return s.UnsealAuto(ctx, WithKey(c.Unwrapped))
@@ -71,7 +71,7 @@ func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 // Unwrapper decrypts what the old cluster's auto seal has encrypted.
 type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
 
-// parseWrapped reads the message in which every seal stores what it has encrypted.
+// parseWrapped parses the message in which all seal types store an encrypted value.
 func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	b = bytes.Clone(b)
 	blob, ok1 := parseMessage(b)
@@ -79,12 +79,12 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	w := Wrapped{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes,
 		Mechanism: key.field(1).varint, Encoded: b}
 	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
-		return Wrapped{}, damagedRecord("a key that its seal has encrypted is missing or malformed")
+		return Wrapped{}, damagedRecord("a key encrypted by the seal is missing or malformed")
 	}
 	return w, nil
 }
 
-// WithSeal unwraps with a seal that has the old cluster's key.
+// WithSeal returns an Unwrapper that uses a seal with the old cluster's key.
 func WithSeal(auto seal.Auto) Unwrapper {
 	return func(ctx context.Context, w Wrapped) (secret.Bytes, error) {
 		unwrapped, err := w.DecryptSealed(ctx, auto)
@@ -94,7 +94,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 		defer unwrapped.Zero()
 		plain, err := WithKey(unwrapped)(ctx, w)
 		if err != nil {
-			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not open this data. Check its key and address", ErrSeal, w.SealType)
+			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not decrypt this data. Check the seal's key and address", ErrSeal, w.SealType)
 		}
 		return plain, nil
 	}
@@ -103,7 +103,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 // DecryptSealed returns the plaintext of Sealed, which WithKey takes. The caller zeroes it.
 func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
 	if auto.Type() != w.SealType {
-		return nil, fmt.Errorf("%w: it is of type %q, but the configured seal is of type %q", ErrSeal, w.SealType, auto.Type())
+		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())
 	}
 	if deferred, ok := auto.(*seal.Deferred); ok {
 		if auto, err = deferred.Get(); err != nil {
@@ -118,7 +118,7 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	case *seal.Transit:
 		plain, err = auto.Unwrap(ctx, w.Ciphertext)
 	default:
-		return nil, fmt.Errorf("%w: the %s seal cannot decrypt data of Vault or OpenBao", ErrSeal, w.SealType)
+		return nil, fmt.Errorf("%w: the %s seal cannot decrypt Vault or OpenBao data", ErrSeal, w.SealType)
 	}
 	switch {
 	case errors.Is(err, secret.ErrOpen):
@@ -129,32 +129,33 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	return plain, nil
 }
 
-// WithKey unwraps the root key with what its seal has decrypted elsewhere: the data key if there is one, or else the ciphertext itself.
+// WithKey returns an Unwrapper that uses a value that was decrypted outside this server. That value is the plaintext of the data
+// key if there is one, and otherwise of the ciphertext.
 func WithKey(unwrapped secret.Bytes) Unwrapper {
 	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
 		if len(w.DataKey) == 0 {
 			return append(secret.Bytes{}, unwrapped...), nil
 		}
-		plain, err := openBox(unwrapped, append(append([]byte{}, w.IV...), w.Ciphertext...), nil)
+		plain, err := decryptGCM(unwrapped, append(append([]byte{}, w.IV...), w.Ciphertext...), nil)
 		if err != nil {
-			return nil, errUnwrapped
+			return nil, errWrongUnwrappedKey
 		}
 		return plain, nil
 	}
 }
 
-var errUnwrapped = fmt.Errorf("%w: the unwrapped key is not the one of this data. Unwrap the key that 'vault operator import' prints for it", ErrSeal)
+var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Unwrap the key that 'vault operator import' prints for this data", ErrSeal)
 
-// wrapped reads the record at path, which the seal has encrypted.
-func (s *Snapshot) wrapped(path string) (Wrapped, error) {
+// readWrapped reads the record at path, which the seal has encrypted.
+func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
 	c, err := s.Seal()
 	if err != nil {
 		return Wrapped{}, err
 	}
 	if c.Shamir() {
-		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Give %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
+		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Provide %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
 	}
-	r, found, err := s.raw(path)
+	r, found, err := s.getRaw(path)
 	if err != nil {
 		return Wrapped{}, err
 	}
@@ -165,9 +166,9 @@ func (s *Snapshot) wrapped(path string) (Wrapped, error) {
 	return sealing.Root, err
 }
 
-// UnsealAuto opens a snapshot that is under an auto seal.
+// UnsealAuto unseals a snapshot of a cluster that uses an auto seal.
 func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
-	w, err := s.wrapped(storedPath)
+	w, err := s.readWrapped(storedKeysPath)
 	if err != nil {
 		return err
 	}
@@ -178,34 +179,34 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	defer plain.Zero()
 	root, err := parseStoredKeys(plain)
 	if err != nil {
-		return errUnwrapped
+		return errWrongUnwrappedKey
 	}
 	defer root.Zero()
-	if err = s.openRing(root); errors.Is(err, ErrKeys) {
-		return errUnwrapped
+	if err = s.openKeyring(root); errors.Is(err, ErrKeys) {
+		return errWrongUnwrappedKey
 	}
 	return err
 }
 
 // Recovery returns the number and threshold of an auto seal's recovery shares. It is zero if the cluster has none.
 func (s *Snapshot) Recovery() (Seal, error) {
-	r, found, err := s.raw(recoveryConfigPath)
+	r, found, err := s.getRaw(recoveryConfigPath)
 	if err != nil || !found {
 		return Seal{}, err
 	}
 	return parseSeal(r.value)
 }
 
-// RecoveryKey returns the key that the recovery shares combine to. The caller zeroes it.
+// RecoveryKey returns the cluster's recovery key. The caller zeroes it.
 func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.Bytes, error) {
-	w, err := s.wrapped(recoveryKeyPath)
+	w, err := s.readWrapped(recoveryKeyPath)
 	if err != nil {
 		return nil, err
 	}
 	return unwrap(ctx, w)
 }
 
-// VerifyRecovery returns the recovery key if shares combine to it, and an ErrKeys if they do not. The caller zeroes it.
+// VerifyRecovery returns the recovery key if shares reconstruct it, and an ErrKeys otherwise. The caller zeroes the key.
 func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares [][]byte) (secret.Bytes, error) {
 	c, err := s.Recovery()
 	if err != nil {
@@ -214,16 +215,16 @@ func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares 
 	if c.Threshold == 0 {
 		return nil, fmt.Errorf("%w: the old cluster has no recovery keys", ErrSeal)
 	}
-	given, err := c.combine(shares)
+	combined, err := c.combine(shares)
 	if err != nil {
 		return nil, err
 	}
-	defer given.Zero()
+	defer combined.Zero()
 	key, err := s.RecoveryKey(ctx, unwrap)
 	if err != nil {
 		return nil, err
 	}
-	if subtle.ConstantTimeCompare(key, given) != 1 {
+	if subtle.ConstantTimeCompare(key, combined) != 1 {
 		key.Zero()
 		return nil, ErrKeys
 	}

@@ -8,8 +8,9 @@ import (
 	"io"
 )
 
-// This file reads bbolt databases. The bbolt library maps the file and trusts it: a damaged page is a memory fault, a cycle of pages overflows the
-// stack, and every page that was read counts as the process's memory. This reader checks each offset and holds one path of pages at a time.
+// This file reads bbolt databases. The bbolt library memory-maps the file and trusts its contents. With the library, a damaged
+// page causes a memory fault, a cycle of pages overflows the stack, and every page read counts toward the process's memory. This
+// reader checks each offset, and keeps only the pages from the root to the current leaf in memory.
 
 const (
 	boltMagic     = 0xED0CDAED
@@ -29,7 +30,7 @@ var le = binary.LittleEndian
 // boltFile is a bbolt database at its last commit.
 type boltFile struct {
 	name     string // for errors
-	from     io.ReaderAt
+	reader   io.ReaderAt
 	pageSize uint64
 	pages    uint64
 	root     uint64
@@ -39,11 +40,11 @@ type boltFile struct {
 // pairFunc is called with a key and its value, and returns false to stop.
 type pairFunc func(key, value []byte) (bool, error)
 
-// openBolt picks the newer valid one of the two meta pages, as bbolt does.
-func openBolt(name string, from io.ReaderAt, size int64) (*boltFile, error) {
-	db := readBoltMeta(from, 0)
-	for at := uint64(boltMinPage); at <= boltLargePage; at *= 2 {
-		if second := readBoltMeta(from, at); second != nil && second.pageSize == at {
+// openBolt opens a database. Like bbolt, it uses the newest valid meta page of the two.
+func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
+	db := readBoltMeta(reader, 0)
+	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {
+		if second := readBoltMeta(reader, offset); second != nil && second.pageSize == offset {
 			if db == nil || second.txid > db.txid {
 				db = second
 			}
@@ -61,9 +62,9 @@ func openBolt(name string, from io.ReaderAt, size int64) (*boltFile, error) {
 }
 
 // readBoltMeta returns nil if there is no valid meta page at offset.
-func readBoltMeta(from io.ReaderAt, offset uint64) *boltFile {
+func readBoltMeta(reader io.ReaderAt, offset uint64) *boltFile {
 	m := make([]byte, boltMetaSize)
-	if _, err := from.ReadAt(m, int64(offset)+boltHeader); err != nil {
+	if _, err := reader.ReadAt(m, int64(offset)+boltHeader); err != nil {
 		return nil
 	}
 	sum := fnv.New64a()
@@ -72,18 +73,18 @@ func readBoltMeta(from io.ReaderAt, offset uint64) *boltFile {
 	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() || pageSize < boltMinPage || pageSize > boltLargePage {
 		return nil
 	}
-	return &boltFile{from: from, pageSize: pageSize, root: le.Uint64(m[16:]), pages: le.Uint64(m[40:]), txid: le.Uint64(m[48:])}
+	return &boltFile{reader: reader, pageSize: pageSize, root: le.Uint64(m[16:]), pages: le.Uint64(m[40:]), txid: le.Uint64(m[48:])}
 }
 
 func (db *boltFile) malformed() error { return damagedDir("%s has a malformed page", db.name) }
 
-// page reads a page with its overflow pages.
-func (db *boltFile) page(id uint64) ([]byte, error) {
+// readPage reads a page with its overflow pages.
+func (db *boltFile) readPage(id uint64) ([]byte, error) {
 	if id < 2 || id >= db.pages {
 		return nil, db.malformed()
 	}
 	page := make([]byte, db.pageSize)
-	if _, err := db.from.ReadAt(page, int64(id*db.pageSize)); err != nil {
+	if _, err := db.reader.ReadAt(page, int64(id*db.pageSize)); err != nil {
 		return nil, fmt.Errorf("read %s: %w", db.name, err)
 	}
 	count := uint64(le.Uint32(page[12:])) + 1
@@ -92,14 +93,14 @@ func (db *boltFile) page(id uint64) ([]byte, error) {
 	}
 	if count > 1 {
 		page = make([]byte, count*db.pageSize)
-		if _, err := db.from.ReadAt(page, int64(id*db.pageSize)); err != nil {
+		if _, err := db.reader.ReadAt(page, int64(id*db.pageSize)); err != nil {
 			return nil, fmt.Errorf("read %s: %w", db.name, err)
 		}
 	}
 	return page, nil
 }
 
-// scan calls visit with the pairs of a top-level bucket whose keys are not below start, in order. A missing bucket is empty.
+// scan calls visit for each pair in a top-level bucket, in key order, beginning at start. A missing bucket is treated as empty.
 func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
 	var header []byte
 	find := boltWalk{db: db, start: []byte(bucket), visit: func(key, value []byte) (bool, error) {
@@ -137,19 +138,19 @@ func (db *boltFile) get(bucket, key string) (found []byte, err error) {
 
 // boltWalk is one pass over a tree of pages.
 type boltWalk struct {
-	db    *boltFile
-	start []byte
-	visit pairFunc
-	last  []byte // the previous key
-	read  uint64 // pages so far: a tree cannot have more than the file
+	db        *boltFile
+	start     []byte
+	visit     pairFunc
+	lastKey   []byte // the previous key
+	pagesRead uint64 // a valid tree cannot have more pages than the file
 }
 
 func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
-	page, err := w.db.page(id)
+	page, err := w.db.readPage(id)
 	if err != nil {
 		return false, err
 	}
-	if w.read += uint64(len(page)) / w.db.pageSize; w.read > w.db.pages || depth > boltMaxDepth {
+	if w.pagesRead += uint64(len(page)) / w.db.pageSize; w.pagesRead > w.db.pages || depth > boltMaxDepth {
 		return false, w.db.malformed()
 	}
 	return w.walk(page, depth)
@@ -166,12 +167,12 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 			continue
 		case !leaf:
 			more, err = w.descend(e.child, depth+1)
-		case bytes.Compare(e.key, w.last) <= 0:
+		case bytes.Compare(e.key, w.lastKey) <= 0:
 			return false, w.db.malformed()
 		case bytes.Compare(e.key, w.start) < 0:
 			continue
 		default:
-			w.last = e.key
+			w.lastKey = e.key
 			more, err = w.visit(e.key, e.value)
 		}
 		if err != nil || !more {
@@ -181,7 +182,7 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	return true, nil
 }
 
-// boltElement is a pair of a leaf, or a branch's first key of a child.
+// boltElement is a key and value in a leaf page. In a branch page, it is a child and that child's first key.
 type boltElement struct {
 	key, value []byte
 	child      uint64
@@ -192,23 +193,23 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 	if len(page) < boltHeader {
 		return nil, false
 	}
-	kind, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
-	if kind != boltLeaf && kind != boltBranch || boltHeader*(count+1) > len(page) {
+	pageType, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
+	if pageType != boltLeaf && pageType != boltBranch || boltHeader*(count+1) > len(page) {
 		return nil, false
 	}
 	elements = make([]boltElement, count)
 	for i := range elements {
 		e := page[boltHeader*(i+1):] // an element's offset is relative to itself
 		field := func(n int) uint64 { return uint64(le.Uint32(e[4*n:])) }
-		at, keySize, valueSize := field(1), field(2), field(3)
-		if kind == boltBranch {
-			at, keySize, valueSize = field(0), field(1), 0
+		offset, keySize, valueSize := field(1), field(2), field(3)
+		if pageType == boltBranch {
+			offset, keySize, valueSize = field(0), field(1), 0
 			elements[i].child = le.Uint64(e[8:])
 		}
-		if keySize == 0 || at+keySize+valueSize > uint64(len(e)) {
+		if keySize == 0 || offset+keySize+valueSize > uint64(len(e)) {
 			return nil, false
 		}
-		elements[i].key, elements[i].value = e[at:at+keySize], e[at+keySize:at+keySize+valueSize]
+		elements[i].key, elements[i].value = e[offset:offset+keySize], e[offset+keySize:offset+keySize+valueSize]
 	}
-	return elements, kind == boltLeaf
+	return elements, pageType == boltLeaf
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Where a cluster keeps what opens the rest.
+// These are the storage paths of a cluster's seal configuration, keys and identity.
 const (
-	sealPath    = "core/seal-config"
-	storedPath  = "core/hsm/barrier-unseal-keys"
-	keyringPath = "core/keyring"
+	sealPath       = "core/seal-config"
+	storedKeysPath = "core/hsm/barrier-unseal-keys"
+	keyringPath    = "core/keyring"
 
 	recoveryConfigPath = "core/recovery-config"
 	recoveryKeyPath    = "core/recovery-key"
@@ -23,19 +23,19 @@ const (
 	clusterNamePath    = "core/cluster/local/name"
 )
 
-// Seal says how a snapshot is sealed.
+// Seal is the seal configuration of a snapshot.
 type Seal struct {
 	Type      string `json:"type"`
 	Shares    int    `json:"secret_shares"`
 	Threshold int    `json:"secret_threshold"`
 }
 
-// Shamir says whether unseal keys open the snapshot.
+// Shamir reports whether the snapshot is unsealed with unseal keys.
 func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
-// Seal reads how the snapshot is sealed.
+// Seal returns the snapshot's seal configuration.
 func (s *Snapshot) Seal() (Seal, error) {
-	r, found, err := s.raw(sealPath)
+	r, found, err := s.getRaw(sealPath)
 	if err != nil {
 		return Seal{}, err
 	}
@@ -47,15 +47,15 @@ func (s *Snapshot) Seal() (Seal, error) {
 
 func parseSeal(value []byte) (c Seal, err error) {
 	if json.Unmarshal(value, &c) != nil {
-		return Seal{}, damagedRecord("it does not say how it is sealed (%s)", sealPath)
+		return Seal{}, damagedRecord("the seal configuration (%s) is missing or malformed", sealPath)
 	}
 	return c, nil
 }
 
-// combine returns the key that the first shares combine to.
+// combine reconstructs the key from the first Threshold shares.
 func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	if s.Threshold < 1 || s.Threshold > 255 {
-		return nil, damagedRecord("it needs %d unseal keys", s.Threshold)
+		return nil, damagedRecord("the seal configuration has an invalid key threshold (%d)", s.Threshold)
 	}
 	if len(shares) < s.Threshold {
 		return nil, fmt.Errorf("%w: %d of its %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
@@ -70,7 +70,7 @@ func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	return key, nil
 }
 
-// Unseal opens the snapshot with shares of its cluster's unseal key.
+// Unseal unseals the snapshot with shares of its cluster's unseal key.
 func (s *Snapshot) Unseal(shares [][]byte) error {
 	c, err := s.Seal()
 	if err != nil {
@@ -80,7 +80,7 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return ErrMultiSeal
 	}
 	if !c.Shamir() {
-		return fmt.Errorf("%w: it is an auto seal of type %q, which recovery keys cannot open. Run 'vault operator import' without keys: it says what it needs", ErrSeal, c.Type)
+		return fmt.Errorf("%w: it is an auto seal of type %q, which recovery keys cannot open. Run 'vault operator import' without keys to see what is required", ErrSeal, c.Type)
 	}
 	key, err := c.combine(shares)
 	if err != nil {
@@ -92,19 +92,20 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return err
 	}
 	defer root.Zero()
-	if err := s.openRing(root); err != nil {
+	if err := s.openKeyring(root); err != nil {
 		return err
 	}
 	s.unsealKey = append(secret.Bytes{}, key...)
 	return nil
 }
 
-// UnsealKey is the key that the shares given to Unseal combined to; nil under an auto seal. Close zeroes it.
+// UnsealKey returns the key that Unseal reconstructed from the shares, or nil with an auto seal. Close zeroes it.
 func (s *Snapshot) UnsealKey() secret.Bytes { return s.unsealKey }
 
-// rootKey is the key of the keyring, which since Vault 1.3 is stored under the unseal key. Before, it was the unseal key itself.
+// rootKey returns the key that encrypts the keyring. Since Vault 1.3, it is stored encrypted with the unseal key. In earlier
+// versions, it is the unseal key itself.
 func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
-	r, found, err := s.raw(storedPath)
+	r, found, err := s.getRaw(storedKeysPath)
 	if err != nil {
 		return nil, err
 	}
@@ -115,9 +116,9 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	if err != nil {
 		return nil, err
 	}
-	plain, err := openBox(key, w.Ciphertext, nil)
-	if err != nil && w.byAutoSeal() {
-		return nil, errMigrating
+	plain, err := decryptGCM(key, w.Ciphertext, nil)
+	if err != nil && w.isAutoSealed() {
+		return nil, errInterruptedMigration
 	}
 	if err != nil {
 		return nil, ErrKeys
@@ -126,7 +127,7 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	return parseStoredKeys(plain)
 }
 
-// parseStoredKeys returns the root key in the plaintext of the record at storedPath.
+// parseStoredKeys extracts the root key from the plaintext of the record at storedKeysPath.
 func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 	var keys [][]byte
 	if err := json.Unmarshal(plain, &keys); err != nil || len(keys) == 0 {
@@ -135,26 +136,26 @@ func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 	return keys[0], nil
 }
 
-// keyring has the encryption keys by their terms.
+// keyring maps terms to encryption keys.
 type keyring map[uint32]cipher.AEAD
 
-// Keys are the encryption keys of the old storage by their terms. Its batch tokens are under them too.
+// Keys returns the old barrier's encryption keys, by term. The old server also encrypted its batch tokens with them.
 func (s *Snapshot) Keys() map[uint32]secret.Bytes { return s.keys }
 
-// openRing reads the keyring with the root key.
-func (s *Snapshot) openRing(root secret.Bytes) error {
-	r, found, err := s.raw(keyringPath)
+// openKeyring decrypts the keyring with the root key.
+func (s *Snapshot) openKeyring(root secret.Bytes) error {
+	r, found, err := s.getRaw(keyringPath)
 	if err != nil {
 		return err
 	}
 	if !found {
-		return damagedRecord("it has no keyring")
+		return damagedRecord("the keyring is missing")
 	}
 	first, err := newCipher(root)
 	if err != nil {
 		return ErrKeys
 	}
-	plain, err := keyring{1: first}.open(keyringPath, r.value)
+	plain, err := keyring{1: first}.decrypt(keyringPath, r.value)
 	if err != nil {
 		return ErrKeys
 	}
@@ -186,37 +187,37 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// openBox decrypts a nonce with the ciphertext behind it.
-func openBox(key, box, bound []byte) ([]byte, error) {
+// decryptGCM decrypts an AES-GCM ciphertext that starts with its nonce.
+func decryptGCM(key, ciphertext, additionalData []byte) ([]byte, error) {
 	c, err := newCipher(key)
-	if err != nil || len(box) < c.NonceSize() {
+	if err != nil || len(ciphertext) < c.NonceSize() {
 		return nil, secret.ErrOpen
 	}
-	return c.Open(nil, box[:c.NonceSize()], box[c.NonceSize():], bound)
+	return c.Open(nil, ciphertext[:c.NonceSize()], ciphertext[c.NonceSize():], additionalData)
 }
 
-// boxHead is what stands before the nonce: the term of the key, and the version of the form.
-const boxHead = 5
+// valueHeaderSize is the number of bytes before the nonce. They hold the key's term and the format version.
+const valueHeaderSize = 5
 
-// open decrypts a stored value. Version 2 of the form binds it to its path.
-func (k keyring) open(path string, box []byte) ([]byte, error) {
-	if len(box) < boxHead+12 {
+// decrypt decrypts a stored value. Format version 2 authenticates the path as additional data.
+func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
+	if len(ciphertext) < valueHeaderSize+12 {
 		return nil, damagedRecord("the value at %s is malformed", path)
 	}
-	c := k[binary.BigEndian.Uint32(box)]
-	var bound []byte
-	switch box[4] {
+	c := k[binary.BigEndian.Uint32(ciphertext)]
+	var additionalData []byte
+	switch ciphertext[4] {
 	case 1:
 	case 2:
-		bound = []byte(path)
+		additionalData = []byte(path)
 	default:
-		return nil, damagedRecord("the value at %s is in a form that is not known (%d)", path, box[4])
+		return nil, damagedRecord("the value at %s has an unknown format version (%d)", path, ciphertext[4])
 	}
 	if c == nil {
-		return nil, damagedRecord("the value at %s is under a key that the keyring does not have", path)
+		return nil, damagedRecord("the value at %s is encrypted with a key that is not in the keyring", path)
 	}
-	nonce := box[boxHead : boxHead+c.NonceSize()]
-	plain, err := c.Open(nil, nonce, box[boxHead+c.NonceSize():], bound)
+	nonce := ciphertext[valueHeaderSize : valueHeaderSize+c.NonceSize()]
+	plain, err := c.Open(nil, nonce, ciphertext[valueHeaderSize+c.NonceSize():], additionalData)
 	if err != nil {
 		return nil, damagedRecord("the value at %s was altered", path)
 	}

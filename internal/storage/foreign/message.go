@@ -11,26 +11,26 @@ type messageField struct {
 	varint uint64
 }
 
-// maxFields bounds the memory that parsing a message takes.
+// maxFields limits the memory used to parse a message.
 const maxFields = 1 << 17
 
 // parseMessage returns false if b is malformed.
 func parseMessage(b []byte) (message, bool) {
 	var m message
 	for len(b) > 0 {
-		number, kind, n := protowire.ConsumeTag(b)
+		number, wireType, n := protowire.ConsumeTag(b)
 		if n < 0 || len(m) == maxFields {
 			return nil, false
 		}
 		b = b[n:]
 		f := messageField{number: number}
-		switch kind {
+		switch wireType {
 		case protowire.BytesType:
 			f.bytes, n = protowire.ConsumeBytes(b)
 		case protowire.VarintType:
 			f.varint, n = protowire.ConsumeVarint(b)
 		default:
-			n = protowire.ConsumeFieldValue(number, kind, b)
+			n = protowire.ConsumeFieldValue(number, wireType, b)
 		}
 		if n < 0 {
 			return nil, false

@@ -31,7 +31,8 @@ func IsPacked(r io.Reader) bool {
 	return err == nil && h.Name != "meta.json" && h.Name != "state.bin"
 }
 
-// ReadPacked opens the one data directory in a tar archive. It unpacks the archive below tempDir until Close.
+// ReadPacked opens the single data directory in a tar archive. It unpacks the archive into tempDir, and Close removes the unpacked
+// files.
 func ReadPacked(r io.Reader, tempDir string) (d *Dir, err error) {
 	temp, err := os.MkdirTemp(tempDir, "vault-import-") // mode 0700
 	if err != nil {
@@ -57,12 +58,12 @@ func ReadPacked(r io.Reader, tempDir string) (d *Dir, err error) {
 		return nil, err
 	}
 	if len(found) != 1 {
-		return nil, damagedDir("the archive must hold exactly one directory with %s or core/_keyring, and it holds %d", stateFile, len(found))
+		return nil, damagedDir("the archive must contain exactly one directory with %s or core/_keyring, but it contains %d", stateFile, len(found))
 	}
 	if d, err = ReadDir(found[0]); err != nil {
 		return nil, err
 	}
-	d.unpacked = temp
+	d.tempDir = temp
 	return d, nil
 }
 
@@ -90,7 +91,7 @@ func unpack(r io.Reader, dir string) error {
 				return err
 			}
 		default: // skipping a link could drop records
-			return fmt.Errorf("%q is not a regular file: unpack the archive yourself, and name the directory", h.Name)
+			return fmt.Errorf("%q is not a regular file; unpack the archive yourself and specify the directory", h.Name)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Vault's own vault.db is the reference for what its log means.
+// Replaying the log must produce the same records as Vault's own vault.db.
 func TestReplayMatchesVault(t *testing.T) {
 	current, behind, empty := recordedDir(t, "raft"), recordedDir(t, "behind"), recordedDir(t, "raft")
 	check(t, os.Remove(filepath.Join(empty, stateFile)))
@@ -100,7 +100,7 @@ func TestUnusualLogs(t *testing.T) {
 			continue
 		}
 		check(t, err)
-		if got, err := d.from.get("k"); err != nil || string(got) != c.want {
+		if got, err := d.backend.get("k"); err != nil || string(got) != c.want {
 			t.Errorf("%s: %q (%v)", name, got, err)
 		}
 		d.Close()

@@ -17,8 +17,8 @@ var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop th
 
 // Stream returns the records in the format of a Raft snapshot. Close it before the Dir.
 //
-// The records are read twice, because tar needs their size first. So damage is found before anything is sent,
-// and a server that still writes to the file backend is noticed: the stream then fails before its checksums.
+// The records are read twice, because tar needs their size first. This finds damage before anything is sent. It also detects a
+// server that is still writing to the file backend, in which case the stream fails before it sends the checksums.
 func (d *Dir) Stream() (io.ReadCloser, error) {
 	if !d.Initialized {
 		return nil, damagedDir("it was never initialized, or its node never joined the cluster")
@@ -53,11 +53,11 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	hash := sha256.New()
 	w = io.MultiWriter(w, hash)
 	var entry, framed []byte
-	err = d.from.each(func(key string, value []byte) error {
+	err = d.backend.each(func(key string, value []byte) error {
 		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
 		entry = protowire.AppendBytes(protowire.AppendTag(entry, 2, protowire.BytesType), value)
 		if len(entry) > maxRecord {
-			return damagedDir("the record %q has over %d bytes", key, maxRecord)
+			return damagedDir("the record %q is larger than %d bytes", key, maxRecord)
 		}
 		framed = protowire.AppendBytes(framed[:0], entry)
 		size += int64(len(framed))
@@ -67,7 +67,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	return size, [sha256.Size]byte(hash.Sum(nil)), err
 }
 
-// writeSnapshot writes the archive around a state of this size and checksum.
+// writeSnapshot writes the snapshot archive. The state must have the given size and checksum.
 func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
 	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // the level is valid; ciphertext does not compress
@@ -93,8 +93,8 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) erro
 	if err := begin("state.bin", size); err != nil {
 		return err
 	}
-	_, again, err := d.writeState(files)
-	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && again != sum {
+	_, secondSum, err := d.writeState(files)
+	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && secondSum != sum {
 		return errChanged
 	}
 	if err != nil {

@@ -10,32 +10,32 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Recipients are who can open an export. Each one of them can alone.
+// Recipients are the keys that an export is encrypted to. Any one of them can decrypt it.
 type Recipients struct {
 	age []age.Recipient
 	pgp []seal.PGPKey
 }
 
-// maxRecipients bounds the work that one request asks for.
+// maxRecipients limits the work that one request can cause.
 const maxRecipients = 100
 
-// ParseRecipients reads age recipients ("age1…") or PGP keys as ParsePGPKey takes them. One file cannot be for both.
-func ParseRecipients(ageTexts, pgpTexts []string) (Recipients, error) {
+// ParseRecipients parses age recipients ("age1…"), or PGP keys in a format that ParsePGPKey accepts. An export cannot use both.
+func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 	var r Recipients
 	switch {
-	case len(ageTexts) > 0 && len(pgpTexts) > 0:
-		return r, errors.New("give age recipients or PGP keys, not both: a file has one form of encryption")
-	case len(ageTexts)+len(pgpTexts) > maxRecipients:
-		return r, fmt.Errorf("there are %d recipients, and at most %d are taken", len(ageTexts)+len(pgpTexts), maxRecipients)
+	case len(ageKeys) > 0 && len(pgpKeys) > 0:
+		return r, errors.New("provide age recipients or PGP keys, not both; a file can use only one type of encryption")
+	case len(ageKeys)+len(pgpKeys) > maxRecipients:
+		return r, fmt.Errorf("too many recipients: got %d, but the limit is %d", len(ageKeys)+len(pgpKeys), maxRecipients)
 	}
-	for i, text := range ageTexts {
-		to, err := parseAge(text)
+	for i, text := range ageKeys {
+		recipient, err := parseAge(text)
 		if err != nil {
-			return r, fmt.Errorf("age recipient %d cannot be read: give a public key, which begins with \"age1\"", i+1)
+			return r, fmt.Errorf("age recipient %d is invalid; provide a public key, which begins with \"age1\"", i+1)
 		}
-		r.age = append(r.age, to)
+		r.age = append(r.age, recipient)
 	}
-	for i, text := range pgpTexts {
+	for i, text := range pgpKeys {
 		key, err := seal.ParsePGPKey(text)
 		if err != nil {
 			return r, fmt.Errorf("PGP key %d: %w", i+1, err)
@@ -45,18 +45,18 @@ func ParseRecipients(ageTexts, pgpTexts []string) (Recipients, error) {
 	return r, nil
 }
 
-// parseAge reads a recipient of either kind that age has: of today, or one that withstands quantum computers.
+// parseAge parses an X25519 or a post-quantum hybrid age recipient.
 func parseAge(text string) (age.Recipient, error) {
-	if to, err := age.ParseX25519Recipient(text); err == nil {
-		return to, nil
+	if recipient, err := age.ParseX25519Recipient(text); err == nil {
+		return recipient, nil
 	}
 	return age.ParseHybridRecipient(text)
 }
 
-// None says that the export is not to be encrypted.
+// None reports whether there are no recipients, in which case the export is not encrypted.
 func (r Recipients) None() bool { return len(r.age)+len(r.pgp) == 0 }
 
-// Encrypt is a writer that encrypts to w for the recipients. Its Close ends the encryption, and leaves w open.
+// Encrypt returns a writer that encrypts to the recipients and writes to w. Closing it finishes the encryption and leaves w open.
 func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	switch {
 	case len(r.age) > 0:
@@ -64,10 +64,10 @@ func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	case len(r.pgp) > 0:
 		return seal.EncryptStream(w, r.pgp)
 	}
-	return open{w}, nil
+	return nopWriteCloser{w}, nil
 }
 
-// open is a writer without encryption.
-type open struct{ io.Writer }
+// nopWriteCloser writes without encryption, and its Close does nothing.
+type nopWriteCloser struct{ io.Writer }
 
-func (open) Close() error { return nil }
+func (nopWriteCloser) Close() error { return nil }

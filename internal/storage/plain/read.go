@@ -13,65 +13,65 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxLine bounds a line: a value of the largest size, with every character escaped.
+// maxLine limits the length of a line. It allows for the largest value, with every character escaped.
 const maxLine = 2*storage.MaxBatch + 64<<10
 
 // Reader reads an export.
 type Reader struct {
 	Header Header
 
-	from  *bufio.Reader
-	sum   hash.Hash
-	line  []byte
-	last  string
-	count int64
-	ended bool
+	in      *bufio.Reader
+	sum     hash.Hash
+	line    []byte
+	lastKey string
+	count   int64
+	done    bool
 }
 
-// NewReader reads the first line of an export. What is wrong with the file is an ErrDamaged.
+// NewReader reads the first line of an export. An invalid file returns an ErrDamaged.
 func NewReader(r io.Reader) (*Reader, error) {
-	in := &Reader{from: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
-	if head, _ := in.from.Peek(1); string(head) != "{" {
+	in := &Reader{in: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
+	if head, _ := in.in.Peek(1); string(head) != "{" {
 		return nil, damaged("it does not begin with a line of JSON; decrypt it first if it is encrypted")
 	}
-	if err := in.next(); err != nil {
+	if err := in.readLine(); err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(in.line, &in.Header) != nil || in.Header.Format != Format {
-		return nil, damaged("its first line does not say %q", Format)
+		return nil, damaged("its first line does not specify the format %q", Format)
 	}
 	if in.Header.Version != Version {
-		return nil, damaged("it has version %d, and this release knows %d", in.Header.Version, Version)
+		return nil, damaged("it has version %d, but this release supports only version %d", in.Header.Version, Version)
 	}
 	in.sum.Write(in.line)
 	return in, nil
 }
 
-// next reads a line.
-func (r *Reader) next() error {
+// readLine reads a line.
+func (r *Reader) readLine() error {
 	r.line = r.line[:0]
 	for {
-		part, err := r.from.ReadSlice('\n')
+		part, err := r.in.ReadSlice('\n')
 		r.line = append(r.line, part...)
 		switch {
 		case err == nil:
 			return nil
 		case len(r.line) > maxLine:
-			return damaged("line %d has over %d bytes", r.count+2, maxLine)
+			return damaged("line %d is longer than %d bytes", r.count+2, maxLine)
 		case errors.Is(err, io.EOF):
-			return damaged("it is cut short after %d records", r.count)
+			return damaged("it is truncated after %d records", r.count)
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return err
 		}
 	}
 }
 
-// Next returns the next record, whose Key is greater than the one before. io.EOF says that the file is whole and has no more.
+// Next returns the next record. Keys are in ascending order. It returns io.EOF once it has read and verified the whole file.
 func (r *Reader) Next() (*Record, error) {
-	if r.ended {
+	if r.done {
 		return nil, io.EOF
 	}
-	if err := r.next(); err != nil {
+	if err := r.readLine(); err != nil {
 		return nil, err
 	}
 	defer clear(r.line)
@@ -80,54 +80,54 @@ func (r *Reader) Next() (*Record, error) {
 		footer
 	}
 	if err := json.Unmarshal(r.line, &line); err != nil {
-		return nil, damaged("line %d is no JSON object of the expected form", r.count+2)
+		return nil, damaged("line %d is not a JSON object in the expected format", r.count+2)
 	}
 	if line.Records != nil {
-		return nil, r.finish(*line.Records, line.Sum)
+		return nil, r.checkFooter(*line.Records, line.Sum)
 	}
 	r.sum.Write(r.line)
 	r.count++
-	if line.Key <= r.last {
-		return nil, damaged("line %d is not in the order of the keys", r.count+1)
+	if line.Key <= r.lastKey {
+		return nil, damaged("line %d is out of order; keys must be sorted and unique", r.count+1)
 	}
 	if !Holds(line.Key) {
-		return nil, damaged("line %d has the key %q, which no export has", r.count+1, line.Key)
+		return nil, damaged("line %d has the key %q, which is not allowed in an export", r.count+1, line.Key)
 	}
-	r.last = line.Key
+	r.lastKey = line.Key
 	return &line.Record, nil
 }
 
-// finish sees that the last line is right and that nothing follows it.
-func (r *Reader) finish(records int64, sum string) error {
+// checkFooter verifies the last line, and checks that nothing follows it.
+func (r *Reader) checkFooter(records int64, sum string) error {
 	if records != r.count {
 		return damaged("it has %d records instead of %d", r.count, records)
 	}
 	if sum != "" && sum != hex.EncodeToString(r.sum.Sum(nil)) {
-		return damaged("the checksum is wrong; if you have changed it on purpose, remove \"sha256\" from the last line")
+		return damaged("the checksum is wrong; if you edited the file on purpose, remove \"sha256\" from the last line")
 	}
-	if _, err := r.from.ReadByte(); err == nil {
-		return damaged("something follows its last line")
+	if _, err := r.in.ReadByte(); err == nil {
+		return damaged("there is unexpected data after its final line")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
-	r.ended = true
+	r.done = true
 	return io.EOF
 }
 
-// Empty says whether nothing but the key is stored.
+// Empty reports whether the stored value is empty.
 func (r *Record) Empty() bool { return r.Text != nil && *r.Text == "" }
 
-// Value is the stored value; pack reads the form that an engine of that type has given it.
-func (r *Record) Value(pack func(kind string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
-	forms := 0
-	for _, there := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {
-		if there {
-			forms++
+// Value returns the stored value. It calls pack to convert an engine's readable format back to bytes.
+func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
+	encodings := 0
+	for _, present := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {
+		if present {
+			encodings++
 		}
 	}
 	switch {
-	case forms != 1:
-		return nil, damaged("the record %q needs one of \"record\", \"json\", \"text\" and \"base64\"", r.Key)
+	case encodings != 1:
+		return nil, damaged("the record %q needs exactly one of \"record\", \"json\", \"text\" and \"base64\"", r.Key)
 	case r.Record != nil:
 		value, err := pack(r.Type, r.Record)
 		if err != nil {

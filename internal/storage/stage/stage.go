@@ -1,5 +1,5 @@
-// Package stage owns changes that are too large for one batch. A Store collects them beside the real store, where nothing serves or
-// sweeps them. Commit makes all of them visible at once. A Store that is dropped has changed nothing.
+// Package stage handles changes that are too large for one batch. A Store collects them outside the real store, where they are
+// neither served nor swept. Commit makes all of them visible atomically. Discarding a Store without committing it changes nothing.
 package stage
 
 import (
@@ -12,33 +12,33 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// firstVersion is added to the versions of staged keys, so that they differ from all versions of the base.
-const firstVersion = 1 << 62
+// stagedVersionOffset is added to the versions of staged keys, so that they differ from all versions in the base store.
+const stagedVersionOffset = 1 << 62
 
-// Store is a storage.Store that reads as base would after Commit. One goroutine uses it at a time.
+// Store is a storage.Store whose reads return what base would contain after Commit. It is not safe for concurrent use.
 type Store struct {
-	base    storage.Store
-	staged  storage.Store
-	read    map[string]uint64 // the versions of the keys that were found in base
-	deleted map[string]bool   // keys of base
-	empty   []string
+	base          storage.Store
+	staged        storage.Store
+	readVersions  map[string]uint64 // the versions of the keys that were found in base
+	deleted       map[string]bool   // keys to delete from base
+	emptyPrefixes []string
 }
 
-// New stages changes to base in staged, which is empty.
+// New returns a Store that collects changes to base in staged, which must be empty.
 func New(base, staged storage.Store) *Store {
-	return &Store{base: base, staged: staged, read: map[string]uint64{}, deleted: map[string]bool{}}
+	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
-// ExistsError says that a staged key exists in the base, and that the writer did not know.
+// ExistsError means that a staged change affects a key that exists in the base store and that the writer never read.
 type ExistsError struct{ Key string }
 
-func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s exists already", e.Key) }
+func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
 
 // Get implements storage.Store.
 func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	e, err := s.staged.Get(ctx, key)
 	if e.Exists() {
-		e.Version += firstVersion
+		e.Version += stagedVersionOffset
 	}
 	if err != nil || e.Exists() || s.deleted[key] {
 		return e, err
@@ -46,11 +46,11 @@ func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	if e, err = s.base.Get(ctx, key); err != nil {
 		return e, err
 	}
-	if before, ok := s.read[key]; ok && before != e.Version {
+	if before, ok := s.readVersions[key]; ok && before != e.Version {
 		return storage.Entry{}, storage.ErrConflict
 	}
 	if e.Exists() {
-		s.read[key] = e.Version
+		s.readVersions[key] = e.Version
 	}
 	return e, nil
 }
@@ -62,7 +62,7 @@ func (s *Store) Version(ctx context.Context, key string) (uint64, error) {
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. It knows of none.
+// FolderChanges implements storage.Store. It does not track changes.
 func (s *Store) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
@@ -72,15 +72,16 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 	return func(yield func(string, error) bool) {
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
-		existing, failed, more := next()
-		// upTo yields the keys of the base before key, and skips key itself. With "" it yields all that are left.
-		upTo := func(key string) bool {
-			for ; more && (failed != nil || key == "" || existing <= key); existing, failed, more = next() {
-				if failed != nil {
-					yield("", failed)
+		baseKey, baseErr, more := next()
+		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", it yields all the
+		// rest.
+		yieldBaseKeysBefore := func(key string) bool {
+			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
+				if baseErr != nil {
+					yield("", baseErr)
 					return false
 				}
-				if existing != key && !s.deleted[existing] && !yield(existing, nil) {
+				if baseKey != key && !s.deleted[baseKey] && !yield(baseKey, nil) {
 					return false
 				}
 			}
@@ -91,16 +92,16 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 				yield("", err)
 				return
 			}
-			if !upTo(key) || !yield(key, nil) {
+			if !yieldBaseKeysBefore(key) || !yield(key, nil) {
 				return
 			}
 		}
-		upTo("")
+		yieldBaseKeysBefore("")
 	}
 }
 
-// Apply implements storage.Store. It only stages the batch, so it never calls Applied.
-// It has one writer, and Commit checks what was read from the base, so it need not look at the batch's checks.
+// Apply implements storage.Store. It only stages the batch, so it never calls Applied. It can ignore the batch's checks, because
+// there is only one writer and Commit checks everything that was read from the base.
 func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	for _, w := range b.Writes {
 		if !w.Delete {
@@ -111,7 +112,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 		if err != nil {
 			return err
 		}
-		if _, read := s.read[w.Key]; read {
+		if _, read := s.readVersions[w.Key]; read {
 			s.deleted[w.Key] = true
 		} else if version != 0 {
 			return &ExistsError{w.Key}
@@ -120,8 +121,8 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	return s.staged.Apply(ctx, storage.Batch{Writes: b.Writes})
 }
 
-// RequireEmpty makes Commit fail if the base has a key that begins with prefix by then.
-func (s *Store) RequireEmpty(prefix string) { s.empty = append(s.empty, prefix) }
+// RequireEmpty makes Commit fail if the base has a key that begins with prefix at commit time.
+func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
 // Check returns an *ExistsError if Commit would overwrite a key of the base that was never read.
 func (s *Store) Check(ctx context.Context) error {
@@ -129,7 +130,7 @@ func (s *Store) Check(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, read := s.read[key]; read {
+		if _, read := s.readVersions[key]; read {
 			continue
 		}
 		if version, err := s.staged.Version(ctx, key); err != nil {
@@ -144,9 +145,9 @@ func (s *Store) Check(ctx context.Context) error {
 // Commit applies all staged changes to the base, which must be a storage.Merger. It returns storage.ErrConflict, and changes nothing,
 // if a key that was read has changed, or if a staged key has appeared in the base.
 func (s *Store) Commit(ctx context.Context) error {
-	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.empty}
-	for _, key := range slices.Sorted(maps.Keys(s.read)) {
-		m.Checks = append(m.Checks, storage.Check{Key: key, Version: s.read[key]})
+	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.emptyPrefixes}
+	for _, key := range slices.Sorted(maps.Keys(s.readVersions)) {
+		m.Checks = append(m.Checks, storage.Check{Key: key, Version: s.readVersions[key]})
 	}
 	m.Puts = func(yield func(storage.Write, error) bool) {
 		for key, err := range s.staged.Keys(ctx, "", "") {

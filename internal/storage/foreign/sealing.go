@@ -11,13 +11,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Sealing is what a client must know to ask for the right keys.
+// Sealing describes the seal, so that a client can prompt for the right keys.
 type Sealing struct {
 	Seal
-	Root Wrapped // the root key under an auto seal
+	Root Wrapped // the encrypted root key, with an auto seal
 }
 
-// newSealing takes the value at storedPath.
+// newSealing builds a Sealing from the seal configuration and the value at storedKeysPath.
 func newSealing(c Seal, stored []byte) (Sealing, error) {
 	if c.Shamir() {
 		return Sealing{Seal: c}, nil
@@ -26,23 +26,23 @@ func newSealing(c Seal, stored []byte) (Sealing, error) {
 		return Sealing{Seal: c}, ErrMultiSeal
 	}
 	root, err := parseWrapped(c.Type, stored)
-	if err == nil && !root.byAutoSeal() {
-		err = errMigrating
+	if err == nil && !root.isAutoSealed() {
+		err = errInterruptedMigration
 	}
 	return Sealing{c, root}, err
 }
 
-// ReadSeal reads how the snapshot in r is sealed, and no further. It checks nothing else.
+// ReadSeal reads the snapshot in r only as far as its seal configuration. It does not verify the snapshot.
 func ReadSeal(r io.Reader) (Sealing, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
-		return Sealing{}, damaged("%v", err)
+		return Sealing{}, damagedSnapshot("%v", err)
 	}
 	files := tar.NewReader(gz)
 	for {
 		h, err := files.Next()
 		if err != nil {
-			return Sealing{}, damaged("state.bin is missing")
+			return Sealing{}, damagedSnapshot("state.bin is missing")
 		}
 		if h.Name == "state.bin" {
 			return readSeal(bufio.NewReader(files))
@@ -51,24 +51,24 @@ func ReadSeal(r io.Reader) (Sealing, error) {
 }
 
 func readSeal(state *bufio.Reader) (c Sealing, err error) {
-	if head, _ := state.Peek(len(ours)); string(head) == ours {
-		return c, errOurs
+	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
+		return c, errNativeSnapshot
 	}
 	var message, stored []byte
 	for {
 		size, err := binary.ReadUvarint(state)
 		if err != nil || size > maxRecord {
-			return c, damaged("it does not say how it is sealed")
+			return c, damagedSnapshot("its seal configuration is missing")
 		}
-		if message, err = readAll(state, message[:0], int(size)); err != nil {
-			return c, damaged("it is cut short")
+		if message, err = appendN(state, message[:0], int(size)); err != nil {
+			return c, damagedSnapshot("it is truncated")
 		}
 		key, value, err := parseEntry(message)
 		if err != nil {
 			return c, err
 		}
 		switch key {
-		case storedPath: // sorts before sealPath
+		case storedKeysPath: // sorts before sealPath
 			stored = bytes.Clone(value)
 		case sealPath:
 			if c.Seal, err = parseSeal(value); err != nil {

@@ -11,26 +11,27 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// home is the namespace of this cluster that takes the old root namespace, and what the cluster has already.
-type home struct {
+// destination is the namespace in this cluster that receives the old root namespace. It also holds the cluster's existing
+// namespaces and mounts.
+type destination struct {
 	*namespace.Namespace
 	tree   *namespace.Tree
-	mounts map[string]string // paths, by UUIDs
+	mounts map[string]string // mount paths, by UUID
 }
 
-// findHome finds the namespace at path; "" is the root.
-func findHome(ctx context.Context, store storage.Store, path string) (*home, error) {
+// findDestination looks up the namespace at path. An empty path selects the root namespace.
+func findDestination(ctx context.Context, store storage.Store, path string) (*destination, error) {
 	tx := storage.Begin(store)
 	tree, err := namespace.Load(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	h := &home{Namespace: tree.Root(), tree: tree, mounts: map[string]string{}}
+	h := &destination{Namespace: tree.Root(), tree: tree, mounts: map[string]string{}}
 	if path = strings.Trim(path, "/"); path != "" {
 		h.Namespace = tree.ByPath(path + "/")
 	}
 	if h.Namespace == nil || h.Deleting {
-		return nil, engine.Invalidf("there is no namespace %q: create it first with 'vault namespace create'", path)
+		return nil, engine.Invalidf("there is no namespace %q; create it first with 'vault namespace create'", path)
 	}
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		table, err := mount.Load(ctx, tx, n.ID)
@@ -44,25 +45,25 @@ func findHome(ctx context.Context, store storage.Store, path string) (*home, err
 	return h, nil
 }
 
-// called is the namespace for people.
-func (h *home) called() string {
+// displayName describes the destination in messages.
+func (h *destination) displayName() string {
 	if h.Root() {
 		return "this cluster"
 	}
 	return fmt.Sprintf("the namespace %q", strings.TrimSuffix(h.Path, "/"))
 }
 
-// free refuses a namespace of the old cluster that cannot come along with its ID and at that path.
-func (h *home) free(id, path string) error {
+// checkNamespaceAvailable returns an error if this cluster already has a namespace with that ID or path.
+func (h *destination) checkNamespaceAvailable(id, path string) error {
 	for _, other := range []*namespace.Namespace{h.tree.ByID(id), h.tree.ByPath(path)} {
 		if other != nil {
-			return engine.Invalidf("the namespace %q cannot come along: %q is here already, with the same path or ID; delete it, or import into another cluster", path, other.Path)
+			return engine.Invalidf("the namespace %q cannot be imported: %q already exists with the same path or ID; delete that namespace, or import into another cluster", path, other.Path)
 		}
 	}
 	return nil
 }
 
-// describeKey names what is stored at key in the API's terms, where it can.
+// describeKey describes the object stored at key, in API terms where possible.
 func describeKey(key string) string {
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")

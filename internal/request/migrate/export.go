@@ -1,0 +1,183 @@
+package migrate
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/core/token"
+)
+
+// Records calls visit for each record of an export, in key order. It can be called more than once.
+type Records func(visit func(key string, value []byte) error) error
+
+// Place imports an export into a namespace of a running cluster. That namespace receives the content of the export's root
+// namespace.
+func Place(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
+	return runAtomically(ctx, c, o, func(r *importRun) error {
+		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{}}
+		if err := p.planExport(ctx, from); err != nil {
+			return err
+		}
+		w := &batchWriter{store: p.store}
+		if err := from(func(key string, value []byte) error { return p.importRecord(ctx, w, key, value) }); err != nil {
+			return err
+		}
+		if err := w.flush(ctx); err != nil {
+			return err
+		}
+		p.finishReport()
+		return p.saveTables(ctx)
+	})
+}
+
+// exportImporter imports an export into a namespace.
+type exportImporter struct {
+	*importRun
+	uuids         []string                   // UUIDs of the imported mounts
+	mounts        map[string]*takeover.Mount // their report entries, by UUID
+	builtinUUIDs  map[string]string          // maps the old root's built-in mounts to the destination's
+	parents       map[string]string          // maps non-root tokens to their parents, both as ID.namespace
+	droppedTokens int                        // tokens of the old root namespace, and their descendants
+}
+
+// planExport reads the namespaces and mount tables, and checks that they do not conflict with this cluster.
+func (p *exportImporter) planExport(ctx context.Context, from Records) error {
+	var tree struct{ Namespaces []namespace.Namespace }
+	records, tables := map[string]namespace.Record{}, map[string]mount.Table{}
+	err := from(func(key string, value []byte) error {
+		var into any
+		nsID, rest, _ := strings.Cut(strings.TrimPrefix(key, "ns/"), "/")
+		switch {
+		case key == namespace.Key:
+			into = &tree
+		case strings.HasPrefix(key, recordPrefix):
+			var r namespace.Record
+			defer func() { records[strings.TrimPrefix(key, recordPrefix)] = r }()
+			into = &r
+		case key == mount.Key(nsID):
+			var t mount.Table
+			defer func() { tables[nsID] = t }()
+			into = &t
+		case nsID != namespace.RootID && strings.HasPrefix(key, "ns/") && strings.HasPrefix(rest, "token/id/"):
+			return p.recordParent(nsID, value)
+		default:
+			return nil
+		}
+		if err := json.Unmarshal(value, into); err != nil {
+			return engine.Invalidf("the record %q in the export is malformed", key)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	p.namespaces = []*oldNamespace{{id: p.dest.ID, path: p.dest.Path, moved: true}}
+	old := map[*oldNamespace]mount.Table{p.namespaces[0]: tables[namespace.RootID]}
+	for _, n := range tree.Namespaces {
+		if n.Root() || n.Deleting {
+			continue
+		}
+		n.Path = p.dest.Path + n.Path
+		ns := &oldNamespace{id: n.ID, path: n.Path, adopted: &namespace.Adopted{Namespace: n, Record: records[n.ID]}}
+		if err := p.dest.checkNamespaceAvailable(n.ID, n.Path); err != nil {
+			return err
+		}
+		p.namespaces, old[ns] = append(p.namespaces, ns), tables[n.ID]
+	}
+	for _, ns := range p.namespaces {
+		if err := p.planMountTable(ctx, ns, old[ns]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordPrefix is the storage prefix of namespace records.
+const recordPrefix = "core/namespace/record/"
+
+// recordParent records the parent of a token.
+func (p *exportImporter) recordParent(nsID string, value []byte) error {
+	var t token.Token
+	if err := json.Unmarshal(value, &t); err != nil {
+		return engine.Invalidf("a token in the export is malformed")
+	}
+	if t.Parent != "" && !strings.Contains(t.Parent, ".") {
+		t.Parent += "." + nsID
+	}
+	p.parents[t.ID+"."+nsID] = t.Parent
+	return nil
+}
+
+// planMountTable fills the mount table of ns with the entries of old.
+func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) (err error) {
+	if ns.moved {
+		if err := p.openDestination(ctx, ns); err != nil {
+			return err
+		}
+	}
+	for _, e := range old.Entries {
+		if existing, ok := ns.table.Find(e.Path); ok && e.Fixed() {
+			p.builtinUUIDs[e.UUID] = existing.UUID
+			continue
+		}
+		if err := p.clearMountPath(ctx, ns, e); err != nil {
+			return err
+		}
+		if ns.moved {
+			err = ns.table.Add(e)
+		} else {
+			ns.table.Entries = append(ns.table.Entries, e)
+		}
+		if err != nil {
+			return err
+		}
+		p.uuids = append(p.uuids, e.UUID)
+		p.mounts[e.UUID] = &takeover.Mount{Path: ns.path + e.Path, Type: e.Type}
+	}
+	return nil
+}
+
+// isTokenDropped reports whether a token is not imported, because it or one of its ancestors is missing or belongs to the old root
+// namespace.
+func (p *exportImporter) isTokenDropped(id, nsID string) bool {
+	if nsID == namespace.RootID {
+		return true
+	}
+	parent, found := p.parents[id+"."+nsID]
+	if !found || parent == "" {
+		return !found
+	}
+	parentID, parentNS, _ := strings.Cut(parent, ".")
+	return p.isTokenDropped(parentID, parentNS)
+}
+
+// finishReport adds the imported mounts and the dropped tokens to the report.
+func (p *exportImporter) finishReport() {
+	for _, uuid := range p.uuids {
+		if m := p.mounts[uuid]; m.Records > 0 || m.Type != "cubbyhole" && m.Type != "identity" && m.Type != "system" && m.Type != "token" {
+			p.report.Mounts = append(p.report.Mounts, *m)
+		}
+	}
+	if p.droppedTokens > 0 {
+		p.report.Lose(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the root namespace, and a token's ID encodes its namespace. Their clients must log in again", p.droppedTokens))
+	}
+}
+
+// detachLease clears the lease's reference to the old quotas. It also clears the owner if that token is not imported.
+func (p *exportImporter) detachLease(l *lease.Lease, nsID string) {
+	l.Quota = ""
+	id, ownerNS, ok := strings.Cut(l.Owner, ".")
+	if !ok {
+		ownerNS = nsID
+	}
+	if l.Owner != "" && p.isTokenDropped(id, ownerNS) {
+		l.Owner = ""
+	}
+}

@@ -1,0 +1,199 @@
+package migrate
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// importRecord stores a record of the export at its key in this cluster.
+func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key string, value []byte) error {
+	if rest, ok := strings.CutPrefix(key, "mount/"); ok {
+		uuid, _, _ := strings.Cut(rest, "/")
+		m := p.mounts[uuid]
+		if m == nil { // the data of a disabled mount or a cubbyhole
+			return nil
+		}
+		m.Records++
+		return w.put(ctx, key, value)
+	}
+	if rest, ok := strings.CutPrefix(key, "lease/due/"); ok {
+		return p.importDueKey(ctx, w, rest)
+	}
+	for _, queue := range []string{"lease/later/", "lease/moved/"} {
+		if rest, ok := strings.CutPrefix(key, queue); ok {
+			nsID, rest, _ := strings.Cut(rest, "/")
+			id, _ := p.mapNamespace(nsID)
+			return w.put(ctx, queue+id+"/"+rest, value)
+		}
+	}
+	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
+		nsID, rest, _ := strings.Cut(rest, "/")
+		if !slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool { return ns.id == nsID || ns.moved && nsID == namespace.RootID }) {
+			return nil // the namespace was being deleted
+		}
+		for old, mapped := range p.builtinUUIDs { // tokens and leases refer to mounts by UUID
+			value = bytes.ReplaceAll(value, []byte(old), []byte(mapped))
+		}
+		return p.importNamespaceRecord(ctx, w, nsID, rest, value)
+	}
+	return nil // specific to the old cluster, or already read by planExport
+}
+
+// put writes one record.
+func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
+	return w.do(ctx, func(tx *storage.Tx) error {
+		tx.Put(key, bytes.Clone(value))
+		return nil
+	})
+}
+
+// mapNamespace returns the ID that a namespace of the export has in this cluster, and the suffix to append to its lease IDs.
+func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
+	if nsID == namespace.RootID {
+		return p.dest.ID, lease.Suffix(p.dest.ID)
+	}
+	return nsID, ""
+}
+
+// importNamespaceRecord stores a record that belongs to a namespace. The rest argument is its key without the namespace prefix.
+func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWriter, nsID, rest string, value []byte) error {
+	id, suffix := p.mapNamespace(nsID)
+	part, name, _ := strings.Cut(rest, "/")
+	switch part {
+	case "mounts", "audit":
+		return nil // saveTables writes the tables
+	case "quota":
+		if name == "rules" && nsID == namespace.RootID {
+			p.report.Lose("sys/quotas", "not imported: quotas apply to the whole cluster. Set them in the root namespace")
+		}
+		return nil
+	case "policy":
+		return p.importExportedPolicy(ctx, w, id, name, string(value))
+	case "identity":
+		for _, counter := range [][2]string{{"entity/id/", "entities"}, {"group/id/", "groups"}} {
+			if strings.HasPrefix(name, counter[0]) {
+				p.report.Counts[counter[1]]++
+			}
+		}
+	case "password-policy":
+		p.report.Counts["password policies"]++
+	case "token":
+		if !p.keepsToken(nsID, name, value) {
+			return nil
+		}
+	case "lease":
+		if leaseID, ok := strings.CutPrefix(name, "id/"); ok {
+			return p.importLease(ctx, w, nsID, leaseID, value)
+		}
+		if owner, _, ok := strings.Cut(strings.TrimPrefix(name, "owner/"), "/"); ok && strings.HasPrefix(name, "owner/") && p.isTokenDropped(owner, nsID) {
+			return nil
+		}
+		rest += suffix
+	}
+	return w.put(ctx, "ns/"+id+"/"+rest, value)
+}
+
+// keepsToken reports whether a record of a namespace's token store is imported. From the old root namespace, only roles are
+// imported.
+func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
+	kind, id, _ := strings.Cut(name, "/")
+	switch {
+	case kind == "role":
+		p.report.Counts["token roles"]++
+		return true
+	case kind == "id" && p.isTokenDropped(id, nsID):
+		p.droppedTokens++
+		return false
+	case nsID == namespace.RootID:
+		return false
+	case kind == "id":
+		p.report.Counts["tokens"]++
+	case kind == "accessor":
+		return !p.isTokenDropped(string(value), nsID)
+	case kind == "wrap":
+		return !p.isTokenDropped(id, nsID)
+	}
+	return true
+}
+
+// importExportedPolicy stores a policy of the export.
+func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWriter, id, name, text string) error {
+	if name == policy.ResponseWrapping {
+		return nil
+	}
+	return w.do(ctx, func(tx *storage.Tx) error {
+		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, text)
+	})
+}
+
+// importLease stores a lease, whose ID encodes its namespace. The lease record of a token is empty.
+func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, leaseID string, value []byte) error {
+	id, suffix := p.mapNamespace(nsID)
+	if len(value) == 0 {
+		tokenID, _, _ := strings.Cut(leaseID[strings.LastIndexByte(leaseID, '/')+1:], ".")
+		if p.isTokenDropped(strings.TrimPrefix(tokenID, "h"), nsID) {
+			return nil
+		}
+		return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID, nil)
+	}
+	var l lease.Lease
+	if err := json.Unmarshal(value, &l); err != nil {
+		return engine.Invalidf("the lease %q in the export is malformed", leaseID)
+	}
+	p.detachLease(&l, nsID)
+	p.report.Counts["leases"]++
+	text, err := json.Marshal(l)
+	if err != nil {
+		return err
+	}
+	return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID+suffix, text)
+}
+
+// importDueKey stores an entry of the due index. Its key has the format kind/time/item.
+func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key string) error {
+	parts := strings.SplitN(key, "/", 3)
+	if len(parts) != 3 {
+		return nil
+	}
+	dueTime, err := strconv.ParseInt(parts[1], 10, 64)
+	if err != nil {
+		return engine.Invalidf("the record %q in the export is malformed", "lease/due/"+key)
+	}
+	kind, item := parts[0], parts[2]
+	if name, nsID, ok := strings.Cut(kind, ":"); ok { // secret:<uuid>:<namespace> and work:<uuid>:<namespace>
+		uuid, nsID, _ := strings.Cut(nsID, ":")
+		if engineKey, ok := p.builtinUUIDs[uuid]; ok {
+			uuid = engineKey
+		} else if p.mounts[uuid] == nil {
+			return nil
+		}
+		id, suffix := p.mapNamespace(nsID)
+		if kind = name + ":" + uuid + ":" + id; name == "secret" {
+			item += suffix
+		}
+	} else if kind == "token" {
+		if tokenID, nsID := lease.Split(item); p.isTokenDropped(tokenID, nsID) {
+			return nil
+		}
+	} else if nsID, rest, ok := strings.Cut(item, "/"); ok { // <namespace>/<uuid>/<engine-specific key>
+		id, _ := p.mapNamespace(nsID)
+		uuid, engineKey, _ := strings.Cut(rest, "/")
+		if mapped, ok := p.builtinUUIDs[uuid]; ok {
+			uuid = mapped
+		}
+		item = id + "/" + uuid + "/" + engineKey
+	}
+	return w.put(ctx, lease.DueKey(dueTime, kind, item), nil)
+}

@@ -1,0 +1,111 @@
+package migrate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// internalPrefixes match records about the old servers and their keys, and copies of other records. Skipping them is not a loss.
+var internalPrefixes = []string{
+	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
+	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
+	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
+	"sys/billing/", "sys/counters/", "sys/mfa/totpkeys/", "sys/sscGenCounter", "sys/uiconfig_plaintext",
+	// Each mount in use has been read or reported by now. The remaining records belong to disabled mounts and to the cubbyholes of
+	// revoked tokens.
+	"auth/", "logical/",
+}
+
+// settingsImporter imports the server-wide settings: audit, CORS, UI headers and lockouts.
+type settingsImporter struct{ *importRun }
+
+// importSettings imports the server-wide settings, and reports the records that are still unread. It runs after everything else is
+// read.
+func (r *importRun) importSettings(ctx context.Context) error {
+	w, s := &batchWriter{store: r.store}, settingsImporter{r}
+	for _, ns := range r.namespaces {
+		for _, step := range []func(context.Context, *oldNamespace, *batchWriter) error{s.importAuditDevices, s.importAuditedHeaders, s.importCORS, s.importUIHeaders, s.importLockouts, s.reportUnsupported} {
+			if err := step(ctx, ns, w); err != nil {
+				return err
+			}
+		}
+	}
+	if err := w.flush(ctx); err != nil {
+		return err
+	}
+	if err := r.reportUnread("", "sys/", r.report.Lose); err != nil {
+		return err
+	}
+	r.reportEmpty()
+	return r.checkExistingPolicies(ctx, r.namespaces[0])
+}
+
+// reportEmpty reports the empty files of the file backend. A crash or a full disk can leave one, either as a record or as a
+// temporary file.
+func (r *source) reportEmpty() {
+	for _, key := range r.snapshot.Empty() {
+		report := r.report.Lose
+		if strings.HasPrefix(key, "sys/policy/") { // it may have denied something
+			report = r.report.Alert
+		}
+		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete it if it was left by a crash")
+	}
+}
+
+// reportUnsupported reports the known settings that are never imported, and skips the records in internalPrefixes.
+func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
+	for _, known := range []struct {
+		prefix, path, text string
+		report             func(path, text string)
+	}{
+		{"core/plugin-catalog/", "sys/plugins/catalog", "plugin registrations are not imported, because they refer to files on the old server. Register each plugin here before the import", r.report.Note},
+		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.Lose},
+		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI does not support custom messages", r.report.Lose},
+		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config", r.report.Note},
+	} {
+		for _, err := range r.snapshot.Names(ns.prefix + known.prefix) {
+			if err != nil {
+				return err
+			}
+			known.report(ns.path+known.path, known.text)
+			break
+		}
+		if err := r.snapshot.Pass(ns.prefix + known.prefix); err != nil {
+			return err
+		}
+	}
+	for _, prefix := range internalPrefixes {
+		if err := r.snapshot.Pass(ns.prefix + prefix); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reportUnread reports the unread records below prefix, and marks them as read. It adds one entry at apiPath for each feature.
+func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
+	counts := map[string]int{}
+	for key, err := range r.snapshot.Unread(prefix) {
+		if err != nil {
+			return err
+		}
+		counts[featureName(strings.TrimPrefix(key, prefix))]++
+	}
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		report(apiPath, fmt.Sprintf("not imported: data for %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
+	}
+	return r.snapshot.Pass(prefix)
+}
+
+// featureName returns the first segment of a storage key that identifies a feature.
+func featureName(key string) string {
+	const uuidLength = 36
+	segments := strings.Split(key, "/")
+	for len(segments) > 1 && (slices.Contains([]string{"core", "sys", "config", "namespaces"}, segments[0]) || len(segments[0]) == uuidLength) {
+		segments = segments[1:]
+	}
+	return segments[0]
+}
