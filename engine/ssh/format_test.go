@@ -13,12 +13,12 @@ func TestStored(t *testing.T) {
 	ca, otp := param.New[role](), param.New[role]()
 	ca.Type, ca.UserCertificates, ca.Users, ca.TTL, ca.KeyLengths = typeCA, true, "ubuntu", 1800, keyLengths{"ed25519": {0}, "rsa": {3072, 4096}}
 	ca.DefaultExtensions = map[string]string{"permit-pty": ""}
-	otp.Type, otp.DefaultUser, otp.Blocks = typeOTP, "ubuntu", "10.0.0.0/8"
-	signing, lending := ca.show(), otp.show()
-	storagetest.Vectors(t, "../../docs/format/ssh.md", &signing, &lending,
-		&authorityRecord{[]byte("PKCS #8"), authorityInfo{"ssh-ed25519 AAAA our authority\n"}},
-		&lent{login{"ubuntu", "10.0.0.1", "hosts"}, 946684800}, &rolesOf{[]string{"any"}})
-	if place := hashed("2f7e25a2-24c9-4b7b-8d35-27d5e5203a5c"); place != "password/0795d9e0a495c2931108c73118b3850ec1a9acbf35375b346774ab07b2199be3" {
-		t.Errorf("a password stands at %s", place)
+	otp.Type, otp.DefaultUser, otp.CIDRs = typeOTP, "ubuntu", "10.0.0.0/8"
+	caRole, otpRole := ca.show(), otp.show()
+	storagetest.Vectors(t, "../../docs/format/ssh.md", &caRole, &otpRole,
+		&caRecord{[]byte("PKCS #8"), authorityInfo{"ssh-ed25519 AAAA our authority\n"}},
+		&otpRecord{login{"ubuntu", "10.0.0.1", "hosts"}, 946684800}, &rolesOf{[]string{"any"}})
+	if key := otpStorageKey("2f7e25a2-24c9-4b7b-8d35-27d5e5203a5c"); key != "password/0795d9e0a495c2931108c73118b3850ec1a9acbf35375b346774ab07b2199be3" {
+		t.Errorf("a password stands at %s", key)
 	}
 }

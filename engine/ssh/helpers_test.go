@@ -31,8 +31,8 @@ func mount(t *testing.T) mounted {
 	return mounted{m, t}
 }
 
-// withAuthority is a mount with an authority of Ed25519.
-func withAuthority(t *testing.T) mounted {
+// mountWithCA is a mount with an authority of Ed25519.
+func mountWithCA(t *testing.T) mounted {
 	m := mount(t)
 	m.write("config/ca", body{"key_type": "ed25519"})
 	return m
@@ -65,8 +65,8 @@ func (m mounted) data(path string, resp *engine.Response, err error) (out body) 
 	return out
 }
 
-// refused fails by the caller's fault, with a text that holds want.
-func (m mounted) refused(path string, in body, want string) {
+// wantInvalid fails by the caller's fault, with a text that holds want.
+func (m mounted) wantInvalid(path string, in body, want string) {
 	m.Helper()
 	_, err := m.Do(engine.Update, path, in)
 	if err == nil || !strings.Contains(err.Error(), want) || engine.KindOf(err) != engine.Invalid {

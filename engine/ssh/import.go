@@ -24,20 +24,20 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 			return err
 		}
 	}
-	signs, err := importAuthorities(ctx, from, into)
+	defaultCA, err := importDefaultCA(ctx, from, into)
 	if err != nil {
 		return err
 	}
 	var passwordRoles []string
 	if err := takeover.Each(ctx, from, "roles/", func(name string, r takeover.Record) error {
-		if by := r.Text("issuer_ref"); by != "" && by != "default" && by != signs.id && by != signs.name {
-			into.Lost("roles/"+name, fmt.Sprintf("it signs by the issuer %q, and a mount has one authority here", by))
+		if issuerRef := r.Text("issuer_ref"); issuerRef != "" && issuerRef != "default" && issuerRef != defaultCA.id && issuerRef != defaultCA.name {
+			into.Lost("roles/"+name, fmt.Sprintf("it signs by the issuer %q, and a mount has one authority here", issuerRef))
 			return nil
 		}
 		if r.Text("key_type") == typeOTP {
 			passwordRoles = append(passwordRoles, name)
 		}
-		return into.Write(ctx, "roles/"+name, foreignRole(r))
+		return into.Write(ctx, "roles/"+name, convertRole(r))
 	}); err != nil {
 		return err
 	}
@@ -50,36 +50,36 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	})
 }
 
-// importAuthorities takes over the authority that signs by default, and returns it.
-func importAuthorities(ctx context.Context, from takeover.Foreign, into takeover.Target) (signs foreignIssuer, err error) {
-	if signs, err = oldAuthority(from); err != nil { // newer servers keep it beside its copy
-		return signs, err
+// importDefaultCA takes over the authority that signs by default, and returns it.
+func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.Target) (defaultCA foreignIssuer, err error) {
+	if defaultCA, err = readLegacyCA(from); err != nil { // newer servers keep it beside its copy
+		return defaultCA, err
 	}
-	var standard string
+	var defaultID string
 	if value, err := from.Get("config/issuers"); err != nil {
-		return signs, err
+		return defaultCA, err
 	} else if value != nil {
 		r, err := takeover.Parse("config/issuers", value)
 		if err != nil {
-			return signs, err
+			return defaultCA, err
 		}
-		standard, signs = r.Text("default"), foreignIssuer{}
+		defaultID, defaultCA = r.Text("default"), foreignIssuer{}
 	}
 	if err := takeover.Each(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
-		if id != standard {
+		if id != defaultID {
 			into.Lost("issuer/"+id, "a mount has one authority here, and another is the default")
 			return nil
 		}
-		signs = foreignIssuer{id, r.Text("name"), r.Text("private_key"), r.Text("public_key")}
+		defaultCA = foreignIssuer{id, r.Text("name"), r.Text("private_key"), r.Text("public_key")}
 		return nil
-	}); err != nil || signs.private == "" {
-		return signs, err
+	}); err != nil || defaultCA.private == "" {
+		return defaultCA, err
 	}
-	return signs, into.Write(ctx, "config/ca", takeover.Record{}.Set("private_key", signs.private).Set("public_key", signs.public))
+	return defaultCA, into.Write(ctx, "config/ca", takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public))
 }
 
-// oldAuthority is the one authority of servers that have no more. The oldest stored it as plain text.
-func oldAuthority(from takeover.Foreign) (foreignIssuer, error) {
+// readLegacyCA is the one authority of servers that have no more. The oldest stored it as plain text.
+func readLegacyCA(from takeover.Foreign) (foreignIssuer, error) {
 	var found foreignIssuer
 	for _, half := range []struct {
 		to         *string
@@ -105,8 +105,8 @@ func oldAuthority(from takeover.Foreign) (foreignIssuer, error) {
 	return found, nil
 }
 
-// foreignRole brings a role into the words of the API.
-func foreignRole(r takeover.Record) takeover.Record {
+// convertRole brings a role into the words of the API.
+func convertRole(r takeover.Record) takeover.Record {
 	var version int
 	_ = json.Unmarshal(r["role_version"], &version) // the first had none
 	if version < 3 {
@@ -132,21 +132,21 @@ func importZeroAddress(ctx context.Context, from takeover.Foreign, into takeover
 	if err != nil || value == nil {
 		return err
 	}
-	var have rolesOf
-	if err := json.Unmarshal(value, &have); err != nil {
+	var config rolesOf
+	if err := json.Unmarshal(value, &config); err != nil {
 		return from.Return("config/zeroaddress")
 	}
-	have.Roles = slices.DeleteFunc(have.Roles, func(name string) bool {
-		gone := !slices.Contains(roles, name)
-		if gone {
+	config.Roles = slices.DeleteFunc(config.Roles, func(name string) bool {
+		missing := !slices.Contains(roles, name)
+		if missing {
 			into.Lost("config/zeroaddress", fmt.Sprintf("the role %q is left out of the list: it was not imported, or is not an OTP role", name))
 		}
-		return gone
+		return missing
 	})
-	if len(have.Roles) == 0 {
+	if len(config.Roles) == 0 {
 		return nil
 	}
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
-		return storage.PutJSON(req.Storage, zeroAddressPlace, have)
+		return storage.PutJSON(req.Storage, zeroAddressKey, config)
 	})
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 )
 
-// pair is a key as ssh-keygen writes it, with its public half.
-func pair(t *testing.T) (private, public string) {
+// newKeyPair is a key as ssh-keygen writes it, with its public half.
+func newKeyPair(t *testing.T) (private, public string) {
 	t.Helper()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	m.write("roles/any", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*"})
 	data := m.write("issue/any", body{"valid_principals": "u", "key_type": "ed25519"})
 	private = data["private_key"].(string)
@@ -25,7 +25,7 @@ func pair(t *testing.T) (private, public string) {
 	return private, string(ssh.MarshalAuthorizedKey(signer.PublicKey()))
 }
 
-func text(v any) string {
+func toJSON(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
 		panic(err)
@@ -36,17 +36,17 @@ func text(v any) string {
 // A mount of another server signs by the same authority, by roles that mean the same. What has no place here is named.
 func TestImport(t *testing.T) {
 	t.Parallel()
-	private, public := pair(t)
-	other, _ := pair(t)
+	private, public := newKeyPair(t)
+	other, _ := newKeyPair(t)
 	issuers := map[string]string{
 		"config/issuers":    `{"default":"one"}`,
-		"config/issuer/one": text(body{"id": "one", "name": "main", "private_key": private, "public_key": public, "version": 1}),
-		"config/issuer/two": text(body{"id": "two", "private_key": other, "public_key": ""}),
+		"config/issuer/one": toJSON(body{"id": "one", "name": "main", "private_key": private, "public_key": public, "version": 1}),
+		"config/issuer/two": toJSON(body{"id": "two", "private_key": other, "public_key": ""}),
 		"roles/second":      `{"key_type":"ca","allow_user_certificates":true,"allowed_users":"*","issuer_ref":"two","role_version":4}`,
 	}
 	for name, authority := range map[string]map[string]string{
 		"several authorities": issuers,
-		"one authority":       {"config/ca_private_key": text(body{"key": private}), "config/ca_public_key": text(body{"key": public})},
+		"one authority":       {"config/ca_private_key": toJSON(body{"key": private}), "config/ca_public_key": toJSON(body{"key": public})},
 		"an old one":          {"config/ca_bundle": private, "public_key": public},
 	} {
 		records := map[string]string{
@@ -73,9 +73,9 @@ func TestImport(t *testing.T) {
 		if string(ssh.MarshalAuthorizedKey(c.SignatureKey)) != public || c.ValidBefore-c.ValidAfter != 31*60 || len(c.Extensions) != 1 {
 			t.Errorf("%s: the certificate is %+v", name, c)
 		}
-		m.refused("sign/web", body{"public_key": rsaKey}, "allowed_user_key_lengths")
-		if lent := m.write("creds/hosts", body{"ip": "192.168.0.1"}); lent["username"] != "ubuntu" || lent["port"] != 2222.0 {
-			t.Errorf("%s: lent %v", name, lent)
+		m.wantInvalid("sign/web", body{"public_key": rsaKey}, "allowed_user_key_lengths")
+		if creds := m.write("creds/hosts", body{"ip": "192.168.0.1"}); creds["username"] != "ubuntu" || creds["port"] != 2222.0 {
+			t.Errorf("%s: lent %v", name, creds)
 		}
 	}
 }

@@ -21,23 +21,23 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// kind is what keys are made: of a type, and as many bits.
-type kind struct {
+// keySpec is what keys are made: of a type, and as many bits.
+type keySpec struct {
 	name string // rsa, ec or ed25519
 	bits int64
 }
 
-// parseKind checks a type, by its short name or OpenSSH's, and a size. For 0 bits, RSA keys have as many as usual.
-func parseKind(name string, bits, usual int64) (kind, error) {
+// parseKeySpec checks a type, by its short name or OpenSSH's, and a size. For 0 bits, RSA keys have as many as usual.
+func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
 		if err != nil || bits != 0 && bits != size {
-			return kind{}, engine.Invalidf("key_type %s does not go with key_bits %d: leave key_bits out", name, bits)
+			return keySpec{}, engine.Invalidf("key_type %s does not go with key_bits %d: leave key_bits out", name, bits)
 		}
 		name, bits = "ec", size
 	}
-	allowed := map[string][]int64{"rsa": {usual, 2048, 3072, 4096}, "ec": {256, 384, 521}, "ed25519": {0}}
-	k := kind{strings.TrimPrefix(name, "ssh-"), bits}
+	allowed := map[string][]int64{"rsa": {defaultRSABits, 2048, 3072, 4096}, "ec": {256, 384, 521}, "ed25519": {0}}
+	k := keySpec{strings.TrimPrefix(name, "ssh-"), bits}
 	sizes := allowed[k.name]
 	switch {
 	case sizes == nil:
@@ -53,7 +53,7 @@ func parseKind(name string, bits, usual int64) (kind, error) {
 }
 
 // generate makes a key of a kind, once a request: a request that meets a conflict does not spend the time again.
-func (k kind) generate(req *engine.Request) (crypto.Signer, error) {
+func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	return engine.Once(req, "key", func() (s crypto.Signer, err error) {
 		switch k.name {
 		case "rsa":
@@ -71,8 +71,8 @@ func (k kind) generate(req *engine.Request) (crypto.Signer, error) {
 	})
 }
 
-// privateText is a private key as ssh and ssh-keygen read it.
-func privateText(s crypto.Signer) (string, error) {
+// encodePrivateKey is a private key as ssh and ssh-keygen read it.
+func encodePrivateKey(s crypto.Signer) (string, error) {
 	block := &pem.Block{}
 	var err error
 	switch k := s.(type) {
@@ -90,8 +90,8 @@ func privateText(s crypto.Signer) (string, error) {
 	return string(pem.EncodeToMemory(block)), nil
 }
 
-// parsePublic reads a line as in authorized_keys, or only its base64 part.
-func parsePublic(text string) (ssh.PublicKey, error) {
+// parsePublicKey reads a line as in authorized_keys, or only its base64 part.
+func parsePublicKey(text string) (ssh.PublicKey, error) {
 	if raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil {
 		if bare, err := ssh.ParsePublicKey(raw); err == nil {
 			text = string(ssh.MarshalAuthorizedKey(bare))
@@ -120,27 +120,27 @@ func shortNames() map[string][]string {
 }
 
 // Take implements param.Value: a length is a number, a list of them, or a text with commas.
-func (l *keyLengths) Take(given any) error {
-	raw, _ := given.(json.RawMessage)
+func (l *keyLengths) Take(input any) error {
+	raw, _ := input.(json.RawMessage)
 	var lengths map[string]any
 	if err := json.Unmarshal(raw, &lengths); err != nil {
 		return fmt.Errorf("an object is needed")
 	}
 	out := keyLengths{}
 	for name, value := range lengths {
-		list, is := value.([]any)
-		if !is {
+		list, ok := value.([]any)
+		if !ok {
 			list = []any{value}
-			if text, is := value.(string); is {
+			if text, ok := value.(string); ok {
 				list = nil
-				for _, s := range texts(text) {
+				for _, s := range splitList(text) {
 					list = append(list, s)
 				}
 			}
 		}
 		sizes := []int64{}
-		for _, one := range list {
-			n, err := strconv.ParseInt(fmt.Sprint(one), 10, 64)
+		for _, item := range list {
+			n, err := strconv.ParseInt(fmt.Sprint(item), 10, 64)
 			if err != nil || n < 0 {
 				return fmt.Errorf("%s: a length is a number of bits, such as 3072", name)
 			}
@@ -178,15 +178,15 @@ func (l *keyLengths) Shown() any {
 	return *l
 }
 
-// allow refuses a key of a type or length that the role does not sign.
-func (l keyLengths) allow(public ssh.PublicKey) error {
+// checkKey refuses a key of a type or length that the role does not sign.
+func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	if len(l) == 0 {
 		return nil
 	}
-	bits := length(public)
+	bits := keyBits(public)
 	for name, sizes := range l {
-		ofType := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
-		if ofType && (bits == 0 || slices.Contains(sizes, bits) || name == public.Type() && strings.Contains(name, "ecdsa")) {
+		typeMatches := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
+		if typeMatches && (bits == 0 || slices.Contains(sizes, bits) || name == public.Type() && strings.Contains(name, "ecdsa")) {
 			return nil
 		}
 	}
@@ -196,8 +196,8 @@ func (l keyLengths) allow(public ssh.PublicKey) error {
 	return engine.Invalidf("the role does not sign keys of type %s with %d bits (allowed_user_key_lengths)", public.Type(), bits)
 }
 
-// length is a key's size in bits; 0 where its type has one only.
-func length(public ssh.PublicKey) int64 {
+// keyBits is a key's size in bits; 0 where its type has one only.
+func keyBits(public ssh.PublicKey) int64 {
 	k, ok := public.(ssh.CryptoPublicKey)
 	if !ok {
 		return 0

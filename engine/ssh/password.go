@@ -32,10 +32,10 @@ type login struct {
 	Role string `json:"role_name"`
 }
 
-// lent is a one-time password as it is stored.
-type lent struct {
+// otpRecord is a one-time password as it is stored.
+type otpRecord struct {
 	login
-	Until int64 `json:"until"` // Unix time
+	Expires int64 `json:"until"` // Unix time
 }
 
 // credential is a one-time password.
@@ -59,7 +59,7 @@ type rolesOf struct {
 func (b *backend) passwordRoutes() []engine.Route {
 	ip := engine.Field{Name: "ip", Required: true, Help: "IP address of the host."}
 	return []engine.Route{
-		{Path: "creds/{role}", Help: "Lend a password that lets a user into a host once.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.lend,
+		{Path: "creds/{role}", Help: "Lend a password that lets a user into a host once.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.issueOTP,
 			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "User of the host; the role's default user if it is left out."}}},
 		{Path: "verify", Help: "Ask, as a host, whether a one-time password is good. It is used up by that.", Public: true,
 			Answers: engine.Answers{engine.Update: engine.Either{login{}, echo{}}}, Write: verify,
@@ -68,14 +68,14 @@ func (b *backend) passwordRoutes() []engine.Route {
 	}
 }
 
-// hashed is the place of a one-time password. It is random, so its hash says nothing of it.
-func hashed(password string) string {
+// otpStorageKey is the place of a one-time password. It is random, so its hash says nothing of it.
+func otpStorageKey(password string) string {
 	sum := sha256.Sum256([]byte(password))
 	return passwordPrefix + hex.EncodeToString(sum[:])
 }
 
-// address is the host that a request names.
-func address(d engine.Data) (netip.Addr, error) {
+// parseIP is the host that a request names.
+func parseIP(d engine.Data) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.TrimSpace(d.String("ip")))
 	if err != nil || ip.Zone() != "" {
 		return ip, engine.Invalidf("invalid IP %q: it must be an address such as 10.0.0.1, not a name", d.String("ip"))
@@ -83,35 +83,35 @@ func address(d engine.Data) (netip.Addr, error) {
 	return ip.Unmap(), nil
 }
 
-// lend makes a one-time password. Its lease ends it if nobody has used it by then.
-func (b *backend) lend(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+// issueOTP makes a one-time password. Its lease ends it if nobody has used it by then.
+func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("role")
-	r, err := b.role(ctx, req.Storage, name, typeOTP)
+	r, err := b.loadRole(ctx, req.Storage, name, typeOTP)
 	if err != nil {
 		return nil, err
 	}
-	ip, err := address(req.Data)
+	ip, err := parseIP(req.Data)
 	if err != nil {
 		return nil, err
 	}
-	zero, err := zeroAddress(ctx, req.Storage)
+	zero, err := loadZeroAddressRoles(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
-	if !r.covers(ip) && !slices.Contains(zero.Roles, name) {
+	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 		return nil, engine.Invalidf("IP %s does not belong to role %s: its cidr_list and exclude_cidr_list do not allow it", ip, name)
 	}
-	user, err := r.fillDefaultUser(r.DefaultUser, req.Caller)
+	user, err := r.expandDefaultUser(r.DefaultUser, req.Caller)
 	if err != nil {
 		return nil, err
 	}
-	if asked := req.Data.String("username"); asked != "" && asked != user {
-		if r.Users != wildcard && !slices.Contains(filled(r.Users, r.UsersTemplate, req.Caller), asked) {
-			return nil, engine.Invalidf("username %s is not present in allowed users list of the role", asked)
+	if requested := req.Data.String("username"); requested != "" && requested != user {
+		if r.Users != wildcard && !slices.Contains(expandList(r.Users, r.UsersTemplate, req.Caller), requested) {
+			return nil, engine.Invalidf("username %s is not present in allowed users list of the role", requested)
 		}
-		user = asked
+		user = requested
 	}
-	ttl, err := r.life(0, req.Mount)
+	ttl, err := r.resolveTTL(0, req.Mount)
 	if err != nil {
 		return nil, err
 	}
@@ -119,19 +119,19 @@ func (b *backend) lend(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, fmt.Errorf("ssh: make password: %w", err)
 	}
-	place := hashed(password.String())
-	if err := storage.PutJSON(req.Storage, place, lent{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
+	storageKey := otpStorageKey(password.String())
+	if err := storage.PutJSON(req.Storage, storageKey, otpRecord{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
 		return nil, err
 	}
 	return &engine.Response{
 		Data:  credential{password.String(), typeOTP, user, ip.String(), r.Port},
-		Lease: &engine.Lease{TTL: ttl, MaxTTL: ttl, Revoke: []byte(place)},
+		Lease: &engine.Lease{TTL: ttl, MaxTTL: ttl, Revoke: []byte(storageKey)},
 	}, nil
 }
 
 // Revoke implements engine.Revoker: the password is good no more.
-func (b *backend) Revoke(_ context.Context, req *engine.Request, place []byte) error {
-	req.Storage.Delete(string(place))
+func (b *backend) Revoke(_ context.Context, req *engine.Request, storageKey []byte) error {
+	req.Storage.Delete(string(storageKey))
 	return nil
 }
 
@@ -141,26 +141,26 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 	if password == echoRequest {
 		return &engine.Response{Data: echo{echoResponse}}, nil
 	}
-	var l lent
-	place := hashed(password)
-	found, err := storage.GetJSON(ctx, req.Storage, place, &l)
+	var record otpRecord
+	storageKey := otpStorageKey(password)
+	found, err := storage.GetJSON(ctx, req.Storage, storageKey, &record)
 	if err != nil {
 		return nil, err
 	}
-	if !found || time.Now().Unix() >= l.Until {
+	if !found || time.Now().Unix() >= record.Expires {
 		return nil, engine.Invalidf("OTP not found: it was used, is over, or never was")
 	}
-	req.Storage.Delete(place)
-	return &engine.Response{Data: l.login}, nil
+	req.Storage.Delete(storageKey)
+	return &engine.Response{Data: record.login}, nil
 }
 
 // lookup lists the roles that lend passwords for a host.
 func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	ip, err := address(req.Data)
+	ip, err := parseIP(req.Data)
 	if err != nil {
 		return nil, err
 	}
-	zero, err := zeroAddress(ctx, req.Storage)
+	zero, err := loadZeroAddressRoles(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
@@ -170,12 +170,12 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 	}
 	out := rolesOf{Roles: []string{}}
 	for _, name := range names {
-		place := rolePrefix + name
-		r, _, err := b.roles.Get(ctx, req.Storage, place, place, decodeRole)
+		storageKey := rolePrefix + name
+		r, _, err := b.roles.Get(ctx, req.Storage, storageKey, storageKey, decodeRole)
 		if err != nil {
-			return nil, fmt.Errorf("ssh: read %s: %w", place, err)
+			return nil, fmt.Errorf("ssh: read %s: %w", storageKey, err)
 		}
-		if r != nil && r.Type == typeOTP && r.covers(ip) && !slices.Contains(zero.Roles, name) {
+		if r != nil && r.Type == typeOTP && r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 			out.Roles = append(out.Roles, name)
 		}
 	}

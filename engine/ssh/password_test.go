@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-const otp = "OTP not found"
+const otpNotFound = "OTP not found"
 
 // A password lets in once, the user, host and role that it was made for; its lease ends it.
 func TestPassword(t *testing.T) {
@@ -28,7 +28,7 @@ func TestPassword(t *testing.T) {
 	if got := m.write("verify", body{"otp": key}); got["username"] != "ubuntu" || got["ip"] != "10.0.0.1" || got["role_name"] != "web" {
 		t.Errorf("verified as %v", got)
 	}
-	m.refused("verify", body{"otp": key}, otp)
+	m.wantInvalid("verify", body{"otp": key}, otpNotFound)
 	if err := m.Revoke(resp.Lease.Revoke); err != nil {
 		t.Errorf("the end of the lease of a password that was used: %v", err)
 	}
@@ -38,17 +38,17 @@ func TestPassword(t *testing.T) {
 	if err := m.Revoke(resp.Lease.Revoke); err != nil {
 		t.Fatal(err)
 	}
-	m.refused("verify", body{"otp": key}, otp)
-	m.refused("verify", body{"otp": ""}, otp)
+	m.wantInvalid("verify", body{"otp": key}, otpNotFound)
+	m.wantInvalid("verify", body{"otp": ""}, otpNotFound)
 	if got := m.write("verify", body{"otp": "verify-echo-request"}); got["message"] != "verify-echo-response" {
 		t.Errorf("a host that asks whether it reaches the server hears %v", got)
 	}
 
-	m.refused("creds/web", body{"ip": "10.0.0.1", "username": "root"}, "username root is not present in allowed users list")
-	m.refused("creds/web", body{"ip": "10.1.0.1"}, "IP 10.1.0.1 does not belong to role web")
-	m.refused("creds/web", body{"ip": "192.168.0.1"}, "does not belong")
-	m.refused("creds/web", body{"ip": "example.com"}, "not a name")
-	m.refused("creds/none", body{"ip": "10.0.0.1"}, "unknown role")
+	m.wantInvalid("creds/web", body{"ip": "10.0.0.1", "username": "root"}, "username root is not present in allowed users list")
+	m.wantInvalid("creds/web", body{"ip": "10.1.0.1"}, "IP 10.1.0.1 does not belong to role web")
+	m.wantInvalid("creds/web", body{"ip": "192.168.0.1"}, "does not belong")
+	m.wantInvalid("creds/web", body{"ip": "example.com"}, "not a name")
+	m.wantInvalid("creds/none", body{"ip": "10.0.0.1"}, "unknown role")
 }
 
 // Of several hosts that ask at once, one is told that a password is good.
@@ -85,8 +85,8 @@ func TestZeroAddress(t *testing.T) {
 	for _, name := range []string{"any", "web"} {
 		m.write("roles/"+name, body{"key_type": "otp", "default_user": "ubuntu", "cidr_list": map[string]string{"web": "10.0.0.0/8"}[name]})
 	}
-	m.refused("creds/any", body{"ip": "192.168.0.1"}, "does not belong")
-	m.refused("config/zeroaddress", body{"roles": "any,none"}, "unknown role: none")
+	m.wantInvalid("creds/any", body{"ip": "192.168.0.1"}, "does not belong")
+	m.wantInvalid("config/zeroaddress", body{"roles": "any,none"}, "unknown role: none")
 	m.write("config/zeroaddress", body{"roles": "any"})
 	m.write("creds/any", body{"ip": "192.168.0.1"})
 	for ip, want := range map[string][]any{"192.168.0.1": {"any"}, "10.0.0.1": {"web", "any"}} {
@@ -98,7 +98,7 @@ func TestZeroAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.write("roles/any", body{"key_type": "otp", "default_user": "root"})
-	m.refused("creds/any", body{"ip": "192.168.0.1"}, "does not belong")
+	m.wantInvalid("creds/any", body{"ip": "192.168.0.1"}, "does not belong")
 	if _, err := m.Do(engine.Read, "config/zeroaddress", nil); engine.KindOf(err) != engine.NotFound {
 		t.Errorf("the list of no roles: %v", err)
 	}

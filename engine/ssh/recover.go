@@ -23,5 +23,5 @@ func recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (
 	if _, err := storage.GetJSON(ctx, req.Storage, rolePrefix+name, &r); err != nil || r.Type == typeOTP {
 		return result, err
 	}
-	return result, forgetZeroAddress(ctx, req.Storage, name)
+	return result, removeZeroAddressRole(ctx, req.Storage, name)
 }

@@ -23,13 +23,13 @@ const defaultPort = 22
 
 // role is whom a credential may be for, and what it may allow. One that the cache gives is shared.
 type role struct {
-	usersOfRole
-	certificates
-	passwords
+	commonParams
+	caParams
+	otpParams
 }
 
-// usersOfRole are the parameters of both types of role.
-type usersOfRole struct {
+// commonParams are the parameters of both types of role.
+type commonParams struct {
 	Type                string `json:"key_type" enum:"ca,otp" help:"ca: keys are signed; otp: one-time passwords are lent."`
 	DefaultUser         string `json:"default_user" help:"User of the host where a request names none. Type otp needs one."`
 	DefaultUserTemplate bool   `json:"default_user_template" help:"The default user may have templates of the caller's identity, such as {{identity.entity.name}}."`
@@ -39,8 +39,8 @@ type usersOfRole struct {
 	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"How long it lives at the most; 0: the mount's maximum."`
 }
 
-// certificates are the parameters of type ca.
-type certificates struct {
+// caParams are the parameters of type ca.
+type caParams struct {
 	UserCertificates   bool              `json:"allow_user_certificates" help:"Keys of users are signed."`
 	HostCertificates   bool              `json:"allow_host_certificates" help:"Keys of hosts are signed."`
 	Domains            string            `json:"allowed_domains" help:"Domains of hosts, separated by commas; * alone for any host. See allow_bare_domains and allow_subdomains."`
@@ -57,25 +57,25 @@ type certificates struct {
 	KeyIDFormat        string            `json:"key_id_format" help:"Key ID, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
 	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Types of keys that are signed, each with its lengths: {\"rsa\": [3072, 4096], \"ed25519\": 0}. Empty: all."`
 	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Algorithm that an RSA authority signs by; default: rsa-sha2-256."`
-	Before             int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are signed, for clocks that are late."`
+	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are signed, for clocks that are late."`
 }
 
-// passwords are the parameters of type otp.
-type passwords struct {
-	Blocks   string `json:"cidr_list" help:"Blocks of addresses whose hosts the role is for, separated by commas."`
-	Excluded string `json:"exclude_cidr_list" help:"Blocks of addresses that it is not for."`
-	Port     int64  `json:"port" default:"22" help:"Port of the host's SSH server. Clients are told it."`
+// otpParams are the parameters of type otp.
+type otpParams struct {
+	CIDRs         string `json:"cidr_list" help:"Blocks of addresses whose hosts the role is for, separated by commas."`
+	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Blocks of addresses that it is not for."`
+	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. Clients are told it."`
 }
 
 // What reading a role answers, by its type.
 type (
 	signingRole struct {
-		usersOfRole
-		certificates
+		commonParams
+		caParams
 	}
 	passwordRole struct {
-		usersOfRole
-		passwords
+		commonParams
+		otpParams
 	}
 )
 
@@ -87,16 +87,16 @@ func decodeRole(b []byte) (*role, error) {
 // show is the role in the API's form, in which it is stored too.
 func (r *role) show() map[string]any {
 	if r.Type == typeOTP {
-		return param.Show(&passwordRole{r.usersOfRole, r.passwords})
+		return param.Show(&passwordRole{r.commonParams, r.otpParams})
 	}
-	return param.Show(&signingRole{r.usersOfRole, r.certificates})
+	return param.Show(&signingRole{r.commonParams, r.caParams})
 }
 
-// unused are the parameters that were given and mean nothing to the role's type.
-func (r *role) unused() (names []string) {
-	all, usual, own := param.Show(r), param.Show(param.New[role]()), r.show()
+// ignoredParams are the parameters that were given and mean nothing to the role's type.
+func (r *role) ignoredParams() (names []string) {
+	all, defaults, relevant := param.Show(r), param.Show(param.New[role]()), r.show()
 	for name, value := range all {
-		if _, counts := own[name]; !counts && !same(value, usual[name]) {
+		if _, ok := relevant[name]; !ok && !equalJSON(value, defaults[name]) {
 			names = append(names, name)
 		}
 	}
@@ -104,8 +104,8 @@ func (r *role) unused() (names []string) {
 	return names
 }
 
-// same compares two values in the API's form.
-func same(a, b any) bool {
+// equalJSON compares two values in the API's form.
+func equalJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && string(x) == string(y)
@@ -118,19 +118,19 @@ func (r *role) check() error {
 	}
 	switch r.Type {
 	case typeCA:
-		return r.certificates.check()
+		return r.caParams.check()
 	case typeOTP:
 		if r.DefaultUser == "" {
 			return engine.Invalidf("a role of type otp needs a default_user")
 		}
-		return r.passwords.check()
+		return r.otpParams.check()
 	case "dynamic":
 		return engine.Invalidf("key_type dynamic is not supported: use ca, or otp")
 	}
 	return engine.Invalidf("unknown key_type %q: it must be ca or otp", r.Type)
 }
 
-func (c *certificates) check() error {
+func (c *caParams) check() error {
 	if !c.UserCertificates && !c.HostCertificates {
 		return engine.Invalidf("a role of type ca needs allow_user_certificates=true or allow_host_certificates=true")
 	}
@@ -140,12 +140,12 @@ func (c *certificates) check() error {
 	return nil
 }
 
-func (p *passwords) check() error {
+func (p *otpParams) check() error {
 	if p.Port < 1 || p.Port > 65535 {
 		return engine.Invalidf("port %d: it must be 1 to 65535", p.Port)
 	}
-	for name, list := range map[string]string{"cidr_list": p.Blocks, "exclude_cidr_list": p.Excluded} {
-		for _, s := range texts(list) {
+	for name, list := range map[string]string{"cidr_list": p.CIDRs, "exclude_cidr_list": p.ExcludedCIDRs} {
+		for _, s := range splitList(list) {
 			if _, err := netip.ParsePrefix(s); err != nil {
 				return engine.Invalidf("%s: %q is no block of addresses such as 10.0.0.0/8; a single host is 10.0.0.1/32", name, s)
 			}
@@ -154,32 +154,32 @@ func (p *passwords) check() error {
 	return nil
 }
 
-// covers says whether the role's blocks have an address.
-func (p *passwords) covers(ip netip.Addr) bool {
+// allowsIP says whether the role's blocks have an address.
+func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	within := func(list string) bool {
-		return slices.ContainsFunc(texts(list), func(s string) bool {
+		return slices.ContainsFunc(splitList(list), func(s string) bool {
 			block, err := netip.ParsePrefix(s)
 			return err == nil && block.Contains(ip)
 		})
 	}
-	return within(p.Blocks) && !within(p.Excluded)
+	return within(p.CIDRs) && !within(p.ExcludedCIDRs)
 }
 
 // wildcard allows everything if it is the whole of a list. Among other entries it is a literal name, as in Vault.
 const wildcard = "*"
 
-// literalWildcards warns of each list in which * is not a wildcard.
-func (r *role) literalWildcards() (warnings []string) {
+// wildcardWarnings warns of each list in which * is not a wildcard.
+func (r *role) wildcardWarnings() (warnings []string) {
 	for _, list := range [][2]string{{"allowed_users", r.Users}, {"allowed_domains", r.Domains}, {"allowed_extensions", r.Extensions}} {
-		if list[1] != wildcard && slices.Contains(texts(list[1]), wildcard) {
+		if list[1] != wildcard && slices.Contains(splitList(list[1]), wildcard) {
 			warnings = append(warnings, list[0]+": * is a wildcard only if it is the whole value; here it is a literal name")
 		}
 	}
 	return warnings
 }
 
-// texts are the parts of a list that is separated by commas.
-func texts(list string) (out []string) {
+// splitList are the parts of a list that is separated by commas.
+func splitList(list string) (out []string) {
 	for s := range strings.SplitSeq(list, ",") {
 		if s = strings.TrimSpace(s); s != "" {
 			out = append(out, s)
@@ -188,13 +188,13 @@ func texts(list string) (out []string) {
 	return out
 }
 
-// filled returns the entries of a list for a caller. It leaves out an entry whose template has no value.
-func filled(list string, templates bool, by engine.Caller) (out []string) {
+// expandList returns the entries of a list for a caller. It leaves out an entry whose template has no value.
+func expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
-		return texts(list)
+		return splitList(list)
 	}
-	for _, entry := range texts(list) {
-		if value, ok := fill(entry, by); ok {
+	for _, entry := range splitList(list) {
+		if value, ok := expandTemplates(entry, caller); ok {
 			out = append(out, splitValue(entry, value)...)
 		}
 	}
@@ -209,51 +209,51 @@ var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|na
 // Otherwise a user who registers as "eve,root" with an identity provider would get a certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
-		return texts(value)
+		return splitList(value)
 	}
 	return []string{value}
 }
 
-// fill replaces the templates in a text; false if one stands for nothing.
-func fill(text string, by engine.Caller) (string, bool) {
+// expandTemplates replaces the templates in a text; false if one stands for nothing.
+func expandTemplates(text string, caller engine.Caller) (string, bool) {
 	if !strings.Contains(text, "{{") {
 		return text, true
 	}
-	if by.Fill == nil {
+	if caller.Fill == nil {
 		return "", false
 	}
-	return by.Fill(text)
+	return caller.Fill(text)
 }
 
-// fillDefaultUser expands the templates in entry, which is default_user or a part of it.
-func (u *usersOfRole) fillDefaultUser(entry string, by engine.Caller) (string, error) {
+// expandDefaultUser expands the templates in entry, which is default_user or a part of it.
+func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (string, error) {
 	if !u.DefaultUserTemplate {
 		return entry, nil
 	}
-	name, ok := fill(entry, by)
+	name, ok := expandTemplates(entry, caller)
 	if !ok {
 		return "", engine.Invalidf("default_user %q: a template stands for nothing in your identity, or for text with *, + or /", u.DefaultUser)
 	}
 	return name, nil
 }
 
-// life is how long a credential lives for which ttl is asked; 0: nothing is.
-func (u *usersOfRole) life(ttl time.Duration, m engine.Mount) (time.Duration, error) {
-	most := m.MaxTTL
-	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (most == 0 || limit < most) {
-		most = limit
+// resolveTTL is how long a credential lives for which ttl is asked; 0: nothing is.
+func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
+	maxTTL := m.MaxTTL
+	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {
+		maxTTL = limit
 	}
 	if ttl == 0 {
 		ttl = time.Duration(u.TTL) * time.Second
 	}
 	if ttl == 0 {
 		ttl = m.DefaultTTL
-		if most > 0 {
-			ttl = min(ttl, most)
+		if maxTTL > 0 {
+			ttl = min(ttl, maxTTL)
 		}
 	}
-	if most > 0 && ttl > most {
-		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: ask for less, or raise the role's max_ttl and the mount's (vault secrets tune -max-lease-ttl=…)", ttl, most)
+	if maxTTL > 0 && ttl > maxTTL {
+		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: ask for less, or raise the role's max_ttl and the mount's (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
 	}
 	return ttl, nil
 }

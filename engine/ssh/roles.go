@@ -23,13 +23,13 @@ type roleListed struct {
 
 // roleRoutes are the life of roles.
 func roleRoutes() []engine.Route {
-	shown := engine.Either{param.Answer[signingRole]{}, param.Answer[passwordRole]{}}
+	roleResponse := engine.Either{param.Answer[signingRole]{}, param.Answer[passwordRole]{}}
 	return []engine.Route{
 		{Path: "roles", Help: "The names of all roles.",
 			Fields:  []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}},
 			Answers: engine.Answers{engine.List: engine.Named[roleListed]{}}, List: listRoles},
 		{Path: "roles/{role}", Help: "A role: whom credentials may be for, and what they may allow.", Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
-			Answers: engine.Answers{engine.Read: shown, engine.Update: engine.Maybe{}, engine.Delete: engine.Nothing{}},
+			Answers: engine.Answers{engine.Read: roleResponse, engine.Update: engine.Maybe{}, engine.Delete: engine.Nothing{}},
 			Read:    readRole, Write: writeRole, Delete: deleteRole},
 	}
 }
@@ -78,15 +78,15 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 		return nil, err
 	}
 	if r.Type != typeOTP {
-		if err := forgetZeroAddress(ctx, req.Storage, name); err != nil {
+		if err := removeZeroAddressRole(ctx, req.Storage, name); err != nil {
 			return nil, err
 		}
 	}
 	if err := storage.PutJSON(req.Storage, rolePrefix+name, r.show()); err != nil {
 		return nil, err
 	}
-	warnings := r.literalWildcards()
-	if unused := r.unused(); len(unused) > 0 {
+	warnings := r.wildcardWarnings()
+	if unused := r.ignoredParams(); len(unused) > 0 {
 		warnings = append(warnings, fmt.Sprintf("ignored for key_type=%s: %s", r.Type, strings.Join(unused, ", ")))
 	}
 	if len(warnings) > 0 {
@@ -98,21 +98,21 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 // deleteRole deletes a role. One that is made later by the same name is not good for any address because this one was.
 func deleteRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(rolePrefix + req.Data.String("role"))
-	return nil, forgetZeroAddress(ctx, req.Storage, req.Data.String("role"))
+	return nil, removeZeroAddressRole(ctx, req.Storage, req.Data.String("role"))
 }
 
-// role is the role of that name and type, or an error that says there is none.
-func (b *backend) role(ctx context.Context, v storage.View, name, kind string) (*role, error) {
-	place := rolePrefix + name
-	r, _, err := b.roles.Get(ctx, v, place, place, decodeRole)
+// loadRole is the loadRole of that name and type, or an error that says there is none.
+func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType string) (*role, error) {
+	storageKey := rolePrefix + name
+	r, _, err := b.roles.Get(ctx, v, storageKey, storageKey, decodeRole)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("ssh: read %s: %w", place, err)
+		return nil, fmt.Errorf("ssh: read %s: %w", storageKey, err)
 	case r == nil:
 		return nil, engine.Invalidf("unknown role: %s", name)
-	case r.Type != kind && kind == typeOTP:
+	case r.Type != keyType && keyType == typeOTP:
 		return nil, engine.Invalidf("role %s signs keys and lends no passwords: write to sign/%[1]s, or use a role with key_type=otp", name)
-	case r.Type != kind:
+	case r.Type != keyType:
 		return nil, engine.Invalidf("role %s lends passwords and signs no keys: write to creds/%[1]s, or use a role with key_type=ca", name)
 	}
 	return r, nil
@@ -120,8 +120,8 @@ func (b *backend) role(ctx context.Context, v storage.View, name, kind string) (
 
 // validName says whether a name can stand in a path.
 func validName(name string) bool {
-	inside := func(c rune) bool {
+	validChar := func(c rune) bool {
 		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-.@", c)
 	}
-	return name != "" && !strings.ContainsAny(name[:1]+name[len(name)-1:], "-.@") && !slices.ContainsFunc([]rune(name), func(c rune) bool { return !inside(c) })
+	return name != "" && !strings.ContainsAny(name[:1]+name[len(name)-1:], "-.@") && !slices.ContainsFunc([]rune(name), func(c rune) bool { return !validChar(c) })
 }

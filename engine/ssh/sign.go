@@ -54,11 +54,11 @@ func (b *backend) signRoutes() []engine.Route {
 }
 
 func (b *backend) sign(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	public, err := parsePublic(req.Data.String("public_key"))
+	public, err := parsePublicKey(req.Data.String("public_key"))
 	if err != nil {
 		return nil, err
 	}
-	s, err := b.certify(ctx, req, public)
+	s, err := b.signPublicKey(ctx, req, public)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (b *backend) sign(ctx context.Context, req *engine.Request) (*engine.Respon
 }
 
 func (b *backend) issue(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	k, err := parseKind(req.Data.String("key_type"), req.Data.Int("key_bits"), 2048)
+	k, err := parseKeySpec(req.Data.String("key_type"), req.Data.Int("key_bits"), 2048)
 	if err != nil {
 		return nil, err
 	}
@@ -78,21 +78,21 @@ func (b *backend) issue(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, fmt.Errorf("ssh: encode public key: %w", err)
 	}
-	s, err := b.certify(ctx, req, public)
+	s, err := b.signPublicKey(ctx, req, public)
 	if err != nil {
 		return nil, err
 	}
-	private, err := privateText(signer)
+	private, err := encodePrivateKey(signer)
 	if err != nil {
 		return nil, err
 	}
 	return &engine.Response{Data: issued{s, private, k.name}}, nil
 }
 
-// certify signs public as req asks for, if the role allows it.
-func (b *backend) certify(ctx context.Context, req *engine.Request, public ssh.PublicKey) (signed, error) {
+// signPublicKey signs public as req asks for, if the role allows it.
+func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public ssh.PublicKey) (signed, error) {
 	name := req.Data.String("role")
-	r, err := b.role(ctx, req.Storage, name, typeCA)
+	r, err := b.loadRole(ctx, req.Storage, name, typeCA)
 	if err != nil {
 		return signed{}, err
 	}
@@ -100,37 +100,37 @@ func (b *backend) certify(ctx context.Context, req *engine.Request, public ssh.P
 	if err != nil {
 		return signed{}, err
 	}
-	if err := r.KeyLengths.allow(public); err != nil {
+	if err := r.KeyLengths.checkKey(public); err != nil {
 		return signed{}, err
 	}
 	c := &ssh.Certificate{Key: public}
 	if c.KeyId, err = r.keyID(name, in.KeyID, public, req.Caller); err != nil {
 		return signed{}, err
 	}
-	if err := r.admit(c, in, req.Caller); err != nil {
+	if err := r.applyRequest(c, in, req.Caller); err != nil {
 		return signed{}, err
 	}
-	ttl, err := r.life(in.TTL, req.Mount)
+	ttl, err := r.resolveTTL(in.TTL, req.Mount)
 	if err != nil {
 		return signed{}, err
 	}
 	now := time.Now()
-	c.ValidAfter, c.ValidBefore = uint64(now.Add(-time.Duration(r.Before)*time.Second).Unix()), uint64(now.Add(ttl).Unix())
-	a, err := b.authority(ctx, req.Storage)
+	c.ValidAfter, c.ValidBefore = uint64(now.Add(-time.Duration(r.Backdate)*time.Second).Unix()), uint64(now.Add(ttl).Unix())
+	a, err := b.loadCA(ctx, req.Storage)
 	if err != nil {
 		return signed{}, err
 	}
-	return a.seal(c, r.Algorithm)
+	return a.signCertificate(c, r.Algorithm)
 }
 
-// seal gives c a serial number and signs it.
-func (a *authority) seal(c *ssh.Certificate, algorithm string) (signed, error) {
+// signCertificate gives c a serial number and signs it.
+func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (signed, error) {
 	var signer ssh.Signer = a.AlgorithmSigner
-	given := algorithm != "" && algorithm != "default"
-	if rsa := a.PublicKey().Type() == ssh.KeyAlgoRSA; given && !rsa {
+	explicit := algorithm != "" && algorithm != "default"
+	if rsa := a.PublicKey().Type() == ssh.KeyAlgoRSA; explicit && !rsa {
 		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, and the authority's key is %s: set it to default", algorithm, a.PublicKey().Type())
 	} else if rsa {
-		if !given {
+		if !explicit {
 			algorithm = ssh.KeyAlgoRSASHA256
 		}
 		var err error
@@ -150,23 +150,23 @@ func (a *authority) seal(c *ssh.Certificate, algorithm string) (signed, error) {
 }
 
 // keyID is what the host's log calls the certificate.
-func (c *certificates) keyID(role, asked string, public ssh.PublicKey, by engine.Caller) (string, error) {
-	if asked != "" {
+func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller engine.Caller) (string, error) {
+	if requested != "" {
 		if !c.KeyIDs {
 			return "", engine.Invalidf("the role does not let callers choose the key_id: leave it out, or set allow_user_key_ids=true")
 		}
-		return asked, nil
+		return requested, nil
 	}
 	format := c.KeyIDFormat
 	if format == "" {
 		format = "vault-{{token_display_name}}-{{public_key_hash}}"
 	}
 	sum := sha256.Sum256(public.Marshal())
-	return strings.NewReplacer("{{token_display_name}}", by.DisplayName, "{{role_name}}", role, "{{public_key_hash}}", hex.EncodeToString(sum[:])).Replace(format), nil
+	return strings.NewReplacer("{{token_display_name}}", caller.DisplayName, "{{role_name}}", role, "{{public_key_hash}}", hex.EncodeToString(sum[:])).Replace(format), nil
 }
 
-// admit gives c its type, principals, critical options and extensions, if the role allows them.
-func (r *role) admit(c *ssh.Certificate, in *certificateRequest, by engine.Caller) error {
+// applyRequest gives c its type, principals, critical options and extensions, if the role allows them.
+func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller engine.Caller) error {
 	var err error
 	switch in.Type {
 	case "user":
@@ -174,13 +174,13 @@ func (r *role) admit(c *ssh.Certificate, in *certificateRequest, by engine.Calle
 			return engine.Invalidf("cert_type 'user' is not allowed by role: it needs allow_user_certificates=true")
 		}
 		c.CertType = ssh.UserCert
-		c.ValidPrincipals, err = r.principals(in.Principals, by)
+		c.ValidPrincipals, err = r.userPrincipals(in.Principals, caller)
 	case "host":
 		if !r.HostCertificates {
 			return engine.Invalidf("cert_type 'host' is not allowed by role: it needs allow_host_certificates=true")
 		}
 		c.CertType = ssh.HostCert
-		c.ValidPrincipals, err = r.hosts(in.Principals, by)
+		c.ValidPrincipals, err = r.hostPrincipals(in.Principals, caller)
 	default:
 		err = engine.Invalidf("unknown cert_type %q: it must be user or host", in.Type)
 	}
@@ -191,19 +191,19 @@ func (r *role) admit(c *ssh.Certificate, in *certificateRequest, by engine.Calle
 	if len(c.ValidPrincipals) == 0 && !r.EmptyPrincipals {
 		return engine.Invalidf("valid_principals is missing: say which users or hosts the certificate is for")
 	}
-	if c.CriticalOptions, err = r.options(in.Options); err != nil {
+	if c.CriticalOptions, err = r.criticalOptions(in.Options); err != nil {
 		return err
 	}
-	c.Extensions, err = r.extensions(in.Extensions, by)
+	c.Extensions, err = r.extensions(in.Extensions, caller)
 	return err
 }
 
-// principals returns the requested users, or the default users, if the role allows them.
-func (r *role) principals(asked string, by engine.Caller) ([]string, error) {
-	names := texts(asked)
+// userPrincipals returns the requested users, or the default users, if the role allows them.
+func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string, error) {
+	names := splitList(requested)
 	if len(names) == 0 {
-		for _, entry := range texts(r.DefaultUser) {
-			user, err := r.fillDefaultUser(entry, by)
+		for _, entry := range splitList(r.DefaultUser) {
+			user, err := r.expandDefaultUser(entry, caller)
 			if err != nil {
 				return nil, err
 			}
@@ -212,7 +212,7 @@ func (r *role) principals(asked string, by engine.Caller) ([]string, error) {
 			}
 		}
 	}
-	allowed := filled(r.Users, r.UsersTemplate, by)
+	allowed := expandList(r.Users, r.UsersTemplate, caller)
 	for _, name := range names {
 		if !slices.Contains(allowed, name) && r.Users != wildcard {
 			return nil, engine.Invalidf("%s is not a valid value for valid_principals: the role's allowed_users has no such user", name)
@@ -221,51 +221,51 @@ func (r *role) principals(asked string, by engine.Caller) ([]string, error) {
 	return names, nil
 }
 
-// hosts are those that are asked for, if the role allows them.
-func (r *role) hosts(asked string, by engine.Caller) ([]string, error) {
-	names := texts(asked)
+// hostPrincipals are those that are asked for, if the role allows them.
+func (r *role) hostPrincipals(requested string, caller engine.Caller) ([]string, error) {
+	names := splitList(requested)
 	for _, name := range names {
-		if !r.allowsHost(name, by) {
+		if !r.allowsHost(name, caller) {
 			return nil, engine.Invalidf("%s is not a valid value for valid_principals: the role's allowed_domains, allow_bare_domains and allow_subdomains do not allow it", name)
 		}
 	}
 	return names, nil
 }
 
-func (r *role) allowsHost(name string, by engine.Caller) bool {
+func (r *role) allowsHost(name string, caller engine.Caller) bool {
 	if r.Domains == wildcard {
 		return true
 	}
-	return slices.ContainsFunc(filled(r.Domains, r.DomainsTemplate, by), func(domain string) bool {
+	return slices.ContainsFunc(expandList(r.Domains, r.DomainsTemplate, caller), func(domain string) bool {
 		return r.BareDomains && strings.EqualFold(name, domain) || r.Subdomains && strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(domain))
 	})
 }
 
-// options are the critical options that are asked for, if the role allows them, or the role's.
-func (c *certificates) options(asked map[string]string) (map[string]string, error) {
-	if len(asked) == 0 {
+// criticalOptions are the critical criticalOptions that are asked for, if the role allows them, or the role's.
+func (c *caParams) criticalOptions(requested map[string]string) (map[string]string, error) {
+	if len(requested) == 0 {
 		return c.DefaultOptions, nil
 	}
-	if refused := outside(asked, c.CriticalOptions); c.CriticalOptions != "" && len(refused) > 0 {
-		return nil, engine.Invalidf("critical options not on allowed list: %s (allowed_critical_options of the role)", strings.Join(refused, ", "))
+	if disallowed := notInList(requested, c.CriticalOptions); c.CriticalOptions != "" && len(disallowed) > 0 {
+		return nil, engine.Invalidf("critical options not on allowed list: %s (allowed_critical_options of the role)", strings.Join(disallowed, ", "))
 	}
-	return asked, nil
+	return requested, nil
 }
 
 // extensions are those that are asked for, if the role allows them, or the role's.
-func (c *certificates) extensions(asked map[string]string, by engine.Caller) (map[string]string, error) {
-	if len(asked) > 0 {
-		if refused := outside(asked, c.Extensions); c.Extensions != wildcard && len(refused) > 0 {
-			return nil, engine.Invalidf("extensions not on allowed list: %s (allowed_extensions of the role)", strings.Join(refused, ", "))
+func (c *caParams) extensions(requested map[string]string, caller engine.Caller) (map[string]string, error) {
+	if len(requested) > 0 {
+		if disallowed := notInList(requested, c.Extensions); c.Extensions != wildcard && len(disallowed) > 0 {
+			return nil, engine.Invalidf("extensions not on allowed list: %s (allowed_extensions of the role)", strings.Join(disallowed, ", "))
 		}
-		return asked, nil
+		return requested, nil
 	}
 	if !c.ExtensionsTemplate {
 		return c.DefaultExtensions, nil
 	}
 	out := make(map[string]string, len(c.DefaultExtensions))
 	for name, text := range c.DefaultExtensions {
-		value, ok := fill(text, by)
+		value, ok := expandTemplates(text, caller)
 		if !ok {
 			return nil, engine.Invalidf("default_extensions: a template of %s stands for nothing in your identity, or for text with *, + or /", name)
 		}
@@ -274,8 +274,8 @@ func (c *certificates) extensions(asked map[string]string, by engine.Caller) (ma
 	return out, nil
 }
 
-// outside are the names that a list does not have.
-func outside(asked map[string]string, list string) []string {
-	allowed := texts(list)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(asked)), func(name string) bool { return slices.Contains(allowed, name) })
+// notInList are the names that a list does not have.
+func notInList(requested map[string]string, list string) []string {
+	allowed := splitList(list)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(requested)), func(name string) bool { return slices.Contains(allowed, name) })
 }

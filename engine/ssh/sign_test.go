@@ -16,7 +16,7 @@ import (
 // A certificate of a user has what the role says, and a client that trusts the authority accepts it.
 func TestSignUser(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	m.write("roles/web", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "ubuntu,deploy", "default_user": "ubuntu", "ttl": "30m",
 		"default_extensions": []any{body{"permit-pty": ""}}, "default_critical_options": body{"source-address": "10.0.0.0/8"}, "key_id_format": "{{role_name}}/{{token_display_name}}"})
 	data := m.write("sign/web", body{"public_key": edKey})
@@ -45,7 +45,7 @@ func TestSignUser(t *testing.T) {
 // What a role does not allow is refused, with the parameter that would.
 func TestSignRefuses(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	m.write("roles/web", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "ubuntu", "max_ttl": "1h", "allowed_critical_options": "force-command", "allowed_extensions": "permit-pty"})
 	m.write("roles/nobody", body{"key_type": "ca", "allow_user_certificates": true, "default_user": "ubuntu"})
 	m.write("roles/long", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*", "ttl": "87600h"})
@@ -75,14 +75,14 @@ func TestSignRefuses(t *testing.T) {
 	} {
 		in := body{"public_key": edKey}
 		maps.Copy(in, c.in)
-		m.refused("sign/"+c.role, in, c.want)
+		m.wantInvalid("sign/"+c.role, in, c.want)
 	}
 }
 
 // Templates expand to values of the caller's identity.
 func TestTemplates(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	ca := body{"key_type": "ca", "allow_user_certificates": true, "allow_host_certificates": true, "allow_subdomains": true, "allowed_domains_template": true, "allowed_users_template": true,
 		"default_user_template": true, "default_extensions_template": true, "default_user": "ssh-{{identity.entity.name}}", "allowed_users": "ssh-{{identity.entity.name}},{{identity.entity.metadata.team}},{{nobody}}",
 		"allowed_domains": "{{identity.entity.name}}.example.com", "default_extensions": body{"login@github.com": "{{identity.entity.name}}"}}
@@ -91,19 +91,19 @@ func TestTemplates(t *testing.T) {
 	if !slices.Equal(c.ValidPrincipals, []string{"ssh-ada"}) || c.Extensions["login@github.com"] != "ada" {
 		t.Errorf("the certificate is %+v", c)
 	}
-	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "eve"}, "eve is not a valid value")
-	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "{{nobody}}"}, "is not a valid value")
+	m.wantInvalid("sign/own", body{"public_key": edKey, "valid_principals": "eve"}, "eve is not a valid value")
+	m.wantInvalid("sign/own", body{"public_key": edKey, "valid_principals": "{{nobody}}"}, "is not a valid value")
 	m.write("sign/own", body{"public_key": edKey, "valid_principals": "a.ada.example.com", "cert_type": "host"})
-	m.refused("sign/own", body{"public_key": edKey, "valid_principals": "a.eve.example.com", "cert_type": "host"}, "a.eve.example.com is not")
+	m.wantInvalid("sign/own", body{"public_key": edKey, "valid_principals": "a.eve.example.com", "cert_type": "host"}, "a.eve.example.com is not")
 	ca["default_user"] = "{{nobody}}"
 	m.write("roles/own", ca)
-	m.refused("sign/own", body{"public_key": edKey}, "a template stands for nothing")
+	m.wantInvalid("sign/own", body{"public_key": edKey}, "a template stands for nothing")
 }
 
 // A comma separates principals only in metadata that administrators write, not in values that a login supplies.
 func TestCommasInTemplateValues(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	m.Before = func(req *engine.Request) {
 		req.Caller.Fill = func(string) (string, bool) { return "eve,root", true }
 	}
@@ -129,7 +129,7 @@ func TestCommasInTemplateValues(t *testing.T) {
 
 func TestSignHost(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	for _, c := range []struct {
 		domains    string
 		bare, subs bool
@@ -154,7 +154,7 @@ func TestSignHost(t *testing.T) {
 			t.Errorf("%+v: no certificate of a host", c)
 		}
 	}
-	m.refused("sign/host", body{"public_key": edKey, "cert_type": "host"}, "valid_principals is missing")
+	m.wantInvalid("sign/host", body{"public_key": edKey, "cert_type": "host"}, "valid_principals is missing")
 	m.write("roles/host", body{"key_type": "ca", "allow_host_certificates": true, "allow_empty_principals": true})
 	if c := m.certificate(m.write("sign/host", body{"public_key": edKey, "cert_type": "host"})); len(c.ValidPrincipals) != 0 {
 		t.Errorf("signed for %q", c.ValidPrincipals)
@@ -164,7 +164,7 @@ func TestSignHost(t *testing.T) {
 // A role signs keys of the types and lengths that it names.
 func TestKeyLengths(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	set := func(lengths any) error {
 		_, err := m.Do(engine.Update, "roles/web", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*", "allowed_user_key_lengths": lengths})
 		return err
@@ -190,7 +190,7 @@ func TestKeyLengths(t *testing.T) {
 		}
 	}
 	m.write("roles/web", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*", "allowed_user_key_lengths": body{"ecdsa-sha2-nistp521": 0, "ec": 256}})
-	m.refused("issue/web", body{"valid_principals": "u", "key_type": "ec", "key_bits": 384}, "with 384 bits")
+	m.wantInvalid("issue/web", body{"valid_principals": "u", "key_type": "ec", "key_bits": 384}, "with 384 bits")
 	for _, bits := range []int{256, 521} {
 		m.write("issue/web", body{"valid_principals": "u", "key_type": "ec", "key_bits": bits})
 	}
@@ -209,25 +209,25 @@ func TestKeyLengths(t *testing.T) {
 // A key that is made fits its certificate, in the form that ssh reads.
 func TestIssue(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	m.write("roles/web", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*", "allow_user_key_ids": true})
-	for kind, of := range map[string]string{"rsa": ssh.KeyAlgoRSA, "ec": ssh.KeyAlgoECDSA256, "ed25519": ssh.KeyAlgoED25519} {
+	for kind, algorithm := range map[string]string{"rsa": ssh.KeyAlgoRSA, "ec": ssh.KeyAlgoECDSA256, "ed25519": ssh.KeyAlgoED25519} {
 		data := m.write("issue/web", body{"key_type": kind, "valid_principals": "u", "key_id": "mine"})
 		c := m.certificate(data)
 		signer, err := ssh.ParsePrivateKey([]byte(data["private_key"].(string)))
-		if err != nil || data["private_key_type"] != kind || c.KeyId != "mine" || c.Key.Type() != of || !bytes.Equal(signer.PublicKey().Marshal(), c.Key.Marshal()) {
+		if err != nil || data["private_key_type"] != kind || c.KeyId != "mine" || c.Key.Type() != algorithm || !bytes.Equal(signer.PublicKey().Marshal(), c.Key.Marshal()) {
 			t.Errorf("%s: %v, a certificate for %s called %s", kind, err, c.Key.Type(), c.KeyId)
 		}
 	}
-	m.refused("issue/web", body{"key_type": "dsa"}, "unknown key_type")
-	m.refused("issue/web", body{"key_type": "rsa", "key_bits": 1024}, "2048, 3072 or 4096")
+	m.wantInvalid("issue/web", body{"key_type": "dsa"}, "unknown key_type")
+	m.wantInvalid("issue/web", body{"key_type": "rsa", "key_bits": 1024}, "2048, 3072 or 4096")
 }
 
 // An RSA authority signs by the role's algorithm.
 func TestAlgorithms(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
-	m.refused("sign/none", body{"public_key": edKey}, "unknown role")
+	m.wantInvalid("sign/none", body{"public_key": edKey}, "unknown role")
 	m.write("config/ca", body{"generate_signing_key": true, "key_bits": 2048})
 	role := body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*"}
 	for algorithm, format := range map[string]string{"": "rsa-sha2-256", "default": "rsa-sha2-256", "rsa-sha2-512": "rsa-sha2-512", "ssh-rsa": "ssh-rsa"} {
@@ -238,17 +238,17 @@ func TestAlgorithms(t *testing.T) {
 		}
 	}
 	m.Do(engine.Delete, "config/ca", nil)
-	m.refused("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "write to config/ca first")
+	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "write to config/ca first")
 	m.write("config/ca", body{"key_type": "ecdsa-sha2-nistp384"})
 	role["algorithm_signer"] = "ssh-rsa"
 	m.write("roles/web", role)
-	m.refused("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set it to default")
+	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set it to default")
 }
 
 // A certificate begins a little before now, and ends with its mount's limit.
 func TestLife(t *testing.T) {
 	t.Parallel()
-	u := usersOfRole{}
+	u := commonParams{}
 	mount := engine.Mount{DefaultTTL: 10 * time.Hour, MaxTTL: 20 * time.Hour}
 	for _, c := range []struct{ role, limit, asked, want time.Duration }{
 		{0, 0, 0, 10 * time.Hour},
@@ -260,7 +260,7 @@ func TestLife(t *testing.T) {
 		{21 * time.Hour, 0, 0, -1},
 	} {
 		u.TTL, u.MaxTTL = int64(c.role/time.Second), int64(c.limit/time.Second)
-		if got, err := u.life(c.asked, mount); (err != nil) != (c.want < 0) || err == nil && got != c.want {
+		if got, err := u.resolveTTL(c.asked, mount); (err != nil) != (c.want < 0) || err == nil && got != c.want {
 			t.Errorf("%+v: %s, %v", c, got, err)
 		}
 	}
@@ -269,7 +269,7 @@ func TestLife(t *testing.T) {
 // The expected results are those of Vault 2.0.1.
 func TestWildcardOnlyAlone(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	for _, list := range []string{"*", "deploy,*", " * ", "*,", "*,*"} {
 		resp, err := m.Do(engine.Update, "roles/ca", body{"key_type": "ca", "allow_user_certificates": true, "allow_host_certificates": true,
 			"allowed_users": list, "allowed_domains": list, "allowed_extensions": list})
@@ -295,7 +295,7 @@ func TestWildcardOnlyAlone(t *testing.T) {
 
 func TestSeveralDefaultUsers(t *testing.T) {
 	t.Parallel()
-	m := withAuthority(t)
+	m := mountWithCA(t)
 	m.write("roles/r", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "a,ada", "default_user": "a, {{identity.entity.name}}", "default_user_template": true})
 	if got := m.certificate(m.write("sign/r", body{"public_key": edKey})).ValidPrincipals; !slices.Equal(got, []string{"a", "ada"}) {
 		t.Errorf("principals: %q", got)

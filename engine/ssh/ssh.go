@@ -15,18 +15,18 @@ import (
 
 // backend is one mounted engine.
 type backend struct {
-	authorities *storage.Cache[*authority]
-	roles       *storage.Cache[*role]
+	caCache *storage.Cache[*certAuthority]
+	roles   *storage.Cache[*role]
 }
 
 // Factory makes the engine of an ssh mount.
 func Factory(engine.Env) (engine.Engine, error) {
-	return &backend{storage.NewCache[*authority](1), storage.NewCache[*role](256)}, nil
+	return &backend{storage.NewCache[*certAuthority](1), storage.NewCache[*role](256)}, nil
 }
 
 // Routes serves Vault's SSH API.
 func (b *backend) Routes() []engine.Route {
-	return slices.Concat(b.authorityRoutes(), roleRoutes(), b.signRoutes(), b.passwordRoutes(), b.zeroAddressRoutes(), []engine.Route{{
+	return slices.Concat(b.caRoutes(), roleRoutes(), b.signRoutes(), b.passwordRoutes(), b.zeroAddressRoutes(), []engine.Route{{
 		Path: "tidy/dynamic-keys", Help: "Remove host keys of the former key type dynamic. There are none.",
 		Answers: engine.Answers{engine.Delete: tidied{}},
 		Delete: func(context.Context, *engine.Request) (*engine.Response, error) {

@@ -8,13 +8,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// zeroAddressPlace has the roles that are good for any host, as rolesOf in JSON.
-const zeroAddressPlace = "zeroaddress"
+// zeroAddressKey has the roles that are good for any host, as rolesOf in JSON.
+const zeroAddressKey = "zeroaddress"
 
-// zeroAddress are the roles that are good for any host.
-func zeroAddress(ctx context.Context, v storage.View) (rolesOf, error) {
+// loadZeroAddressRoles are the roles that are good for any host.
+func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) {
 	out := rolesOf{Roles: []string{}}
-	_, err := storage.GetJSON(ctx, v, zeroAddressPlace, &out)
+	_, err := storage.GetJSON(ctx, v, zeroAddressKey, &out)
 	return out, err
 }
 
@@ -24,11 +24,11 @@ func (b *backend) zeroAddressRoutes() []engine.Route {
 		Fields:  []engine.Field{{Name: "roles", Type: engine.StringList, Help: "Names of roles, whose cidr_list and exclude_cidr_list then do not count."}},
 		Answers: engine.Answers{engine.Read: rolesOf{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-			have, err := zeroAddress(ctx, req.Storage)
-			if err != nil || len(have.Roles) == 0 {
+			config, err := loadZeroAddressRoles(ctx, req.Storage)
+			if err != nil || len(config.Roles) == 0 {
 				return nil, orNotFound(err)
 			}
-			return &engine.Response{Data: have}, nil
+			return &engine.Response{Data: config}, nil
 		},
 		Write: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 			names := req.Data.Strings("roles")
@@ -36,14 +36,14 @@ func (b *backend) zeroAddressRoutes() []engine.Route {
 				return nil, engine.Invalidf("missing roles: name at least one, or delete the list")
 			}
 			for _, name := range names {
-				if _, err := b.role(ctx, req.Storage, name, typeOTP); err != nil {
+				if _, err := b.loadRole(ctx, req.Storage, name, typeOTP); err != nil {
 					return nil, err
 				}
 			}
-			return nil, storage.PutJSON(req.Storage, zeroAddressPlace, rolesOf{names})
+			return nil, storage.PutJSON(req.Storage, zeroAddressKey, rolesOf{names})
 		},
 		Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
-			req.Storage.Delete(zeroAddressPlace)
+			req.Storage.Delete(zeroAddressKey)
 			return nil, nil
 		},
 	}}
@@ -56,12 +56,12 @@ func orNotFound(err error) error {
 	return err
 }
 
-// forgetZeroAddress takes a role off the list.
-func forgetZeroAddress(ctx context.Context, v storage.View, name string) error {
-	have, err := zeroAddress(ctx, v)
-	if err != nil || !slices.Contains(have.Roles, name) {
+// removeZeroAddressRole takes a role off the list.
+func removeZeroAddressRole(ctx context.Context, v storage.View, name string) error {
+	config, err := loadZeroAddressRoles(ctx, v)
+	if err != nil || !slices.Contains(config.Roles, name) {
 		return err
 	}
-	have.Roles = slices.DeleteFunc(have.Roles, func(role string) bool { return role == name })
-	return storage.PutJSON(v, zeroAddressPlace, have)
+	config.Roles = slices.DeleteFunc(config.Roles, func(role string) bool { return role == name })
+	return storage.PutJSON(v, zeroAddressKey, config)
 }

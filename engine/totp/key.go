@@ -20,14 +20,14 @@ import (
 
 // Limits of what callers may ask for. A code as large as the last is made in a fraction of a second.
 const (
-	minKeySize = 16 // RFC 4226, R6
-	maxKeySize = 512
-	maxQRSize  = 2000
-	maxName    = 256 // bytes of an issuer or account, which stand in the barcode
+	minKeySize  = 16 // RFC 4226, R6
+	maxKeySize  = 512
+	maxQRSize   = 2000
+	maxNameSize = 256 // bytes of an issuer or account, which stand in the barcode
 )
 
-// request is what a write of a key takes.
-type request struct {
+// keyRequest is what a write of a key takes.
+type keyRequest struct {
 	Generate  bool          `json:"generate" help:"Make the key here, rather than take one."`
 	Exported  bool          `json:"exported" default:"true" help:"Answer the new key as a URL and a barcode. It is never shown again."`
 	KeySize   int64         `json:"key_size" default:"20" help:"Bytes of the new key, 16 to 512."`
@@ -67,8 +67,8 @@ type made struct {
 	URL     string `json:"url" help:"The same as text: otpauth://…"`
 }
 
-// key is the key that is asked for, and what is answered of it, if anything.
-func (r *request) key() (*key, *made, error) {
+// buildKey is the buildKey that is asked for, and what is answered of it, if anything.
+func (r *keyRequest) buildKey() (*key, *made, error) {
 	if r.Generate {
 		return r.generate()
 	}
@@ -81,7 +81,7 @@ func (r *request) key() (*key, *made, error) {
 			return nil, nil, engine.Invalidf("url has the key in it: give url or key, not both")
 		}
 		var err error
-		if secret, err = r.parse(); err != nil {
+		if secret, err = r.parseURL(); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -89,12 +89,12 @@ func (r *request) key() (*key, *made, error) {
 	if b, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(secret); err != nil || len(b) == 0 {
 		return nil, nil, engine.Invalidf("the key is no Base32 text, which has the letters A to Z and the digits 2 to 7")
 	}
-	k, err := r.complete(secret)
+	k, err := r.newKey(secret)
 	return k, nil, err
 }
 
-// parse takes over what a URL says, and returns its secret (https://github.com/google/google-authenticator/wiki/Key-Uri-Format).
-func (r *request) parse() (string, error) {
+// parseURL takes over what a URL says, and returns its secret (https://github.com/google/google-authenticator/wiki/Key-Uri-Format).
+func (r *keyRequest) parseURL() (string, error) {
 	k, err := otp.NewKeyFromURL(r.URL)
 	if err != nil || !strings.HasPrefix(strings.ToLower(r.URL), "otpauth://") {
 		return "", engine.Invalidf("url must be of the form otpauth://totp/ISSUER:ACCOUNT?secret=KEY&issuer=ISSUER")
@@ -127,11 +127,11 @@ func (r *request) parse() (string, error) {
 	return k.Secret(), nil
 }
 
-// complete is the key of that secret, if the rest of the request makes sense.
-func (r *request) complete(secret string) (*key, error) {
+// newKey is the key of that secret, if the rest of the request makes sense.
+func (r *keyRequest) newKey(secret string) (*key, error) {
 	r.Algorithm = strings.ToUpper(r.Algorithm)
 	switch {
-	case algorithm(r.Algorithm) < 0:
+	case parseAlgorithm(r.Algorithm) < 0:
 		return nil, engine.Invalidf("unknown algorithm %q: it must be SHA1, SHA256 or SHA512", r.Algorithm)
 	case r.Digits != 6 && r.Digits != 8:
 		return nil, engine.Invalidf("digits must be 6 or 8")
@@ -139,14 +139,14 @@ func (r *request) complete(secret string) (*key, error) {
 		return nil, engine.Invalidf("period must be at least one second")
 	case r.Skew != 0 && r.Skew != 1:
 		return nil, engine.Invalidf("skew must be 0 or 1")
-	case len(r.Issuer) > maxName || len(r.Account) > maxName:
-		return nil, engine.Invalidf("issuer and account_name have at most %d bytes", maxName)
+	case len(r.Issuer) > maxNameSize || len(r.Account) > maxNameSize:
+		return nil, engine.Invalidf("issuer and account_name have at most %d bytes", maxNameSize)
 	}
 	return &key{info{r.Account, r.Algorithm, r.Digits, r.Issuer, int64(r.Period / time.Second)}, r.Skew, secret}, nil
 }
 
-// algorithm is the hash function of that name; -1 if there is none.
-func algorithm(name string) otp.Algorithm {
+// parseAlgorithm is the hash function of that name; -1 if there is none.
+func parseAlgorithm(name string) otp.Algorithm {
 	switch name {
 	case "SHA1":
 		return otp.AlgorithmSHA1
@@ -159,7 +159,7 @@ func algorithm(name string) otp.Algorithm {
 }
 
 // generate makes a key.
-func (r *request) generate() (*key, *made, error) {
+func (r *keyRequest) generate() (*key, *made, error) {
 	switch {
 	case r.URL != "" || r.Key != "":
 		return nil, nil, engine.Invalidf("generate=true makes a key, so url and key cannot be given")
@@ -170,12 +170,12 @@ func (r *request) generate() (*key, *made, error) {
 	case r.QRSize < 0 || r.QRSize > maxQRSize:
 		return nil, nil, engine.Invalidf("qr_size must be 0 to %d pixels", maxQRSize)
 	}
-	k, err := r.complete("")
+	k, err := r.newKey("")
 	if err != nil {
 		return nil, nil, err
 	}
 	generated, err := totp.Generate(totp.GenerateOpts{Issuer: r.Issuer, AccountName: r.Account, Period: uint(k.Period), SecretSize: uint(r.KeySize),
-		Digits: otp.Digits(r.Digits), Algorithm: algorithm(r.Algorithm)})
+		Digits: otp.Digits(r.Digits), Algorithm: parseAlgorithm(r.Algorithm)})
 	if err != nil {
 		return nil, nil, fmt.Errorf("totp: generate key: %w", err)
 	}
@@ -183,17 +183,17 @@ func (r *request) generate() (*key, *made, error) {
 	if !r.Exported {
 		return k, nil, nil
 	}
-	answer := &made{URL: generated.URL()}
+	exported := &made{URL: generated.URL()}
 	if r.QRSize > 0 {
-		picture, err := generated.Image(int(r.QRSize), int(r.QRSize))
+		image, err := generated.Image(int(r.QRSize), int(r.QRSize))
 		if err != nil {
 			return nil, nil, engine.Invalidf("qr_size: the barcode does not fit in %d pixels: use more, or 0 for none", r.QRSize)
 		}
 		var out bytes.Buffer
-		if err := png.Encode(&out, picture); err != nil {
+		if err := png.Encode(&out, image); err != nil {
 			return nil, nil, fmt.Errorf("totp: encode barcode: %w", err)
 		}
-		answer.Barcode = base64.StdEncoding.EncodeToString(out.Bytes())
+		exported.Barcode = base64.StdEncoding.EncodeToString(out.Bytes())
 	}
-	return k, answer, nil
+	return k, exported, nil
 }

@@ -32,7 +32,7 @@ func (backend) Routes() []engine.Route {
 		{Path: "keys", Help: "The names of all keys.",
 			Fields:  []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}},
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: listKeys},
-		{Path: "keys/{name}", Help: "A key, made here or by another service.", Fields: append([]engine.Field{nameField()}, param.Fields[request]()...),
+		{Path: "keys/{name}", Help: "A key, made here or by another service.", Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
 			Answers: engine.Answers{engine.Read: info{}, engine.Update: engine.Maybe{Data: made{}}, engine.Delete: engine.Nothing{}},
 			Read:    readKey, Write: writeKey, Delete: deleteKey},
 		{Path: "code/{name}", Help: "Read the code of this moment, or write one to check it.", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to check."}},
@@ -51,8 +51,8 @@ func listKeys(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// load is the key that req names.
-func load(ctx context.Context, req *engine.Request) (*key, bool, error) {
+// loadKey is the key that req names.
+func loadKey(ctx context.Context, req *engine.Request) (*key, bool, error) {
 	k := &key{}
 	found, err := storage.GetJSON(ctx, req.Storage, keyPrefix+req.Data.String("name"), k)
 	if err != nil {
@@ -62,7 +62,7 @@ func load(ctx context.Context, req *engine.Request) (*key, bool, error) {
 }
 
 func readKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	k, found, err := load(ctx, req)
+	k, found, err := loadKey(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -73,24 +73,24 @@ func readKey(ctx context.Context, req *engine.Request) (*engine.Response, error)
 }
 
 func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	in, err := param.Decode[request](req.Data)
+	in, err := param.Decode[keyRequest](req.Data)
 	if err != nil {
 		return nil, err
 	}
-	k, answer, err := in.key()
+	k, exported, err := in.buildKey()
 	if err != nil {
 		return nil, err
 	}
 	name := req.Data.String("name")
-	req.Storage.Delete(usePrefix + name) // codes of another key
-	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || answer == nil {
+	req.Storage.Delete(usagePrefix + name) // codes of another key
+	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {
 		return nil, err
 	}
-	return &engine.Response{Data: answer}, nil
+	return &engine.Response{Data: exported}, nil
 }
 
 func deleteKey(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(keyPrefix + req.Data.String("name"))
-	req.Storage.Delete(usePrefix + req.Data.String("name"))
+	req.Storage.Delete(usagePrefix + req.Data.String("name"))
 	return nil, nil
 }

@@ -20,8 +20,8 @@ import (
 
 type body = map[string]any
 
-// answer is the data of a request that succeeds.
-func answer(t *testing.T, m *enginetest.Mounted, op engine.Operation, path string, in body) (out body) {
+// mustDo is the data of a request that succeeds.
+func mustDo(t *testing.T, m *enginetest.Mounted, op engine.Operation, path string, in body) (out body) {
 	t.Helper()
 	resp, err := m.Do(op, path, in)
 	if err != nil {
@@ -62,18 +62,18 @@ func TestCodeReportsItsExpiry(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := mount(t)
-		answer(t, m, engine.Update, "keys/app", body{"key": "gezd gnbv gy3t qojq", "period": 45})
+		mustDo(t, m, engine.Update, "keys/app", body{"key": "gezd gnbv gy3t qojq", "period": 45})
 		time.Sleep(7 * time.Second)
-		first := answer(t, m, engine.Read, "code/app", nil)
+		first := mustDo(t, m, engine.Read, "code/app", nil)
 		if first["period"] != 45.0 {
 			t.Errorf("period = %v, want 45", first["period"])
 		}
 		time.Sleep(time.Until(time.Unix(int64(first["expire_time"].(float64)), 0)) - time.Millisecond)
-		if got := answer(t, m, engine.Read, "code/app", nil); got["code"] != first["code"] {
+		if got := mustDo(t, m, engine.Read, "code/app", nil); got["code"] != first["code"] {
 			t.Errorf("just before the expiry: %v, want %v", got, first)
 		}
 		time.Sleep(time.Millisecond)
-		if got := answer(t, m, engine.Read, "code/app", nil); got["code"] == first["code"] {
+		if got := mustDo(t, m, engine.Read, "code/app", nil); got["code"] == first["code"] {
 			t.Errorf("at the expiry: still %v", got)
 		}
 	})
@@ -84,9 +84,9 @@ func TestCodesCountOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := mount(t)
-		answer(t, m, engine.Update, "keys/app", body{"key": "gezd gnbv gy3t qojq"})
-		code := func() body { return body{"code": answer(t, m, engine.Read, "code/app", nil)["code"]} }
-		valid := func(in body) bool { return answer(t, m, engine.Update, "code/app", in)["valid"].(bool) }
+		mustDo(t, m, engine.Update, "keys/app", body{"key": "gezd gnbv gy3t qojq"})
+		code := func() body { return body{"code": mustDo(t, m, engine.Read, "code/app", nil)["code"]} }
+		valid := func(in body) bool { return mustDo(t, m, engine.Update, "code/app", in)["valid"].(bool) }
 		first := code()
 		time.Sleep(30 * time.Second)
 		if !valid(first) {
@@ -103,13 +103,13 @@ func TestCodesCountOnce(t *testing.T) {
 		if valid(old) {
 			t.Error("an old code counts")
 		}
-		for range guesses - 1 {
+		for range maxFailures - 1 {
 			valid(body{"code": "x"})
 		}
 		if _, err := m.Do(engine.Update, "code/app", code()); engine.KindOf(err) != engine.TooMany {
-			t.Errorf("a code after %d wrong ones: %v", guesses, err)
+			t.Errorf("a code after %d wrong ones: %v", maxFailures, err)
 		}
-		time.Sleep(pause)
+		time.Sleep(lockoutDuration)
 		if valid(body{"code": "x"}) || !valid(code()) {
 			t.Error("codes do not count again after the pause")
 		}
@@ -120,20 +120,20 @@ func TestCodesCountOnce(t *testing.T) {
 func TestOneOfSeveral(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
-	answer(t, m, engine.Update, "keys/app", body{"key": "GEZDGNBVGY3TQOJQ", "period": "1h"})
-	code := answer(t, m, engine.Read, "code/app", nil)["code"]
+	mustDo(t, m, engine.Update, "keys/app", body{"key": "GEZDGNBVGY3TQOJQ", "period": "1h"})
+	code := mustDo(t, m, engine.Read, "code/app", nil)["code"]
 	var wg sync.WaitGroup
-	counts := make(chan int, 8)
-	for range cap(counts) {
+	accepted := make(chan int, 8)
+	for range cap(accepted) {
 		wg.Go(func() {
 			if resp, err := m.Do(engine.Update, "code/app", body{"code": code}); err == nil && resp.Data == (checked{true}) {
-				counts <- 1
+				accepted <- 1
 			}
 		})
 	}
 	wg.Wait()
-	if len(counts) != 1 {
-		t.Errorf("it counted %d times", len(counts))
+	if len(accepted) != 1 {
+		t.Errorf("it counted %d times", len(accepted))
 	}
 }
 
@@ -141,29 +141,29 @@ func TestOneOfSeveral(t *testing.T) {
 func TestGenerate(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
-	asked := body{"generate": true, "issuer": "Our company", "account_name": "ada@example.com", "algorithm": "SHA256", "digits": 8, "period": 3600, "key_size": 32}
-	got := answer(t, m, engine.Update, "keys/ada", asked)
+	params := body{"generate": true, "issuer": "Our company", "account_name": "ada@example.com", "algorithm": "SHA256", "digits": 8, "period": 3600, "key_size": 32}
+	got := mustDo(t, m, engine.Update, "keys/ada", params)
 	picture, err := png.Decode(base64.NewDecoder(base64.StdEncoding, strings.NewReader(got["barcode"].(string))))
 	if err != nil || picture.Bounds().Dx() != 200 {
 		t.Errorf("the barcode is %v", err)
 	}
-	answer(t, m, engine.Update, "keys/copy", body{"url": got["url"]})
-	info := answer(t, m, engine.Read, "keys/copy", nil)
+	mustDo(t, m, engine.Update, "keys/copy", body{"url": got["url"]})
+	info := mustDo(t, m, engine.Read, "keys/copy", nil)
 	if len(info) != 5 || info["issuer"] != "Our company" || info["account_name"] != "ada@example.com" || info["algorithm"] != "SHA256" || info["digits"] != 8.0 || info["period"] != 3600.0 {
 		t.Errorf("a key by the URL is %v", info)
 	}
-	if a, b := answer(t, m, engine.Read, "code/ada", nil)["code"], answer(t, m, engine.Read, "code/copy", nil)["code"]; a != b || len(a.(string)) != 8 {
+	if a, b := mustDo(t, m, engine.Read, "code/ada", nil)["code"], mustDo(t, m, engine.Read, "code/copy", nil)["code"]; a != b || len(a.(string)) != 8 {
 		t.Errorf("the codes are %v and %v", a, b)
 	}
-	asked["exported"] = false
-	if got := answer(t, m, engine.Update, "keys/ada", asked); got != nil {
+	params["exported"] = false
+	if got := mustDo(t, m, engine.Update, "keys/ada", params); got != nil {
 		t.Error("a key is shown that is not to be")
 	}
-	asked["exported"], asked["qr_size"] = true, 0
-	if got := answer(t, m, engine.Update, "keys/ada", asked); got["barcode"] != nil || got["url"] == nil {
+	params["exported"], params["qr_size"] = true, 0
+	if got := mustDo(t, m, engine.Update, "keys/ada", params); got["barcode"] != nil || got["url"] == nil {
 		t.Error("there is a barcode of no size, or no URL")
 	}
-	if got := answer(t, m, engine.List, "keys", nil)["keys"].([]any); len(got) != 2 {
+	if got := mustDo(t, m, engine.List, "keys", nil)["keys"].([]any); len(got) != 2 {
 		t.Errorf("the keys are %v", got)
 	}
 }
@@ -205,14 +205,14 @@ func TestRefuses(t *testing.T) {
 // TestStored holds the stored forms to docs/format/totp.md.
 func TestStored(t *testing.T) {
 	t.Parallel()
-	storagetest.Vectors(t, "../../docs/format/totp.md", &key{info{"ada@example.com", "SHA1", 6, "Example", 30}, 1, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"}, &use{Steps: []int64{31556952}}, &use{Wrong: 2, Last: 946684800})
+	storagetest.Vectors(t, "../../docs/format/totp.md", &key{info{"ada@example.com", "SHA1", 6, "Example", 30}, 1, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"}, &usage{Steps: []int64{31556952}}, &usage{Failures: 2, LastFailure: 946684800})
 }
 
 // The largest barcode is made in reasonable time and memory.
 func TestLargestBarcode(t *testing.T) {
 	t.Parallel()
-	name := strings.Repeat("n", maxName)
-	_, got, err := (&request{Generate: true, Exported: true, Issuer: name, Account: name, KeySize: maxKeySize, Period: time.Minute, Algorithm: "SHA1", Digits: 6, QRSize: maxQRSize}).key()
+	name := strings.Repeat("n", maxNameSize)
+	_, got, err := (&keyRequest{Generate: true, Exported: true, Issuer: name, Account: name, KeySize: maxKeySize, Period: time.Minute, Algorithm: "SHA1", Digits: 6, QRSize: maxQRSize}).buildKey()
 	if err != nil {
 		t.Fatal(err)
 	}

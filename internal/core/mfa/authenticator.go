@@ -20,8 +20,8 @@ type Setup struct {
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// recentLogin limits the first enrolment, for which a token stands in for the password.
-const recentLogin = 15 * time.Minute
+// maxLoginAge limits the first enrolment, for which a token stands in for the password.
+const maxLoginAge = 15 * time.Minute
 
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
 
@@ -30,7 +30,7 @@ func (p Person) ProposeSecret(ctx context.Context, m Known) (*Enrolment, error) 
 	if !m.SelfEnrol {
 		return nil, errAdminEnrols
 	}
-	replaces, err := p.Has(ctx, m)
+	replaces, err := p.HasFactor(ctx, m)
 	if err != nil {
 		return nil, err
 	}
@@ -53,11 +53,11 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 		return engine.Invalidf("secret must be %d bytes in base32: send the request without it to get one", m.TOTP.KeySize)
 	}
 	// The caller knows this secret, so a wrong code is a typo and not a guess.
-	s := m.TOTP.secret(setup.Secret)
-	if s.Last = s.match(setup.Code, time.Now()); s.Last == 0 {
+	s := m.TOTP.secretRecord(setup.Secret)
+	if s.LastStep = s.match(setup.Code, time.Now()); s.LastStep == 0 {
 		return engine.Invalidf("code is invalid or has expired: enter the code that the new app shows now")
 	}
-	proved, err := g.proveCurrent(ctx, p, m, setup)
+	proved, err := g.verifyCurrentCode(ctx, p, m, setup)
 	if err != nil {
 		return err
 	}
@@ -65,14 +65,14 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 		p.Reset(m) // the old secret may be stored under the ID of a merged entity
 	} else if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
 		return err
-	} else if time.Since(setup.LoggedIn) > recentLogin {
+	} else if time.Since(setup.LoggedIn) > maxLoginAge {
 		return engine.Errorf(engine.Denied, "your first second factor needs a login in the last 15 minutes: sign in again, then set up the app")
 	}
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }
 
-// proveCurrent checks the code of an existing app. Only an app's own code replaces it: two enforcements may require two factors.
-func (g *Guard) proveCurrent(ctx context.Context, p Person, m Known, setup Setup) (proved bool, _ error) {
+// verifyCurrentCode checks the code of an existing app. Only an app's own code replaces it: two enforcements may require two factors.
+func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Known, setup Setup) (proved bool, _ error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
 		return false, err
@@ -93,7 +93,7 @@ func (g *Guard) proveCurrent(ctx context.Context, p Person, m Known, setup Setup
 	if setup.CurrentCode == "" {
 		return false, engine.Invalidf("current_code is required: enter the code that your current app shows")
 	}
-	if proof.secret.Text == setup.Secret {
+	if proof.secret.Key == setup.Secret {
 		return false, engine.Invalidf("secret is in use already: send the request without it to get a new one")
 	}
 	return true, g.useCode(p, proof, setup.CurrentCode)

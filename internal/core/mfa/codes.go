@@ -17,8 +17,8 @@ func (c Codes) Add(method, code string) {
 func HeaderCodes(h http.Header) Codes {
 	codes := Codes{}
 	for _, value := range h.Values("X-Vault-MFA") {
-		for one := range strings.SplitSeq(value, ",") {
-			if method, code, _ := strings.Cut(strings.TrimSpace(one), ":"); method != "" {
+		for entry := range strings.SplitSeq(value, ",") {
+			if method, code, _ := strings.Cut(strings.TrimSpace(entry), ":"); method != "" {
 				codes.Add(method, code)
 			}
 		}
@@ -26,9 +26,9 @@ func HeaderCodes(h http.Header) Codes {
 	return codes
 }
 
-func (c Codes) of(m Known) (code string, given bool) {
-	if code, given = c[m.ID]; !given && m.Name != "" {
-		code, given = c[m.Name]
+func (c Codes) forMethod(m Known) (code string, ok bool) {
+	if code, ok = c[m.ID]; !ok && m.Name != "" {
+		code, ok = c[m.Name]
 	}
-	return code, given
+	return code, ok
 }

@@ -15,20 +15,20 @@ func TestStored(t *testing.T) {
 	storagetest.Vectors(t, "../../../docs/format/mfa.md",
 		&Method{Name: "app", Issuer: "Strongroom", Period: 30, KeySize: 20, QRSize: 200, Algorithm: "SHA1", Digits: 6, Skew: 1, MaxAttempts: 5},
 		&enforcements{[]Enforcement{{ID: id, Name: "people", Methods: []string{method}, Accessors: []string{}, Types: []string{"userpass"}, Groups: []string{}, Entities: []string{}}}},
-		&secret{Text: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 6, Period: 30, Skew: 1, Last: 37037036},
+		&secret{Key: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 6, Period: 30, Skew: 1, LastStep: 37037036},
 		&Pending{Mount: id, Path: "auth/userpass/login/ada", Entity: "8d6a45e5-572f-8f13-d226-cd0d1ec57297", Expires: 1750000300,
-			Grant: engine.Grant{Policies: []string{"app"}, DisplayName: "userpass-ada", Metadata: map[string]string{"username": "ada"}, Alias: "ada", TTL: time.Hour, Type: "service"},
-			Asked: map[string]passkey.Question{method: {Challenge: "9NbhdFHqd9wyZ8rHnqsGCA"}}},
+			Grant:      engine.Grant{Policies: []string{"app"}, DisplayName: "userpass-ada", Metadata: map[string]string{"username": "ada"}, Alias: "ada", TTL: time.Hour, Type: "service"},
+			Challenges: map[string]passkey.Challenge{method: {Value: "9NbhdFHqd9wyZ8rHnqsGCA"}}},
 		&Pending{Mount: id, Path: "auth/userpass/login/ada", Entity: "8d6a45e5-572f-8f13-d226-cd0d1ec57297", Expires: 1750000300, Grant: engine.Grant{Alias: "ada"},
-			Secrets: map[string]*secret{method: {Text: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 6, Period: 30, Skew: 1}}},
-		&Passkeys{Site: passkey.Site{ID: "vault.example.com", Name: "Strongroom", Origins: []string{"https://vault.example.com:8200"}}, SelfEnrol: true},
+			Secrets: map[string]*secret{method: {Key: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 6, Period: 30, Skew: 1}}},
+		&PasskeyConfig{RelyingParty: passkey.RelyingParty{ID: "vault.example.com", Name: "Strongroom", Origins: []string{"https://vault.example.com:8200"}}, SelfEnrol: true},
 		&keyring{[]passkey.Key{{ID: []byte("key 1"), Public: []byte("COSE"), Flags: 5, Count: 7, Transports: []string{"internal"}, Created: 1750000000}}, nil, false},
-		&keyring{[]passkey.Key{{ID: []byte("key 2"), Public: []byte("COSE"), Flags: 5, Created: 1750000000, Name: "laptop"}}, &adding{passkey.Question{Challenge: "9NbhdFHqd9wyZ8rHnqsGCA", New: true}, 1750000300}, false})
+		&keyring{[]passkey.Key{{ID: []byte("key 2"), Public: []byte("COSE"), Flags: 5, Created: 1750000000, Name: "laptop"}}, &addChallenge{passkey.Challenge{Value: "9NbhdFHqd9wyZ8rHnqsGCA", Registration: true}, 1750000300}, false})
 }
 
 // TestMatch has the vectors of RFC 6238, appendix B, of which people's apps show the last digits.
 func TestMatch(t *testing.T) {
-	s := secret{Text: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 8, Period: 30}
+	s := secret{Key: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 8, Period: 30}
 	for at, code := range map[int64]string{59: "94287082", 1111111109: "07081804", 1111111111: "14050471", 1234567890: "89005924", 2000000000: "69279037", 20000000000: "65353130"} {
 		if got := s.match(code, time.Unix(at, 0)); got != at/30 {
 			t.Errorf("the code of %d is of period %d", at, got)

@@ -70,9 +70,9 @@ func trueFirst(a, b bool) int {
 
 // Needs returns the constraints on l. line has the IDs of the login's namespace and of those above it, whose enforcements also apply.
 // Constraints that the person can meet with an existing factor come first.
-func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, line []string, l Login) ([]Need, error) {
+func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Need, error) {
 	var needs []Need
-	for _, ns := range line {
+	for _, ns := range namespaces {
 		all, err := g.Enforcements(ctx, tx, ns)
 		if err != nil {
 			return nil, err
@@ -84,7 +84,7 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, line []string, l Logi
 			if l.Who == nil {
 				return nil, engine.Errorf(engine.Denied, "login MFA: the enforcement %q needs a second factor, but the auth method does not say who logs in", e.Name)
 			}
-			n, err := Person{tx, line, l.Who.Entity}.need(ctx, ns, e)
+			n, err := Person{tx, namespaces, l.Who.Entity}.need(ctx, ns, e)
 			if err != nil {
 				return nil, err
 			}
@@ -95,13 +95,13 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, line []string, l Logi
 	if slices.ContainsFunc(needs, Need.enrolled) || !slices.ContainsFunc(needs, Need.canEnrol) {
 		return needs, nil
 	}
-	// The person has to enrol. If they have a factor that no enforcement asks for, clients must learn that mayEnrol will.
-	have, err := Person{tx, line, l.Who.Entity}.Enrolled(ctx)
-	if err != nil || len(have) == 0 {
+	// The person has to enrol. If they enrolled a factor that no enforcement asks for, clients must learn that mayEnrol will.
+	enrolled, err := Person{tx, namespaces, l.Who.Entity}.EnrolledMethods(ctx)
+	if err != nil || len(enrolled) == 0 {
 		return needs, err
 	}
 	existing := Need{Name: existingFactor}
-	for _, m := range have {
+	for _, m := range enrolled {
 		existing.Options = append(existing.Options, Option{Known: m, Enrolled: true})
 	}
 	return slices.Insert(needs, 0, existing), nil
@@ -111,14 +111,14 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, line []string, l Logi
 func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error) {
 	n := Need{Name: e.Name, Namespace: ns}
 	for _, id := range e.Methods {
-		m, err := Find(ctx, p.Tx, p.Line, id)
+		m, err := FindMethod(ctx, p.Tx, p.Line, id)
 		if err != nil {
 			return n, err
 		}
 		if m == nil {
 			continue
 		}
-		has, err := p.Has(ctx, *m)
+		has, err := p.HasFactor(ctx, *m)
 		if err != nil {
 			return n, err
 		}
@@ -139,20 +139,20 @@ func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error
 
 // Check returns nil if codes meet all needs, which come from Needs in the same transaction. It marks accepted codes as used, and completes
 // the enrolments that they prove. waiting is nil if the codes came with the first factor. After an error, the transaction must be discarded.
-func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, waiting *Pending) error {
-	waiting = cmp.Or(waiting, &Pending{})
+func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, pending *Pending) error {
+	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}
 	for _, n := range needs {
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
 		// Needs puts existing factors first, so they are proved before any enrolment is completed.
-		by := enroller{login: true, needs: needs, proved: len(passed) > 0}
-		id, err := meet(n, codes, func(m Known, code string) error {
+		requester := enroller{login: true, needs: needs, proved: len(passed) > 0}
+		id, err := satisfy(n, codes, func(m Known, code string) error {
 			if m.Passkeys != nil {
-				return g.verifyLoginPasskey(ctx, p, m, code, waiting, by)
+				return g.verifyLoginPasskey(ctx, p, m, code, pending, requester)
 			}
-			return g.verifyLoginCode(ctx, p, m, code, waiting, by)
+			return g.verifyLoginCode(ctx, p, m, code, pending, requester)
 		})
 		if err != nil {
 			return err
@@ -162,12 +162,12 @@ func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, 
 	return nil
 }
 
-// meet returns the ID of the first option of n whose code verify accepts. If there is none, it returns the first denial.
-func meet(n Need, codes Codes, verify func(m Known, code string) error) (string, error) {
+// satisfy returns the ID of the first option of n whose code verify accepts. If there is none, it returns the first denial.
+func satisfy(n Need, codes Codes, verify func(m Known, code string) error) (string, error) {
 	var denial error
 	for _, o := range n.Options {
-		code, given := codes.of(o.Known)
-		if !given {
+		code, ok := codes.forMethod(o.Known)
+		if !ok {
 			continue
 		}
 		err := verify(o.Known, code)

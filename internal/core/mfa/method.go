@@ -24,7 +24,7 @@ type Known struct {
 
 	// One of these is set.
 	TOTP     *Method
-	Passkeys *Passkeys
+	Passkeys *PasskeyConfig
 }
 
 func checkName(name string) error {
@@ -42,23 +42,23 @@ func (m *Known) Type() string {
 	return TOTP
 }
 
-// Load returns the method with that ID in namespace ns; nil if there is none.
-func Load(ctx context.Context, tx *storage.Tx, ns, id string) (*Known, error) {
-	codes := new(Method)
-	if found, err := storage.GetJSON(ctx, In(tx, ns), methodFolder+id, codes); err != nil || found {
-		return &Known{ID: id, Namespace: ns, Name: codes.Name, SelfEnrol: codes.SelfEnrol, TOTP: codes}, err
+// LoadMethod returns the method with that ID in namespace ns; nil if there is none.
+func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Known, error) {
+	totpConfig := new(Method)
+	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), totpMethodPrefix+id, totpConfig); err != nil || found {
+		return &Known{ID: id, Namespace: ns, Name: totpConfig.Name, SelfEnrol: totpConfig.SelfEnrol, TOTP: totpConfig}, err
 	}
-	keys := new(Passkeys)
-	if found, err := storage.GetJSON(ctx, In(tx, ns), passkeyFolder+id, keys); err != nil || found {
-		return &Known{ID: id, Namespace: ns, Name: keys.Name, SelfEnrol: keys.SelfEnrol, Passkeys: keys}, err
+	passkeyConfig := new(PasskeyConfig)
+	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), passkeyMethodPrefix+id, passkeyConfig); err != nil || found {
+		return &Known{ID: id, Namespace: ns, Name: passkeyConfig.Name, SelfEnrol: passkeyConfig.SelfEnrol, Passkeys: passkeyConfig}, err
 	}
 	return nil, nil
 }
 
-// Find returns the method with that ID in one of these namespaces; nil if there is none.
-func Find(ctx context.Context, tx *storage.Tx, line []string, id string) (*Known, error) {
-	for _, ns := range line {
-		if m, err := Load(ctx, tx, ns, id); err != nil || m != nil {
+// FindMethod returns the method with that ID in one of these namespaces; nil if there is none.
+func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id string) (*Known, error) {
+	for _, ns := range namespaces {
+		if m, err := LoadMethod(ctx, tx, ns, id); err != nil || m != nil {
 			return m, err
 		}
 	}
@@ -69,13 +69,13 @@ func Find(ctx context.Context, tx *storage.Tx, line []string, id string) (*Known
 func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Known, error) {
 	var all []Known
 	for _, ns := range namespaces {
-		for _, folder := range []string{methodFolder, passkeyFolder} {
-			ids, err := In(tx, ns).List(ctx, folder, "", 0)
+		for _, prefix := range []string{totpMethodPrefix, passkeyMethodPrefix} {
+			ids, err := namespaceView(tx, ns).List(ctx, prefix, "", 0)
 			if err != nil {
 				return nil, err
 			}
 			for _, id := range ids {
-				m, err := Load(ctx, tx, ns, id)
+				m, err := LoadMethod(ctx, tx, ns, id)
 				if err != nil {
 					return nil, err
 				}
@@ -91,16 +91,16 @@ func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Known
 // Put stores m.
 func (m *Known) Put(tx *storage.Tx) error {
 	if m.Passkeys != nil {
-		return storage.PutJSON(In(tx, m.Namespace), passkeyFolder+m.ID, m.Passkeys)
+		return storage.PutJSON(namespaceView(tx, m.Namespace), passkeyMethodPrefix+m.ID, m.Passkeys)
 	}
-	return storage.PutJSON(In(tx, m.Namespace), methodFolder+m.ID, m.TOTP)
+	return storage.PutJSON(namespaceView(tx, m.Namespace), totpMethodPrefix+m.ID, m.TOTP)
 }
 
-// Forget deletes the method with that ID. Everybody's secrets for it, which may be many, are due at once. req is one of the mount identity/.
-func Forget(req *engine.Request, id string) {
-	req.Storage.Delete(methodFolder + id)
-	req.Storage.Delete(passkeyFolder + id)
-	req.Due.Add(time.Now().Unix(), secretFolder+id+"/")
+// DeleteMethod deletes the method with that ID. Everybody's secrets for it, which may be many, are due at once. req is one of the mount identity/.
+func DeleteMethod(req *engine.Request, id string) {
+	req.Storage.Delete(totpMethodPrefix + id)
+	req.Storage.Delete(passkeyMethodPrefix + id)
+	req.Due.Add(time.Now().Unix(), factorPrefix+id+"/")
 }
 
 // UsedBy names the enforcements among all that have the method.

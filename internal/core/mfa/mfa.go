@@ -32,30 +32,32 @@ type enforcements struct {
 }
 
 const (
-	enforcementsKey = "mfa/enforcements"
-	methodFolder    = "mfa/method/"  // of codes
-	passkeyFolder   = "mfa/passkey/" // methods of passkeys
-	secretFolder    = "mfa/secret/"  // + method + "/" + entity
+	enforcementsKey     = "mfa/enforcements"
+	totpMethodPrefix    = "mfa/method/"  // of codes
+	passkeyMethodPrefix = "mfa/passkey/" // methods of passkeys
+	factorPrefix        = "mfa/secret/"  // + method + "/" + entity
 )
 
 // Guard decides whether logins have their second factors. Safe for concurrent use.
 type Guard struct {
-	cache   *storage.Cache[*enforcements]
-	guesses *lockout.Guard
+	cache    *storage.Cache[*enforcements]
+	lockouts *lockout.Guard
 }
 
-// guessed is of how many entities wrong codes are remembered.
-const guessed = 10_000
+// maxTrackedEntities is of how many entities wrong codes are remembered.
+const maxTrackedEntities = 10_000
 
 // NewGuard makes the guard of a Session.
-func NewGuard() *Guard { return &Guard{storage.NewCache[*enforcements](512), lockout.New(guessed)} }
+func NewGuard() *Guard {
+	return &Guard{storage.NewCache[*enforcements](512), lockout.New(maxTrackedEntities)}
+}
 
-// In is the part of tx that belongs to namespace ns, as the functions of this package take it.
-func In(tx *storage.Tx, ns string) storage.View { return tx.View("ns/" + ns + "/") }
+// namespaceView is the part of tx that belongs to namespace ns, as the functions of this package take it.
+func namespaceView(tx *storage.Tx, ns string) storage.View { return tx.View("ns/" + ns + "/") }
 
 // Enforcements are those of namespace ns, in the order of their names. They must not be changed.
 func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]Enforcement, error) {
-	e, _, err := g.cache.Get(ctx, In(tx, ns), enforcementsKey, ns, func(b []byte) (*enforcements, error) {
+	e, _, err := g.cache.Get(ctx, namespaceView(tx, ns), enforcementsKey, ns, func(b []byte) (*enforcements, error) {
 		e := new(enforcements)
 		if err := json.Unmarshal(b, e); err != nil {
 			return nil, fmt.Errorf("mfa: decode the enforcements: %w", err)
@@ -69,8 +71,8 @@ func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]
 }
 
 // Any says whether one of these namespaces has enforcements.
-func (g *Guard) Any(ctx context.Context, tx *storage.Tx, line []string) (bool, error) {
-	for _, ns := range line {
+func (g *Guard) Any(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
+	for _, ns := range namespaces {
 		if all, err := g.Enforcements(ctx, tx, ns); err != nil || len(all) > 0 {
 			return true, err
 		}
@@ -82,11 +84,11 @@ const maxEnforcements = 1000
 
 // Enforce stores e in the place of the enforcement of its name; nil for e deletes that.
 func (g *Guard) Enforce(ctx context.Context, tx *storage.Tx, ns, name string, e *Enforcement) error {
-	have, err := g.Enforcements(ctx, tx, ns)
+	existing, err := g.Enforcements(ctx, tx, ns)
 	if err != nil {
 		return err
 	}
-	next := slices.DeleteFunc(slices.Clone(have), func(x Enforcement) bool { return x.Name == name })
+	next := slices.DeleteFunc(slices.Clone(existing), func(x Enforcement) bool { return x.Name == name })
 	if e != nil {
 		next = append(next, *e)
 	}
@@ -95,8 +97,8 @@ func (g *Guard) Enforce(ctx context.Context, tx *storage.Tx, ns, name string, e 
 	}
 	slices.SortFunc(next, func(a, b Enforcement) int { return strings.Compare(a.Name, b.Name) })
 	if len(next) == 0 {
-		In(tx, ns).Delete(enforcementsKey)
+		namespaceView(tx, ns).Delete(enforcementsKey)
 		return nil
 	}
-	return storage.PutJSON(In(tx, ns), enforcementsKey, enforcements{next})
+	return storage.PutJSON(namespaceView(tx, ns), enforcementsKey, enforcements{next})
 }

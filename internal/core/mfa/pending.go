@@ -20,29 +20,29 @@ type Pending struct {
 	Grant   engine.Grant `json:"grant"`   // what the token will be like
 	Expires int64        `json:"expires"` // Unix
 
-	// Asked is the last question of each method of passkeys, by its ID. It ends with the login, so each has one answer that counts.
-	Asked map[string]passkey.Question `json:"asked,omitempty"`
+	// Challenges is the last question of each method of passkeys, by its ID. It ends with the login, so each has one answer that counts.
+	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
 	// Secrets are the TOTP secrets that this login has begun to enrol, by method ID. No other login can use them, and they expire with it.
 	Secrets map[string]*secret `json:"secrets,omitempty"`
 }
 
-const pendingFolder = "mfa/login/"
+const pendingPrefix = "mfa/login/"
 
 // Put stores p under id, until it is over. req is one of the mount identity/, which ends it.
 func (p *Pending) Put(req *engine.Request, id string) error {
-	req.Due.Add(p.Expires+1, pendingFolder+id)
-	return storage.PutJSON(req.Storage, pendingFolder+id, p)
+	req.Due.Add(p.Expires+1, pendingPrefix+id)
+	return storage.PutJSON(req.Storage, pendingPrefix+id, p)
 }
 
-// Waiting returns the login that waits under id in v; nil if there is none.
-func Waiting(ctx context.Context, v storage.View, id string) (*Pending, error) {
+// LoadPending returns the login that waits under id in v; nil if there is none.
+func LoadPending(ctx context.Context, v storage.View, id string) (*Pending, error) {
 	p := new(Pending)
-	found, err := storage.GetJSON(ctx, v, pendingFolder+id, p)
+	found, err := storage.GetJSON(ctx, v, pendingPrefix+id, p)
 	if err != nil || !found || time.Now().Unix() > p.Expires {
 		return nil, err
 	}
 	return p, nil
 }
 
-// Done ends the waiting of a login.
-func Done(v storage.View, id string) { v.Delete(pendingFolder + id) }
+// DeletePending ends the waiting of a login.
+func DeletePending(v storage.View, id string) { v.Delete(pendingPrefix + id) }

@@ -29,11 +29,11 @@ type factor struct {
 	ring   *keyring
 }
 
-func factorKey(m Known, owner string) string { return secretFolder + m.ID + "/" + owner }
+func factorKey(m Known, owner string) string { return factorPrefix + m.ID + "/" + owner }
 
 // loadFactor returns what owner has enrolled for m, or nil.
 func loadFactor(ctx context.Context, tx *storage.Tx, m Known, owner string) (*factor, error) {
-	v, key := In(tx, m.Namespace), factorKey(m, owner)
+	v, key := namespaceView(tx, m.Namespace), factorKey(m, owner)
 	if m.Passkeys != nil {
 		ring := new(keyring)
 		if _, err := storage.GetJSON(ctx, v, key, ring); err != nil || len(ring.Keys) == 0 {
@@ -42,7 +42,7 @@ func loadFactor(ctx context.Context, tx *storage.Tx, m Known, owner string) (*fa
 		return &factor{method: m, owner: owner, ring: ring}, nil
 	}
 	s := new(secret)
-	if found, err := storage.GetJSON(ctx, v, key, s); err != nil || !found || s.Unproved {
+	if found, err := storage.GetJSON(ctx, v, key, s); err != nil || !found || s.Unconfirmed {
 		return nil, err
 	}
 	return &factor{method: m, owner: owner, secret: s}, nil
@@ -54,14 +54,14 @@ func (f *factor) save(tx *storage.Tx) error {
 	if f.ring != nil {
 		record = f.ring
 	}
-	return storage.PutJSON(In(tx, f.method.Namespace), factorKey(f.method, f.owner), record)
+	return storage.PutJSON(namespaceView(tx, f.method.Namespace), factorKey(f.method, f.owner), record)
 }
 
 // ids are the entity's own ID and those that were merged into it, in order of precedence.
 func (p Person) ids() []string { return append([]string{p.Entity.ID}, p.Entity.Merged...) }
 
-// merged is the record's mark that a merge has kept the factor.
-func (f *factor) merged() *bool {
+// mergedFlag is the record's mark that a merge has kept the factor.
+func (f *factor) mergedFlag() *bool {
 	if f.ring != nil {
 		return &f.ring.Merged
 	}
@@ -72,7 +72,7 @@ func (f *factor) merged() *bool {
 // earlier releases left such records behind, also after an administrator had reset the person.
 func (p Person) factor(ctx context.Context, m Known) (*factor, error) {
 	for _, id := range p.ids() {
-		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.merged()) {
+		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
 			return f, err
 		}
 	}
@@ -98,8 +98,8 @@ func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	return all, nil
 }
 
-// Enrolled returns the methods for which the person has a factor.
-func (p Person) Enrolled(ctx context.Context) ([]Known, error) {
+// EnrolledMethods returns the methods for which the person has a factor.
+func (p Person) EnrolledMethods(ctx context.Context) ([]Known, error) {
 	factors, err := p.factors(ctx)
 	var methods []Known
 	for _, f := range factors {
@@ -108,8 +108,8 @@ func (p Person) Enrolled(ctx context.Context) ([]Known, error) {
 	return methods, err
 }
 
-// Has reports whether the person has a factor for m.
-func (p Person) Has(ctx context.Context, m Known) (bool, error) {
+// HasFactor reports whether the person has a factor for m.
+func (p Person) HasFactor(ctx context.Context, m Known) (bool, error) {
 	f, err := p.factor(ctx, m)
 	return f != nil, err
 }
@@ -118,7 +118,7 @@ func (p Person) Has(ctx context.Context, m Known) (bool, error) {
 func (p Person) Reset(methods ...Known) {
 	for _, m := range methods {
 		for _, id := range p.ids() {
-			In(p.Tx, m.Namespace).Delete(factorKey(m, id))
+			namespaceView(p.Tx, m.Namespace).Delete(factorKey(m, id))
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 				other.Reset(m)
 				continue
 			}
-			*f.merged() = true
+			*f.mergedFlag() = true
 			if err := f.save(p.Tx); err != nil {
 				return err
 			}
@@ -164,15 +164,15 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 
 // CheckAliasMove refuses to move an alias of p to an entity without a second factor if p has one. The alias's password alone could enrol there.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
-	mine, err := p.Enrolled(ctx)
-	if err != nil || len(mine) == 0 {
+	sourceMethods, err := p.EnrolledMethods(ctx)
+	if err != nil || len(sourceMethods) == 0 {
 		return err
 	}
-	if theirs, err := (Person{p.Tx, p.Line, to}).Enrolled(ctx); err != nil || len(theirs) > 0 {
+	if targetMethods, err := (Person{p.Tx, p.Line, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
 		return err
 	}
 	return engine.Invalidf("the alias would lose its second factor: the entity %s has one for the MFA method %s, and the entity %s has none. "+
-		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(mine), to.ID)
+		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 
 func methodIDs(methods []Known) string {

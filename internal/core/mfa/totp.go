@@ -32,8 +32,8 @@ type Method struct {
 	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own app when they log in, and replace it later."`
 }
 
-// Check refuses settings that make no codes, or weak ones.
-func (m *Method) Check() error {
+// Validate refuses settings that make no codes, or weak ones.
+func (m *Method) Validate() error {
 	if err := checkName(m.Name); err != nil {
 		return err
 	}
@@ -62,14 +62,14 @@ var algorithms = map[string]otp.Algorithm{"SHA1": otp.AlgorithmSHA1, "SHA256": o
 
 // secret is what an entity and its app share, with the settings of the day that it was made.
 type secret struct {
-	Text      string `json:"secret"` // base32
-	Algorithm string `json:"algorithm"`
-	Digits    int64  `json:"digits"`
-	Period    int64  `json:"period"`
-	Skew      int64  `json:"skew"`
-	Unproved  bool   `json:"unproved,omitempty"` // only in records of earlier releases: an unfinished enrolment, which is ignored
-	Merged    bool   `json:"merged,omitempty"`   // see Person.factor
-	Last      int64  `json:"last,omitempty"`     // the number of the period whose code was used last: neither that nor earlier ones count again
+	Key         string `json:"secret"` // base32
+	Algorithm   string `json:"algorithm"`
+	Digits      int64  `json:"digits"`
+	Period      int64  `json:"period"`
+	Skew        int64  `json:"skew"`
+	Unconfirmed bool   `json:"unproved,omitempty"` // only in records of earlier releases: an unfinished enrolment, which is ignored
+	Merged      bool   `json:"merged,omitempty"`   // see Person.factor
+	LastStep    int64  `json:"last,omitempty"`     // the number of the period whose code was used last: neither that nor earlier ones count again
 }
 
 // Enrolment is what a person's app takes to make their codes.
@@ -91,7 +91,7 @@ func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*
 		return nil, err
 	}
 	for _, f := range factors {
-		if code, given := codes.of(f.method); given && f.secret != nil {
+		if code, ok := codes.forMethod(f.method); ok && f.secret != nil {
 			if err := g.useCode(p, f, code); err != nil {
 				return nil, err
 			}
@@ -101,12 +101,12 @@ func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*
 	return p.generate(ctx, m, enroller{})
 }
 
-func (p Person) generate(ctx context.Context, m Known, by enroller) (*Enrolment, error) {
+func (p Person) generate(ctx context.Context, m Known, requester enroller) (*Enrolment, error) {
 	s, out, err := newSecret(m, p.Entity.Name)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, by); err != nil {
+	if err := p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, requester); err != nil {
 		return nil, err
 	}
 	return out, nil
@@ -114,7 +114,7 @@ func (p Person) generate(ctx context.Context, m Known, by enroller) (*Enrolment,
 
 // BeginTOTP generates a secret for the TOTP method m and adds it to the waiting login, which the caller stores.
 // It becomes the person's factor when that login sends a valid code.
-func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, waiting *Pending) (*Enrolment, error) {
+func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, pending *Pending) (*Enrolment, error) {
 	if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
 		return nil, err
 	}
@@ -122,10 +122,10 @@ func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, waiting *P
 	if err != nil {
 		return nil, err
 	}
-	if waiting.Secrets == nil {
-		waiting.Secrets = map[string]*secret{}
+	if pending.Secrets == nil {
+		pending.Secrets = map[string]*secret{}
 	}
-	waiting.Secrets[m.ID] = s
+	pending.Secrets[m.ID] = s
 	return out, nil
 }
 
@@ -147,21 +147,21 @@ func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 		}
 		out.Barcode = base64.StdEncoding.EncodeToString(b.Bytes())
 	}
-	return m.TOTP.secret(key.Secret()), out, nil
+	return m.TOTP.secretRecord(key.Secret()), out, nil
 }
 
-// secret returns the record of a base32 secret, with the method's current settings.
-func (m *Method) secret(text string) *secret {
-	return &secret{Text: text, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
+// secretRecord returns the record of a base32 secretRecord, with the method's current settings.
+func (m *Method) secretRecord(key string) *secret {
+	return &secret{Key: key, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
 }
 
 // match is the number of the period that code is of; 0: it is of none that counts now.
 func (s *secret) match(code string, now time.Time) int64 {
 	code = strings.Join(strings.Fields(code), "") // apps show them in groups
 	matched := int64(0)
-	at := now.Unix() / s.Period
-	for step := at - s.Skew; step <= at+s.Skew; step++ {
-		want, err := hotp.GenerateCodeCustom(s.Text, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(s.Digits), Algorithm: algorithms[s.Algorithm]})
+	current := now.Unix() / s.Period
+	for step := current - s.Skew; step <= current+s.Skew; step++ {
+		want, err := hotp.GenerateCodeCustom(s.Key, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(s.Digits), Algorithm: algorithms[s.Algorithm]})
 		if err == nil && subtle.ConstantTimeCompare([]byte(want), []byte(code)) == 1 {
 			matched = step
 		}
@@ -170,19 +170,19 @@ func (s *secret) match(code string, now time.Time) int64 {
 }
 
 // verifyLoginCode checks a code against the person's secret. If they have none, a valid code completes the login's enrolment.
-func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code string, waiting *Pending, by enroller) error {
+func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code string, pending *Pending, requester enroller) error {
 	f, err := p.factor(ctx, m)
 	switch {
 	case err != nil:
 		return err
 	case f != nil:
 		return g.useCode(p, f, code)
-	case waiting.Secrets[m.ID] != nil:
-		f = &factor{method: m, owner: p.Entity.ID, secret: waiting.Secrets[m.ID]}
+	case pending.Secrets[m.ID] != nil:
+		f = &factor{method: m, owner: p.Entity.ID, secret: pending.Secrets[m.ID]}
 		if err := g.checkCode(p, f, code); err != nil {
 			return err
 		}
-		return p.enrol(ctx, f, by)
+		return p.enrol(ctx, f, requester)
 	case m.SelfEnrol:
 		return engine.Errorf(engine.Denied, "login MFA: this person has no secret for the method %s yet: the sign-in page of the web UI makes one", m.ID)
 	}
@@ -202,23 +202,23 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	m, s := f.method, f.secret
 	name := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}
 	limit := lockout.Config{Threshold: int(m.TOTP.MaxAttempts)}
-	if g.guesses.Locked(name, limit) {
-		return errGuesses
+	if g.lockouts.Locked(name, limit) {
+		return errTooManyCodes
 	}
 	step := s.match(code, time.Now())
 	switch {
 	case step == 0:
-		if locked, lockedBefore := g.guesses.CountFailure(name, limit); locked || lockedBefore {
-			return errGuesses
+		if locked, lockedBefore := g.lockouts.CountFailure(name, limit); locked || lockedBefore {
+			return errTooManyCodes
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the code is invalid or has expired")
-	case step <= s.Last:
+	case step <= s.LastStep:
 		return engine.Errorf(engine.Denied, "login MFA: this code, or a later one, was used already: wait for the next")
-	case !g.guesses.Passed(name, limit):
-		return errGuesses
+	case !g.lockouts.Passed(name, limit):
+		return errTooManyCodes
 	}
-	s.Last = step
+	s.LastStep = step
 	return nil
 }
 
-var errGuesses = engine.Errorf(engine.Denied, "login MFA: too many wrong codes: try again in 15 minutes")
+var errTooManyCodes = engine.Errorf(engine.Denied, "login MFA: too many wrong codes: try again in 15 minutes")

@@ -28,10 +28,10 @@ import (
 const DefaultKey = "default"
 
 const (
-	minRotation = time.Minute
-	// maxRatio is how many rotation periods a key verifies at most, and maxOld how many former pairs it has.
-	maxRatio = 10
-	maxOld   = 100
+	minRotationPeriod = time.Minute
+	// maxVerificationPeriods is how many rotation periods a key verifies at most, and maxOld how many former pairs it has.
+	maxVerificationPeriods = 10
+	maxRetiredPairs        = 100
 )
 
 // Algorithms are those by which keys sign.
@@ -63,17 +63,17 @@ type Pair struct {
 	Until     int64  `json:"until,omitempty"`   // when it verifies no more; 0: not known yet
 }
 
-// Keys reads the named keys of all namespaces. Safe for concurrent use.
-type Keys struct{ cache *storage.Cache[*Key] }
+// KeyCache reads the named keys of all namespaces. Safe for concurrent use.
+type KeyCache struct{ cache *storage.Cache[*Key] }
 
-// NewKeys keeps some hundred keys ready to sign.
-func NewKeys() *Keys { return &Keys{storage.NewCache[*Key](256)} }
+// NewKeyCache keeps some hundred keys ready to sign.
+func NewKeyCache() *KeyCache { return &KeyCache{storage.NewCache[*Key](256)} }
 
-const keyFolder = "oidc/key/"
+const keyPrefix = "oidc/key/"
 
 // Load returns the key of that name in namespace ns, whose storage is v; nil if there is none. The default key has no pairs until Put.
-func (k *Keys) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
-	key, _, err := k.cache.Get(ctx, v, keyFolder+name, ns+"/"+name, decodeKey)
+func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
+	key, _, err := k.cache.Get(ctx, v, keyPrefix+name, ns+"/"+name, decodeKey)
 	if err == nil && key == nil && name == DefaultKey {
 		key = param.New[Key]()
 		key.AllowedClients = []string{"*"}
@@ -81,9 +81,9 @@ func (k *Keys) Load(ctx context.Context, v storage.View, ns, name string) (*Key,
 	return key, err
 }
 
-// Names lists the keys in v.
-func Names(ctx context.Context, v storage.View) ([]string, error) {
-	names, err := v.List(ctx, keyFolder, "", 0)
+// ListKeys lists the keys in v.
+func ListKeys(ctx context.Context, v storage.View) ([]string, error) {
+	names, err := v.List(ctx, keyPrefix, "", 0)
 	if err == nil && !slices.Contains(names, DefaultKey) {
 		names = append(names, DefaultKey)
 		slices.Sort(names)
@@ -104,26 +104,26 @@ func decodeKey(b []byte) (*Key, error) {
 	return k, nil
 }
 
-// Stored says whether k has its pairs.
-func (k *Key) Stored() bool { return k.Signs.ID != "" }
+// HasPairs says whether k has its pairs.
+func (k *Key) HasPairs() bool { return k.Signs.ID != "" }
 
-// Check refuses settings that contradict each other.
-func (k *Key) Check() error {
-	period, verifies := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
+// Validate refuses settings that contradict each other.
+func (k *Key) Validate() error {
+	period, verificationTTL := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
 	switch {
 	case !slices.Contains(Algorithms(), k.Algorithm):
 		return engine.Invalidf("unknown signing algorithm %q: there are %v", k.Algorithm, Algorithms())
-	case period < minRotation:
+	case period < minRotationPeriod:
 		return engine.Invalidf("rotation_period must be at least one minute")
-	case verifies > maxRatio*period:
-		return engine.Invalidf("verification_ttl cannot be longer than %d times rotation_period", maxRatio)
+	case verificationTTL > maxVerificationPeriods*period:
+		return engine.Invalidf("verification_ttl cannot be longer than %d times rotation_period", maxVerificationPeriods)
 	}
 	return nil
 }
 
 // NewPair makes a pair for an algorithm that Check has let pass. An RSA key takes some tenths of a second.
 func NewPair(algorithm string) (Pair, error) {
-	private, err := generate(algorithm)
+	private, err := generatePrivateKey(algorithm)
 	if err != nil {
 		return Pair{}, fmt.Errorf("oidc: make a key: %w", err)
 	}
@@ -134,7 +134,7 @@ func NewPair(algorithm string) (Pair, error) {
 	return p, err
 }
 
-func generate(algorithm string) (crypto.Signer, error) {
+func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	switch algorithm {
 	case "ES256":
 		return ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -150,30 +150,30 @@ func generate(algorithm string) (crypto.Signer, error) {
 }
 
 // Rotated is k with Next in the place of Signs, whose public half verifies for that long, and next in the place of Next.
-func (k *Key) Rotated(next Pair, verifies time.Duration, now time.Time) (*Key, error) {
+func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k
 	r.Old = slices.DeleteFunc(slices.Clone(k.Old), func(p Pair) bool { return p.Until <= now.Unix() })
-	if verifies > 0 {
-		if len(r.Old) >= maxOld {
+	if verificationTTL > 0 {
+		if len(r.Old) >= maxRetiredPairs {
 			return nil, engine.Invalidf("the key has %d former key pairs that still verify tokens: wait, or give verification_ttl=0", len(r.Old))
 		}
-		was := k.Signs
-		was.Private, was.Until = nil, now.Add(verifies).Unix()
-		r.Old = append(r.Old, was)
+		retired := k.Signs
+		retired.Private, retired.Until = nil, now.Add(verificationTTL).Unix()
+		r.Old = append(r.Old, retired)
 	}
 	r.Signs, r.Next, r.Rotates, r.signer = k.Next, next, now.Unix()+k.RotationPeriod, nil
 	return &r, nil
 }
 
 // Put stores k, in namespace storage v, as the key of that name.
-func (k *Key) Put(v storage.View, name string) error { return storage.PutJSON(v, keyFolder+name, k) }
+func (k *Key) Put(v storage.View, name string) error { return storage.PutJSON(v, keyPrefix+name, k) }
 
 // DeleteKey deletes the key of that name.
-func DeleteKey(v storage.View, name string) { v.Delete(keyFolder + name) }
+func DeleteKey(v storage.View, name string) { v.Delete(keyPrefix + name) }
 
 // Allows says whether the client with that ID may use k.
-func (k *Key) Allows(client string) bool {
-	return slices.Contains(k.AllowedClients, "*") || slices.Contains(k.AllowedClients, client)
+func (k *Key) Allows(clientID string) bool {
+	return slices.Contains(k.AllowedClients, "*") || slices.Contains(k.AllowedClients, clientID)
 }
 
 // Sign is a JWT of claims.
@@ -181,25 +181,25 @@ func (k *Key) Sign(claims map[string]any) (string, error) {
 	if k.signer == nil {
 		return "", engine.Errorf(engine.Internal, "the key has no key pair")
 	}
-	text, err := json.Marshal(claims)
+	payload, err := json.Marshal(claims)
 	if err != nil {
 		return "", err
 	}
-	with := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Signs.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Signs.ID}}
-	signer, err := jose.NewSigner(with, (&jose.SignerOptions{}).WithType("JWT"))
+	signingKey := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Signs.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Signs.ID}}
+	signer, err := jose.NewSigner(signingKey, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", fmt.Errorf("oidc: %w", err)
 	}
-	signed, err := signer.Sign(text)
+	signed, err := signer.Sign(payload)
 	if err != nil {
 		return "", fmt.Errorf("oidc: sign a token: %w", err)
 	}
 	return signed.CompactSerialize()
 }
 
-// Public are the keys that verify what k has signed, and will sign next.
-func (k *Key) Public(now time.Time) ([]jose.JSONWebKey, error) {
-	if !k.Stored() {
+// PublicKeys are the keys that verify what k has signed, and will sign next.
+func (k *Key) PublicKeys(now time.Time) ([]jose.JSONWebKey, error) {
+	if !k.HasPairs() {
 		return nil, nil
 	}
 	var out []jose.JSONWebKey

@@ -11,26 +11,26 @@ import (
 	"github.com/strongroom/strongroom/internal/core/identity"
 )
 
-const maxTemplate = 32 << 10 // bytes
+const maxTemplateSize = 32 << 10 // bytes
 
 // Template says which claims a token has besides those of every token
 // (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). It is decoded once, as JSON with a mark for each parameter:
 // what a caller is called never becomes part of the text, and can make no claim of its own.
 type Template struct{ claims map[string]any }
 
-// value computes a parameter.
-type value func(c *identity.Caller, now time.Time) any
+// paramFunc computes a parameter.
+type paramFunc func(c *identity.Caller, now time.Time) any
 
-// mark begins the JSON strings that stand for a parameter.
-const mark = "\x00"
+// paramMarker begins the JSON strings that stand for a parameter.
+const paramMarker = "\x00"
 
-// Reserved are the claims that no template may have.
-func Reserved() []string {
+// ReservedClaims are the claims that no template may have.
+func ReservedClaims() []string {
 	return []string{"iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "at_hash", "c_hash", "azp", "namespace"}
 }
 
-// PlainTemplate decodes a template that is in base64, and returns any other as it is.
-func PlainTemplate(text string) string {
+// DecodeTemplate decodes a template that is in base64, and returns any other as it is.
+func DecodeTemplate(text string) string {
 	if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
 		return string(plain)
 	}
@@ -39,12 +39,12 @@ func PlainTemplate(text string) string {
 
 // ParseTemplate reads a template, which may be in base64. An empty one has no claims.
 func ParseTemplate(text string) (*Template, error) {
-	text = PlainTemplate(text)
+	text = DecodeTemplate(text)
 	if strings.TrimSpace(text) == "" {
 		return &Template{}, nil
 	}
-	if len(text) > maxTemplate {
-		return nil, engine.Invalidf("the template is over %d bytes", maxTemplate)
+	if len(text) > maxTemplateSize {
+		return nil, engine.Invalidf("the template is over %d bytes", maxTemplateSize)
 	}
 	marked, err := markParameters(text)
 	if err != nil {
@@ -54,7 +54,7 @@ func ParseTemplate(text string) (*Template, error) {
 	if err := json.Unmarshal([]byte(marked), &t.claims); err != nil || t.claims == nil {
 		return nil, engine.Invalidf("the template must be a JSON object, with each {{parameter}} in the place of a whole value and without quotes around it")
 	}
-	for _, name := range Reserved() {
+	for _, name := range ReservedClaims() {
 		if _, taken := t.claims[name]; taken {
 			return nil, engine.Invalidf("the template has the claim %q, which every token has already", name)
 		}
@@ -80,7 +80,7 @@ func markParameters(text string) (string, error) {
 		if !closed {
 			return "", engine.Invalidf("the template has \"{{\" without \"}}\" after it")
 		}
-		quoted, err := json.Marshal(mark + strings.TrimSpace(name))
+		quoted, err := json.Marshal(paramMarker + strings.TrimSpace(name))
 		if err != nil {
 			return "", err
 		}
@@ -93,11 +93,11 @@ func markParameters(text string) (string, error) {
 func compile(node any) (any, error) {
 	switch n := node.(type) {
 	case string:
-		name, marked := strings.CutPrefix(n, mark)
+		name, marked := strings.CutPrefix(n, paramMarker)
 		if !marked {
 			return n, nil
 		}
-		if v := parameter(name); v != nil {
+		if v := parseParam(name); v != nil {
 			return v, nil
 		}
 		return nil, engine.Invalidf("unknown template parameter {{%s}}; there are identity.entity.id, .name, .metadata, .groups.ids, .groups.names, "+
@@ -111,7 +111,7 @@ func compile(node any) (any, error) {
 		}
 	case map[string]any:
 		for k := range n {
-			if strings.Contains(k, mark) {
+			if strings.Contains(k, paramMarker) {
 				return nil, engine.Invalidf("the template has a parameter in the place of a claim's name")
 			}
 			var err error
@@ -123,8 +123,8 @@ func compile(node any) (any, error) {
 	return node, nil
 }
 
-// Names are the claims at the top.
-func (t *Template) Names() []string {
+// ClaimNames are the claims at the top.
+func (t *Template) ClaimNames() []string {
 	var names []string
 	for name := range t.claims {
 		names = append(names, name)
@@ -142,7 +142,7 @@ func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time
 
 func fill(node any, c *identity.Caller, now time.Time) any {
 	switch n := node.(type) {
-	case value:
+	case paramFunc:
 		return n(c, now)
 	case []any:
 		out := make([]any, 0, len(n))
@@ -160,10 +160,10 @@ func fill(node any, c *identity.Caller, now time.Time) any {
 	return node
 }
 
-// parameter is what the parameter of that name stands for; nil if there is none such. Keys of metadata may hold dots.
-func parameter(name string) value {
+// parseParam is what the parseParam of that name stands for; nil if there is none such. Keys of metadata may hold dots.
+func parseParam(name string) paramFunc {
 	if rest, ok := strings.CutPrefix(name, "identity.entity."); ok {
-		return ofEntity(rest)
+		return entityParam(rest)
 	}
 	rest, ok := strings.CutPrefix(name, "time.now")
 	if !ok {
@@ -187,23 +187,23 @@ func parameter(name string) value {
 	return func(_ *identity.Caller, now time.Time) any { return now.Add(sign * shift).Unix() }
 }
 
-func ofEntity(name string) value {
+func entityParam(name string) paramFunc {
 	switch name {
 	case "id":
 		return func(c *identity.Caller, _ time.Time) any { return c.Entity.ID }
 	case "name":
 		return func(c *identity.Caller, _ time.Time) any { return c.Entity.Name }
 	case "groups.ids":
-		return groups(func(g *identity.Group) string { return g.ID })
+		return groupsParam(func(g *identity.Group) string { return g.ID })
 	case "groups.names":
-		return groups(func(g *identity.Group) string { return g.Name })
+		return groupsParam(func(g *identity.Group) string { return g.Name })
 	}
-	if v := metadata(name, "metadata", func(c *identity.Caller) map[string]string { return c.Entity.Metadata }); v != nil {
+	if v := metadataParam(name, "metadata", func(c *identity.Caller) map[string]string { return c.Entity.Metadata }); v != nil {
 		return v
 	}
 	rest, ok := strings.CutPrefix(name, "aliases.")
-	accessor, field, of := strings.Cut(rest, ".")
-	if !ok || !of || accessor == "" {
+	accessor, field, hasField := strings.Cut(rest, ".")
+	if !ok || !hasField || accessor == "" {
 		return nil
 	}
 	alias := func(c *identity.Caller) identity.Alias { a, _ := c.Entity.In(accessor); return a }
@@ -213,27 +213,27 @@ func ofEntity(name string) value {
 	case "name":
 		return func(c *identity.Caller, _ time.Time) any { return alias(c).Name }
 	}
-	if v := metadata(field, "metadata", func(c *identity.Caller) map[string]string { return alias(c).Metadata }); v != nil {
+	if v := metadataParam(field, "metadata", func(c *identity.Caller) map[string]string { return alias(c).Metadata }); v != nil {
 		return v
 	}
-	return metadata(field, "custom_metadata", func(c *identity.Caller) map[string]string { return alias(c).Custom })
+	return metadataParam(field, "custom_metadata", func(c *identity.Caller) map[string]string { return alias(c).Custom })
 }
 
-func groups(of func(*identity.Group) string) value {
+func groupsParam(get func(*identity.Group) string) paramFunc {
 	return func(c *identity.Caller, _ time.Time) any {
 		out := make([]string, 0, len(c.Groups))
 		for _, g := range c.Groups {
-			out = append(out, of(g))
+			out = append(out, get(g))
 		}
 		return out
 	}
 }
 
-// metadata is the map called field, or one of its values; nil if name is neither.
-func metadata(name, field string, of func(*identity.Caller) map[string]string) value {
+// metadataParam is the map called field, or one of its values; nil if name is neither.
+func metadataParam(name, field string, get func(*identity.Caller) map[string]string) paramFunc {
 	if name == field {
 		return func(c *identity.Caller, _ time.Time) any {
-			if m := of(c); m != nil {
+			if m := get(c); m != nil {
 				return m
 			}
 			return map[string]string{}
@@ -243,5 +243,5 @@ func metadata(name, field string, of func(*identity.Caller) map[string]string) v
 	if !ok || key == "" {
 		return nil
 	}
-	return func(c *identity.Caller, _ time.Time) any { return of(c)[key] }
+	return func(c *identity.Caller, _ time.Time) any { return get(c)[key] }
 }

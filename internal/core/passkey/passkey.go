@@ -17,20 +17,20 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 )
 
-// Site is the web site that passkeys are for. A browser offers them on its pages alone, so nobody can be led to use them elsewhere.
-type Site struct {
+// RelyingParty is the web site that passkeys are for. A browser offers them on its pages alone, so nobody can be led to use them elsewhere.
+type RelyingParty struct {
 	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are for: that of the origins, or one above it. It cannot be changed later."`
 	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name of this server in people's lists of passkeys."`
 	Origins []string `json:"origins" help:"Where people open the web UI, such as https://vault.example.com:8200."`
 }
 
-// Settle fills in an ID that was left out, and says what is wrong with s.
-func (s *Site) Settle() error {
+// Normalize fills in an ID that was left out, and says what is wrong with s.
+func (s *RelyingParty) Normalize() error {
 	if len(s.Origins) == 0 {
 		return errors.New("origins is required: the addresses at which people open the web UI, such as https://vault.example.com:8200")
 	}
 	for i, origin := range s.Origins {
-		host, err := hostOf(origin)
+		host, err := originHost(origin)
 		if err != nil {
 			return err
 		}
@@ -50,8 +50,8 @@ func (s *Site) Settle() error {
 	return nil
 }
 
-// hostOf is the host of an origin at which browsers have passkeys.
-func hostOf(origin string) (string, error) {
+// originHost is the host of an origin at which browsers have passkeys.
+func originHost(origin string) (string, error) {
 	u, err := url.Parse(origin)
 	switch {
 	case err != nil || u.Hostname() == "" || u.Scheme+"://"+u.Host != origin || strings.ToLower(origin) != origin:
@@ -75,16 +75,16 @@ type Key struct {
 	Name       string   `json:"name,omitempty"`       // by which its owner knows it
 }
 
-// Person is whose passkeys these are.
-type Person struct {
+// User is whose passkeys these are.
+type User struct {
 	ID, Name string
 	Keys     []Key
 }
 
-// Question is what the browser was asked last. Each has an answer that counts once: who stores a question deletes it then.
-type Question struct {
-	Challenge string `json:"challenge"`
-	New       bool   `json:"new,omitempty"` // to make a passkey, not to use one
+// Challenge is what the browser was asked last. Each has an answer that counts once: who stores a question deletes it then.
+type Challenge struct {
+	Value        string `json:"challenge"`
+	Registration bool   `json:"new,omitempty"` // to make a passkey, not to use one
 }
 
 // Options are a question as the browser takes it: navigator.credentials has functions that parse them.
@@ -93,65 +93,65 @@ type Options struct {
 	Origins   []string       `json:"origins" help:"Where a page may ask it."`
 }
 
-// ErrCopied says that a device has made fewer signatures than it had before.
-var ErrCopied = errors.New("the passkey may have been copied: its device counts fewer uses than the server has seen")
+// ErrCloned says that a device has made fewer signatures than it had before.
+var ErrCloned = errors.New("the passkey may have been copied: its device counts fewer uses than the server has seen")
 
-// AskNew asks p's browser to make a passkey.
-func (s Site) AskNew(p Person) (*Options, *Question, error) {
+// BeginRegistration asks p's browser to make a passkey.
+func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
 		return nil, nil, err
 	}
-	u := user(p)
+	u := webauthnUser(p)
 	creation, session, err := server.BeginRegistration(u, webauthn.WithExclusions(webauthn.Credentials(u.WebAuthnCredentials()).CredentialDescriptors()))
 	if err != nil {
 		return nil, nil, fmt.Errorf("passkey: ask for a new one: %w", err)
 	}
-	return s.question(creation.Response, session.Challenge, true)
+	return s.buildOptions(creation.Response, session.Challenge, true)
 }
 
-// Ask asks p's browser to use one of their passkeys.
-func (s Site) Ask(p Person) (*Options, *Question, error) {
+// BeginLogin asks p's browser to use one of their passkeys.
+func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
 		return nil, nil, err
 	}
-	assertion, session, err := server.BeginLogin(user(p), webauthn.WithUserVerification(protocol.VerificationPreferred))
+	assertion, session, err := server.BeginLogin(webauthnUser(p), webauthn.WithUserVerification(protocol.VerificationPreferred))
 	if err != nil {
 		return nil, nil, fmt.Errorf("passkey: ask for one: %w", err)
 	}
-	return s.question(assertion.Response, session.Challenge, false)
+	return s.buildOptions(assertion.Response, session.Challenge, false)
 }
 
-func (s Site) question(options any, challenge string, made bool) (*Options, *Question, error) {
-	text, err := json.Marshal(options)
+func (s RelyingParty) buildOptions(options any, challenge string, registration bool) (*Options, *Challenge, error) {
+	encoded, err := json.Marshal(options)
 	if err != nil {
 		return nil, nil, err
 	}
 	out := &Options{Origins: s.Origins}
-	return out, &Question{challenge, made}, json.Unmarshal(text, &out.PublicKey)
+	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
 }
 
-// Judge returns the passkeys that p has after this answer to q, or what is wrong with it.
-func (s Site) Judge(p Person, q Question, answer string) ([]Key, error) {
+// Verify returns the passkeys that p has after this answer to q, or what is wrong with it.
+func (s RelyingParty) Verify(p User, challenge Challenge, response string) ([]Key, error) {
 	server, err := s.server()
 	if err != nil {
 		return nil, err
 	}
-	session := webauthn.SessionData{Challenge: q.Challenge, RelyingPartyID: s.ID, UserID: []byte(p.ID), UserVerification: protocol.VerificationPreferred}
-	if q.New {
-		return made(server, p, session, answer)
+	session := webauthn.SessionData{Challenge: challenge.Value, RelyingPartyID: s.ID, UserID: []byte(p.ID), UserVerification: protocol.VerificationPreferred}
+	if challenge.Registration {
+		return finishRegistration(server, p, session, response)
 	}
-	return used(server, p, session, answer)
+	return finishLogin(server, p, session, response)
 }
 
-func made(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, answer string) ([]Key, error) {
-	parsed, err := protocol.ParseCredentialCreationResponseBytes([]byte(answer))
+func finishRegistration(server *webauthn.WebAuthn, p User, session webauthn.SessionData, response string) ([]Key, error) {
+	parsed, err := protocol.ParseCredentialCreationResponseBytes([]byte(response))
 	if err != nil {
 		return nil, err
 	}
 	session.CredParams = webauthn.CredentialParametersDefault()
-	c, err := server.CreateCredential(user(p), session, parsed)
+	c, err := server.CreateCredential(webauthnUser(p), session, parsed)
 	if err != nil {
 		return nil, err
 	}
@@ -162,20 +162,20 @@ func made(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, ans
 	return append(slices.Clone(p.Keys), k), nil
 }
 
-func used(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, answer string) ([]Key, error) {
-	parsed, err := protocol.ParseCredentialRequestResponseBytes([]byte(answer))
+func finishLogin(server *webauthn.WebAuthn, p User, session webauthn.SessionData, response string) ([]Key, error) {
+	parsed, err := protocol.ParseCredentialRequestResponseBytes([]byte(response))
 	if err != nil {
 		return nil, err
 	}
 	for _, k := range p.Keys {
 		session.AllowedCredentialIDs = append(session.AllowedCredentialIDs, k.ID)
 	}
-	c, err := server.ValidateLogin(user(p), session, parsed)
+	c, err := server.ValidateLogin(webauthnUser(p), session, parsed)
 	if err != nil {
 		return nil, err
 	}
 	if c.Authenticator.CloneWarning {
-		return nil, ErrCopied
+		return nil, ErrCloned
 	}
 	keys := slices.Clone(p.Keys)
 	i := slices.IndexFunc(keys, func(k Key) bool { return string(k.ID) == string(c.ID) })
@@ -183,7 +183,7 @@ func used(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, ans
 	return keys, nil
 }
 
-func (s Site) server() (*webauthn.WebAuthn, error) {
+func (s RelyingParty) server() (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID: s.ID, RPDisplayName: s.Name, RPOrigins: s.Origins, AttestationPreference: protocol.PreferNoAttestation,
 		AuthenticatorSelection: protocol.AuthenticatorSelection{ResidentKey: protocol.ResidentKeyRequirementPreferred, UserVerification: protocol.VerificationPreferred},
@@ -192,13 +192,13 @@ func (s Site) server() (*webauthn.WebAuthn, error) {
 	})
 }
 
-// user is a Person as the library takes it.
-type user Person
+// webauthnUser is a Person as the library takes it.
+type webauthnUser User
 
-func (u user) WebAuthnID() []byte          { return []byte(u.ID) }
-func (u user) WebAuthnName() string        { return u.Name }
-func (u user) WebAuthnDisplayName() string { return u.Name }
-func (u user) WebAuthnCredentials() []webauthn.Credential {
+func (u webauthnUser) WebAuthnID() []byte          { return []byte(u.ID) }
+func (u webauthnUser) WebAuthnName() string        { return u.Name }
+func (u webauthnUser) WebAuthnDisplayName() string { return u.Name }
+func (u webauthnUser) WebAuthnCredentials() []webauthn.Credential {
 	var all []webauthn.Credential
 	for _, k := range u.Keys {
 		c := webauthn.Credential{ID: k.ID, PublicKey: k.Public, Flags: webauthn.NewCredentialFlags(protocol.AuthenticatorFlags(k.Flags)), Authenticator: webauthn.Authenticator{SignCount: k.Count}}

@@ -53,7 +53,7 @@ func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*
 		if m.Type() != mfa.TOTP {
 			continue
 		}
-		enrolled, err := c.Person(c.Identity.Entity).Has(ctx, m)
+		enrolled, err := c.Person(c.Identity.Entity).HasFactor(ctx, m)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +75,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 	if strings.HasPrefix(c.Token.Path, "auth/token/") {
 		return nil, engine.Errorf(engine.Denied, "a token that another token created cannot set up an authenticator app: use the token of your own login")
 	}
-	m, err := visible(ctx, c, req.Data.String("method_id"), mfa.TOTP)
+	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
 	}

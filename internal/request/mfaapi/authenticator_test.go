@@ -15,7 +15,7 @@ const authenticators = "identity/mfa/authenticators/"
 // signIn returns a token of ada, and waits until her app shows an unused code.
 func (p *person) signIn() string {
 	p.t.Helper()
-	resp, err := p.validate(p.begin(), p.method, p.code(0))
+	resp, err := p.validate(p.beginLogin(), p.method, p.code(0))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -61,9 +61,9 @@ func TestReplaceAuthenticator(t *testing.T) {
 		old.allowSelfEnrolment(true)
 
 		s.Must(token, engine.Update, path, app.setup("", old.code(0)))
-		app.refuses("used already", app.begin(), app.method, app.code(0))
+		app.wantDenied("used already", app.beginLogin(), app.method, app.code(0))
 		time.Sleep(time.Minute)
-		old.refuses("invalid", old.begin(), old.method, old.code(0))
+		old.wantDenied("invalid", old.beginLogin(), old.method, old.code(0))
 		app.signIn()
 	})
 }

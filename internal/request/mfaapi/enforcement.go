@@ -35,8 +35,8 @@ func (a *API) enforcementRoutes() []engine.Route {
 	}
 }
 
-// find returns the enforcement of that name; nil if there is none.
-func (a *API) find(ctx context.Context, c *call.Call, name string) (*mfa.Enforcement, error) {
+// findEnforcement returns the enforcement of that name; nil if there is none.
+func (a *API) findEnforcement(ctx context.Context, c *call.Call, name string) (*mfa.Enforcement, error) {
 	all, err := a.guard.Enforcements(ctx, c.Tx, c.Namespace)
 	i := slices.IndexFunc(all, func(e mfa.Enforcement) bool { return e.Name == name })
 	if err != nil || i < 0 {
@@ -46,20 +46,20 @@ func (a *API) find(ctx context.Context, c *call.Call, name string) (*mfa.Enforce
 	return &found, nil
 }
 
-func show(c *call.Call, e *mfa.Enforcement) enforcementInfo {
-	texts := func(list []string) []string { return append([]string{}, list...) }
-	return enforcementInfo{e.ID, e.Name, c.Namespace, c.Here.Path, texts(e.Methods), texts(e.Accessors), texts(e.Types), texts(e.Groups), texts(e.Entities)}
+func describeEnforcement(c *call.Call, e *mfa.Enforcement) enforcementInfo {
+	nonNil := func(list []string) []string { return append([]string{}, list...) }
+	return enforcementInfo{e.ID, e.Name, c.Namespace, c.Here.Path, nonNil(e.Methods), nonNil(e.Accessors), nonNil(e.Types), nonNil(e.Groups), nonNil(e.Entities)}
 }
 
 func (a *API) readEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	e, err := a.find(ctx, c, req.Data.String("name"))
+	e, err := a.findEnforcement(ctx, c, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
 	if e == nil {
 		return nil, engine.ErrNotFound
 	}
-	return &engine.Response{Data: show(c, e)}, nil
+	return &engine.Response{Data: describeEnforcement(c, e)}, nil
 }
 
 func (a *API) listEnforcements(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
@@ -69,7 +69,7 @@ func (a *API) listEnforcements(ctx context.Context, c *call.Call, _ *engine.Requ
 	}
 	out := engine.Named[enforcementInfo]{Keys: []string{}, Info: map[string]enforcementInfo{}}
 	for _, e := range all {
-		out.Keys, out.Info[e.Name] = append(out.Keys, e.Name), show(c, &e)
+		out.Keys, out.Info[e.Name] = append(out.Keys, e.Name), describeEnforcement(c, &e)
 	}
 	if len(out.Keys) == 0 {
 		return nil, engine.ErrNotFound
@@ -82,7 +82,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if !call.ValidName(name) {
 		return nil, engine.Invalidf("the name of an enforcement has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends")
 	}
-	e, err := a.find(ctx, c, name)
+	e, err := a.findEnforcement(ctx, c, name)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if err := param.Update(req.Data, e); err != nil {
 		return nil, err
 	}
-	if err := check(ctx, c, e); err != nil {
+	if err := validateEnforcement(ctx, c, e); err != nil {
 		return nil, err
 	}
 	if err := checkTargets(ctx, c, &before, e); err != nil {
@@ -102,13 +102,13 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, name, e)
 }
 
-// check refuses an enforcement that holds for nobody, or that nobody could pass.
-func check(ctx context.Context, c *call.Call, e *mfa.Enforcement) error {
+// validateEnforcement refuses an enforcement that holds for nobody, or that nobody could pass.
+func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) error {
 	if len(e.Methods) == 0 {
 		return engine.Invalidf("missing mfa_method_ids: the IDs of the MFA methods, one of which is to be passed")
 	}
 	for _, id := range e.Methods {
-		if _, err := visible(ctx, c, id, anyType); err != nil {
+		if _, err := requireMethod(ctx, c, id, anyType); err != nil {
 			return err
 		}
 	}
@@ -121,16 +121,16 @@ func check(ctx context.Context, c *call.Call, e *mfa.Enforcement) error {
 			return engine.Invalidf("invalid auth_method_accessors: no auth method has the accessor %q", accessor)
 		}
 		if m.Entry.Type == "token" {
-			return errToken
+			return errTokenAuthMethod
 		}
 	}
 	if slices.Contains(e.Types, "token") {
-		return errToken
+		return errTokenAuthMethod
 	}
 	return nil
 }
 
-var errToken = engine.Invalidf("the token auth method cannot have login MFA: its tokens are made with other tokens, not by a login")
+var errTokenAuthMethod = engine.Invalidf("the token auth method cannot have login MFA: its tokens are made with other tokens, not by a login")
 
 func (a *API) deleteEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, req.Data.String("name"), nil)

@@ -43,9 +43,9 @@ func (p *person) storeSecret(entity, secret, more string) {
 func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.storeSecret(p.entity, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", `,"unproved":true`)
-		p.refuses("no secret", p.begin(), p.method, p.code(0))
+		p.wantDenied("no secret", p.beginLogin(), p.method, p.code(0))
 		p.enrol()
-		if _, err := p.validate(p.begin(), p.method, p.code(0)); err != nil {
+		if _, err := p.validate(p.beginLogin(), p.method, p.code(0)); err != nil {
 			t.Error(err)
 		}
 	})
@@ -59,14 +59,14 @@ func TestStoredFactorOfAMergedEntity(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":"`+p.entity+`","to_entity_id":"`+to+`"}`)
 		p.entity = to
 		p.storeSecret(to, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", "")
-		if resp, err := p.validate(p.begin(), p.method, old); err == nil {
+		if resp, err := p.validate(p.beginLogin(), p.method, old); err == nil {
 			t.Errorf("the older secret gives %+v", resp.Auth)
 		}
-		if _, err := p.validate(p.begin(), p.method, p.code(0)); err != nil {
+		if _, err := p.validate(p.beginLogin(), p.method, p.code(0)); err != nil {
 			t.Error(err)
 		}
 		p.reset()
-		p.refuses("no secret", p.begin(), p.method, old)
+		p.wantDenied("no secret", p.beginLogin(), p.method, old)
 	})
 }
 
@@ -77,7 +77,7 @@ func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":"`+from+`","to_entity_id":"`+to+`"}`)
 		p.entity = to
 		p.storeSecret(from, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", "")
-		p.refuses("no secret", p.begin(), p.method, p.code(0))
+		p.wantDenied("no secret", p.beginLogin(), p.method, p.code(0))
 		p.enrol()
 	})
 }
@@ -87,7 +87,7 @@ func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/mfa/method/totp/generate" { capabilities = ["update"] }`)+`}`)
 		used := p.code(0)
-		resp, err := p.header("app:" + used)
+		resp, err := p.loginWithHeader("app:" + used)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -102,10 +102,10 @@ func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 			}
 		}
 		time.Sleep(30 * time.Second)
-		if made, err := generate("app:" + p.code(0)); err != nil || made.Data == nil {
-			t.Errorf("with a code: %+v, %v", made, err)
+		if generated, err := generate("app:" + p.code(0)); err != nil || generated.Data == nil {
+			t.Errorf("with a code: %+v, %v", generated, err)
 		}
-		p.refuses("used already", p.begin(), p.method, p.code(0))
+		p.wantDenied("used already", p.beginLogin(), p.method, p.code(0))
 	})
 }
 
@@ -114,16 +114,16 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.reset()
 		p.usePasskeys("")
-		answers := map[string]string{}
+		responses := map[string]string{}
 		for range 4 {
-			id := p.begin()
-			answers[id] = inText((&passkeytest.Device{Origin: site}).Make(t, p.asked("self-enroll", id)))
+			id := p.beginLogin()
+			responses[id] = escapeJSON((&passkeytest.Device{Origin: site}).Make(t, p.requestChallenge("self-enroll", id)))
 		}
 		var wg sync.WaitGroup
 		var tokens atomic.Int32
-		for id, answer := range answers {
+		for id, response := range responses {
 			wg.Go(func() {
-				if _, err := p.validate(id, p.method, answer); err == nil {
+				if _, err := p.validate(id, p.method, response); err == nil {
 					tokens.Add(1)
 				}
 			})
@@ -139,12 +139,12 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/*" { capabilities = ["create", "read", "update", "delete"] }`)+`}`)
-		resp, err := p.header("app:" + p.code(0))
+		resp, err := p.loginWithHeader("app:" + p.code(0))
 		if err != nil {
 			t.Fatal(err)
 		}
 		keys := p.create("identity/mfa/method/webauthn", `{"origins":"`+site+`"}`, "method_id")
-		request, tried := p.begin(), 0
+		request, tried := p.beginLogin(), 0
 		for _, r := range mfaapi.New(mfa.NewGuard()).Routes() {
 			wrong := keys
 			if strings.HasPrefix(r.Path, "mfa/method/webauthn/") || r.Path == "mfa/passkeys" {
@@ -181,14 +181,14 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		const own = "identity/mfa/passkeys"
 		p.reset()
 		p.usePasskeys("")
-		stolen, id := &passkeytest.Device{Origin: site}, p.begin()
-		resp, err := p.validate(id, p.method, inText(stolen.Make(t, p.asked("self-enroll", id))))
+		stolen, id := &passkeytest.Device{Origin: site}, p.beginLogin()
+		resp, err := p.validate(id, p.method, escapeJSON(stolen.Make(t, p.requestChallenge("self-enroll", id))))
 		if err != nil {
 			t.Fatal(err)
 		}
 		token := resp.Auth.ClientToken
-		body := func(answer string) string {
-			return `{"method_id":"` + p.method + `","answer":"` + inText(answer) + `"}`
+		body := func(response string) string {
+			return `{"method_id":"` + p.method + `","answer":"` + escapeJSON(response) + `"}`
 		}
 		ask := func(answer string) object {
 			return activetest.Data(t, p.s.Must(token, engine.Update, own, body(answer)))["publicKey"].(object)

@@ -25,7 +25,7 @@ func New(guard *mfa.Guard) *API { return &API{guard} }
 
 // Routes are relative to identity/.
 func (a *API) Routes() []engine.Route {
-	return slices.Concat(a.methodRoutes(), otherRoutes(), a.secretRoutes(), a.passkeyRoutes(), a.ownRoutes(), a.authenticatorRoutes(), a.enforcementRoutes())
+	return slices.Concat(a.methodRoutes(), unsupportedRoutes(), a.secretRoutes(), a.passkeyRoutes(), a.ownPasskeyRoutes(), a.authenticatorRoutes(), a.enforcementRoutes())
 }
 
 func methodField() engine.Field { return engine.Field{Name: "method_id", Help: "ID of the method."} }
@@ -38,12 +38,12 @@ type methodInfo struct {
 	SelfEnrol   bool   `json:"enable_self_enrollment"`
 	NamespaceID string `json:"namespace_id"`
 	Namespace   string `json:"namespace_path"`
-	*codesInfo
-	*passkey.Site
+	*totpInfo
+	*passkey.RelyingParty
 }
 
-// codesInfo is what a method of type totp has besides.
-type codesInfo struct {
+// totpInfo is what a method of type totp has besides.
+type totpInfo struct {
 	Issuer      string `json:"issuer"`
 	Period      int64  `json:"period" help:"Seconds."`
 	KeySize     int64  `json:"key_size"`
@@ -58,13 +58,13 @@ type methodMade struct {
 	ID string `json:"method_id"`
 }
 
-// otherRoutes are the documented ones of types that are refused.
-func otherRoutes() (all []engine.Route) {
-	every := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
-	one := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
-	for _, kind := range []string{"duo", "okta", "pingid"} {
-		all = append(all, engine.Route{Path: "mfa/method/" + kind, Help: "Not supported.", AnyNode: true, Answers: every, Write: otherType, List: otherType},
-			engine.Route{Path: "mfa/method/" + kind + "/{method_id}", Help: "Not supported.", Fields: []engine.Field{methodField()}, AnyNode: true, Answers: one, Read: otherType, Write: otherType, Delete: otherType})
+// unsupportedRoutes are the documented ones of types that are refused.
+func unsupportedRoutes() (all []engine.Route) {
+	collectionResponses := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
+	itemResponses := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
+	for _, methodType := range []string{"duo", "okta", "pingid"} {
+		all = append(all, engine.Route{Path: "mfa/method/" + methodType, Help: "Not supported.", AnyNode: true, Answers: collectionResponses, Write: rejectUnsupportedType, List: rejectUnsupportedType},
+			engine.Route{Path: "mfa/method/" + methodType + "/{method_id}", Help: "Not supported.", Fields: []engine.Field{methodField()}, AnyNode: true, Answers: itemResponses, Read: rejectUnsupportedType, Write: rejectUnsupportedType, Delete: rejectUnsupportedType})
 	}
 	return all
 }
@@ -72,24 +72,24 @@ func otherRoutes() (all []engine.Route) {
 func (a *API) methodRoutes() []engine.Route {
 	settings := param.Fields[mfa.Method]()
 	list := engine.Answers{engine.List: engine.Named[methodInfo]{}}
-	one := engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
+	itemResponses := engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
 		{Path: "mfa/method", Help: "All MFA methods.", AnyNode: true, Answers: list, List: call.Handle(listMethods(anyType))},
 		{Path: "mfa/method/{method_id}", Help: "An MFA method of any type.", Fields: []engine.Field{methodField()}, AnyNode: true,
-			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Never{}}, Read: call.Handle(readMethod(anyType)), Write: otherType},
+			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Never{}}, Read: call.Handle(readMethod(anyType)), Write: rejectUnsupportedType},
 		{Path: "mfa/method/totp", Help: "Make a method of codes that people's apps make.", Fields: settings, AnyNode: true,
-			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writeCodes), List: call.Handle(listMethods(mfa.TOTP))},
+			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writeTOTPMethod), List: call.Handle(listMethods(mfa.TOTP))},
 		{Path: "mfa/method/totp/{method_id}", Help: "A method of codes that people's apps make.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
-			Answers: one, Read: call.Handle(readMethod(mfa.TOTP)), Write: call.Handle(writeCodes), Delete: call.Handle(a.deleteMethod(mfa.TOTP))},
+			Answers: itemResponses, Read: call.Handle(readMethod(mfa.TOTP)), Write: call.Handle(writeTOTPMethod), Delete: call.Handle(a.deleteMethod(mfa.TOTP))},
 	}
 }
 
-func otherType(_ context.Context, req *engine.Request) (*engine.Response, error) {
+func rejectUnsupportedType(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	return nil, engine.Errorf(engine.Unsupported, "identity/%s: totp and webauthn are the types of MFA methods that are supported: write identity/mfa/method/totp or identity/mfa/method/webauthn", req.Path)
 }
 
-func writeCodes(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	m, err := toWrite(ctx, c, req, mfa.TOTP)
+func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	m, err := loadOrNewMethod(ctx, c, req, mfa.TOTP)
 	if err != nil {
 		return nil, err
 	}
@@ -100,31 +100,31 @@ func writeCodes(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 		return nil, err
 	}
 	m.TOTP.MaxAttempts = cmp.Or(m.TOTP.MaxAttempts, param.New[mfa.Method]().MaxAttempts) // 0 asks for the default
-	if err := m.TOTP.Check(); err != nil {
+	if err := m.TOTP.Validate(); err != nil {
 		return nil, err
 	}
 	m.Name = m.TOTP.Name
-	return written(ctx, c, req, m)
+	return saveMethod(ctx, c, req, m)
 }
 
-// toWrite is the method of that type which the request names, or a new one.
-func toWrite(ctx context.Context, c *call.Call, req *engine.Request, kind string) (*mfa.Known, error) {
+// loadOrNewMethod is the method of that type which the request names, or a new one.
+func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Known, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
 		return &mfa.Known{ID: uuid.NewString(), Namespace: c.Namespace}, nil
 	}
-	m, err := mfa.Load(ctx, c.Tx, c.Namespace, id)
+	m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, id)
 	if err != nil {
 		return nil, err
 	}
 	if m == nil {
-		return nil, engine.Invalidf("there is no MFA method %q: write identity/mfa/method/%s to make one", id, kind)
+		return nil, engine.Invalidf("there is no MFA method %q: write identity/mfa/method/%s to make one", id, methodType)
 	}
-	return m, checkType(m, kind)
+	return m, checkType(m, methodType)
 }
 
-// written stores m, unless another method has its name: codes are sent by it. It answers the ID of a new method.
-func written(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Known) (*engine.Response, error) {
+// saveMethod stores m, unless another method has its name: codes are sent by it. It answers the ID of a new method.
+func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Known) (*engine.Response, error) {
 	if m.Name != "" {
 		all, err := mfa.Methods(ctx, c.Tx, c.Namespace)
 		if err != nil {
@@ -146,60 +146,60 @@ func written(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Know
 const anyType = ""
 
 // checkType refuses a method of another type than its route. Handlers rely on the type, and so do policies, which match the path.
-func checkType(m *mfa.Known, kind string) error {
-	if kind != anyType && m.Type() != kind {
-		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths below identity/mfa/method/%[3]s", m.ID, kind, m.Type())
+func checkType(m *mfa.Known, methodType string) error {
+	if methodType != anyType && m.Type() != methodType {
+		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths below identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
 	}
 	return nil
 }
 
-// visible returns the method with that ID and type in c's namespace, or in one above it.
-func visible(ctx context.Context, c *call.Call, id, kind string) (*mfa.Known, error) {
+// requireMethod returns the method with that ID and type in c's namespace, or in one above it.
+func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*mfa.Known, error) {
 	if id == "" {
 		return nil, engine.Invalidf("the method_id parameter is required")
 	}
-	m, err := mfa.Find(ctx, c.Tx, c.Line(), id)
+	m, err := mfa.FindMethod(ctx, c.Tx, c.Line(), id)
 	if err != nil {
 		return nil, err
 	}
 	if m == nil {
 		return nil, engine.Invalidf("there is no MFA method %q", id)
 	}
-	return m, checkType(m, kind)
+	return m, checkType(m, methodType)
 }
 
-func describe(c *call.Call, m *mfa.Known) methodInfo {
+func describeMethod(c *call.Call, m *mfa.Known) methodInfo {
 	out := methodInfo{ID: m.ID, Type: m.Type(), Name: m.Name, SelfEnrol: m.SelfEnrol, NamespaceID: m.Namespace}
 	if n := c.Tree.ByID(m.Namespace); n != nil {
 		out.Namespace = n.Path
 	}
 	if m.Passkeys != nil {
-		out.Site = &m.Passkeys.Site
+		out.RelyingParty = &m.Passkeys.RelyingParty
 		return out
 	}
 	t := m.TOTP
-	out.codesInfo = &codesInfo{t.Issuer, t.Period, t.KeySize, t.QRSize, t.Algorithm, t.Digits, t.Skew, t.MaxAttempts}
+	out.totpInfo = &totpInfo{t.Issuer, t.Period, t.KeySize, t.QRSize, t.Algorithm, t.Digits, t.Skew, t.MaxAttempts}
 	return out
 }
 
-func readMethod(kind string) call.Handler {
+func readMethod(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		m, err := mfa.Find(ctx, c.Tx, c.Line(), req.Data.String("method_id"))
+		m, err := mfa.FindMethod(ctx, c.Tx, c.Line(), req.Data.String("method_id"))
 		if err != nil {
 			return nil, err
 		}
 		if m == nil {
 			return nil, engine.ErrNotFound
 		}
-		if err := checkType(m, kind); err != nil {
+		if err := checkType(m, methodType); err != nil {
 			return nil, err
 		}
-		return &engine.Response{Data: describe(c, m)}, nil
+		return &engine.Response{Data: describeMethod(c, m)}, nil
 	}
 }
 
 // listMethods lists the methods of a type, that the namespace and those above it have.
-func listMethods(kind string) func(context.Context, *call.Call, *engine.Request) (*engine.Response, error) {
+func listMethods(methodType string) func(context.Context, *call.Call, *engine.Request) (*engine.Response, error) {
 	return func(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 		out := engine.Named[methodInfo]{Keys: []string{}, Info: map[string]methodInfo{}}
 		for _, ns := range c.Line() {
@@ -208,8 +208,8 @@ func listMethods(kind string) func(context.Context, *call.Call, *engine.Request)
 				return nil, err
 			}
 			for _, m := range all {
-				if kind == anyType || m.Type() == kind {
-					out.Keys, out.Info[m.ID] = append(out.Keys, m.ID), describe(c, &m)
+				if methodType == anyType || m.Type() == methodType {
+					out.Keys, out.Info[m.ID] = append(out.Keys, m.ID), describeMethod(c, &m)
 				}
 			}
 		}
@@ -220,13 +220,13 @@ func listMethods(kind string) func(context.Context, *call.Call, *engine.Request)
 	}
 }
 
-func (a *API) deleteMethod(kind string) call.Handler {
+func (a *API) deleteMethod(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		m, err := mfa.Load(ctx, c.Tx, c.Namespace, req.Data.String("method_id"))
+		m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, req.Data.String("method_id"))
 		if err != nil || m == nil {
 			return nil, err
 		}
-		if err := checkType(m, kind); err != nil {
+		if err := checkType(m, methodType); err != nil {
 			return nil, err
 		}
 		for _, n := range append(c.Tree.Below(c.Here, false), c.Here) { // enforcements below may name it too
@@ -238,7 +238,7 @@ func (a *API) deleteMethod(kind string) call.Handler {
 				return nil, engine.Invalidf("the MFA method cannot be deleted: the login enforcements %s have it", strings.Join(users, ", "))
 			}
 		}
-		mfa.Forget(req, m.ID)
+		mfa.DeleteMethod(req, m.ID)
 		return nil, nil
 	}
 }

@@ -46,20 +46,20 @@ func inBubble(t *testing.T, f func(t *testing.T, p *person)) {
 	})
 }
 
-func (p *person) enforce(whom string) {
+func (p *person) enforce(targets string) {
 	p.t.Helper()
-	p.s.Must(p.s.Root, engine.Update, "identity/mfa/login-enforcement/all", `{"mfa_method_ids":"`+p.method+`",`+whom+`}`)
+	p.s.Must(p.s.Root, engine.Update, "identity/mfa/login-enforcement/all", `{"mfa_method_ids":"`+p.method+`",`+targets+`}`)
 }
 
 func (p *person) enrol() {
 	p.t.Helper()
-	made := activetest.Data(p.t, p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-generate", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`))
-	u, err := url.Parse(made["url"].(string))
+	generated := activetest.Data(p.t, p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-generate", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`))
+	u, err := url.Parse(generated["url"].(string))
 	if err != nil || u.Scheme != "otpauth" || u.Query().Get("issuer") != "Strongroom" {
-		p.t.Fatalf("%v: %v", made["url"], err)
+		p.t.Fatalf("%v: %v", generated["url"], err)
 	}
 	p.secret = u.Query().Get("secret")
-	picture, err := base64.StdEncoding.DecodeString(made["barcode"].(string))
+	picture, err := base64.StdEncoding.DecodeString(generated["barcode"].(string))
 	if err == nil {
 		_, err = png.Decode(bytes.NewReader(picture))
 	}
@@ -78,8 +78,8 @@ func (p *person) code(after time.Duration) string {
 	return code
 }
 
-// begin logs in with the password alone, which gives no token, and returns the ID of the request.
-func (p *person) begin() string {
+// beginLogin logs in with the password alone, which gives no token, and returns the ID of the request.
+func (p *person) beginLogin() string {
 	p.t.Helper()
 	resp := p.s.Must("", engine.Update, login, `{"password":"right"}`)
 	if resp.Auth != nil || resp.MFA == nil || resp.MFA.RequestID == "" || len(resp.MFA.Constraints["all"].Any) != 1 || resp.MFA.Constraints["all"].Any[0].ID != p.method {
@@ -92,7 +92,7 @@ func (p *person) validate(id, method, code string) (*gateway.Response, error) {
 	return p.s.Do("", engine.Update, "sys/mfa/validate", `{"mfa_request_id":"`+id+`","mfa_payload":{"`+method+`":["`+code+`"]}}`)
 }
 
-func (p *person) refuses(want, id, method, code string) {
+func (p *person) wantDenied(want, id, method, code string) {
 	p.t.Helper()
 	resp, err := p.validate(id, method, code)
 	if err == nil || engine.KindOf(err) != engine.Denied || !strings.Contains(err.Error(), want) {
@@ -100,16 +100,16 @@ func (p *person) refuses(want, id, method, code string) {
 	}
 }
 
-// header logs in at once, with these values of X-Vault-MFA.
-func (p *person) header(values ...string) (*gateway.Response, error) {
+// loginWithHeader logs in at once, with these values of X-Vault-MFA.
+func (p *person) loginWithHeader(values ...string) (*gateway.Response, error) {
 	return p.s.Serve(p.t.Context(), &gateway.Request{ID: "id", Operation: engine.Update, Path: login, Body: []byte(`{"password":"right"}`), Header: http.Header{"X-Vault-Mfa": values}, Remote: netip.MustParseAddrPort("10.0.0.1:1")})
 }
 
 func TestTwoPhases(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
-		id, code := p.begin(), p.code(0)
-		p.refuses("invalid or has expired", id, p.method, "000000")
-		p.refuses("code is missing", id, "other", code)
+		id, code := p.beginLogin(), p.code(0)
+		p.wantDenied("invalid or has expired", id, p.method, "000000")
+		p.wantDenied("code is missing", id, "other", code)
 		resp, err := p.validate(id, p.method, code)
 		if err != nil || resp.Auth == nil || resp.Auth.EntityID != p.entity {
 			t.Fatalf("%+v, %v", resp, err)
@@ -118,16 +118,16 @@ func TestTwoPhases(t *testing.T) {
 		if own["path"] != login || own["display_name"] != "userpass-ada" || own["entity_id"] != p.entity {
 			t.Errorf("the token: %v", own)
 		}
-		p.refuses("mfa_request_id", id, p.method, p.code(30*time.Second)) // the login is over
-		p.refuses("used already", p.begin(), p.method, code)
-		p.refuses("used already", p.begin(), p.method, p.code(-30*time.Second)) // an older one than that
+		p.wantDenied("mfa_request_id", id, p.method, p.code(30*time.Second)) // the login is over
+		p.wantDenied("used already", p.beginLogin(), p.method, code)
+		p.wantDenied("used already", p.beginLogin(), p.method, p.code(-30*time.Second)) // an older one than that
 		time.Sleep(30 * time.Second)
-		if _, err := p.validate(p.begin(), "app", "passcode="+p.code(0)); err != nil { // by the method's name
+		if _, err := p.validate(p.beginLogin(), "app", "passcode="+p.code(0)); err != nil { // by the method's name
 			t.Error(err)
 		}
-		late := p.begin()
+		late := p.beginLogin()
 		time.Sleep(6 * time.Minute)
-		p.refuses("older than 5 minutes", late, p.method, p.code(0))
+		p.wantDenied("older than 5 minutes", late, p.method, p.code(0))
 		synctest.Wait()
 		if n := p.s.CountKeys("ns/root/mfa/login/"); n != 0 {
 			t.Errorf("%d logins still wait", n)
@@ -138,11 +138,11 @@ func TestTwoPhases(t *testing.T) {
 func TestOnePhase(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		code := p.code(0)
-		if resp, err := p.header("other:1", p.method+":"+code); err != nil || resp.Auth == nil {
+		if resp, err := p.loginWithHeader("other:1", p.method+":"+code); err != nil || resp.Auth == nil {
 			t.Fatalf("%+v, %v", resp, err)
 		}
 		for value, want := range map[string]string{p.method + ":" + code: "used already", p.method: "invalid or has expired", "app:12": "invalid or has expired", "other:123456": "code is missing"} {
-			if resp, err := p.header(value); err == nil || !strings.Contains(err.Error(), want) {
+			if resp, err := p.loginWithHeader(value); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %+v, %v", value, resp, err)
 			}
 		}
@@ -153,11 +153,11 @@ func TestOnePhase(t *testing.T) {
 func TestLessonCodesWorkOnceHoweverTheyAreWritten(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		code := p.code(0)
-		if _, err := p.validate(p.begin(), p.method, code[:3]+" "+code[3:]); err != nil {
+		if _, err := p.validate(p.beginLogin(), p.method, code[:3]+" "+code[3:]); err != nil {
 			t.Fatal(err)
 		}
 		for _, again := range []string{code, " " + code, code + " ", "passcode=" + code, code[:3] + "\u00a0" + code[3:]} {
-			p.refuses("used already", p.begin(), p.method, again)
+			p.wantDenied("used already", p.beginLogin(), p.method, again)
 		}
 	})
 }
@@ -165,17 +165,17 @@ func TestLessonCodesWorkOnceHoweverTheyAreWritten(t *testing.T) {
 // CVE-2025-6015: whoever has the password may not try code after code, in whichever way; then not even the right one counts.
 func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
-		id := p.begin()
+		id := p.beginLogin()
 		for range 4 {
-			p.refuses("invalid or has expired", id, p.method, "000000")
+			p.wantDenied("invalid or has expired", id, p.method, "000000")
 		}
-		p.refuses("too many wrong codes", p.begin(), p.method, "000000")
-		p.refuses("too many wrong codes", id, p.method, p.code(0))
-		if _, err := p.header(p.method + ":" + p.code(0)); err == nil || !strings.Contains(err.Error(), "too many") {
+		p.wantDenied("too many wrong codes", p.beginLogin(), p.method, "000000")
+		p.wantDenied("too many wrong codes", id, p.method, p.code(0))
+		if _, err := p.loginWithHeader(p.method + ":" + p.code(0)); err == nil || !strings.Contains(err.Error(), "too many") {
 			t.Errorf("by the header: %v", err)
 		}
 		time.Sleep(15 * time.Minute)
-		if _, err := p.validate(p.begin(), p.method, p.code(0)); err != nil {
+		if _, err := p.validate(p.beginLogin(), p.method, p.code(0)); err != nil {
 			t.Errorf("after 15 minutes: %v", err)
 		}
 	})
@@ -184,14 +184,14 @@ func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 // An enforcement that cannot be carried out refuses the login.
 func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
-		id := p.begin()
+		id := p.beginLogin()
 		destroy := `{"method_id":"` + p.method + `","entity_id":"` + p.entity + `"}`
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", destroy)
-		p.refuses("no secret", id, p.method, p.code(0))
-		p.refuses("code is missing", id, "", "")
+		p.wantDenied("no secret", id, p.method, p.code(0))
+		p.wantDenied("code is missing", id, "", "")
 		p.enrol()
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/id/"+p.entity, `{"disabled":true}`)
-		p.refuses("disabled", id, p.method, p.code(0))
+		p.wantDenied("disabled", id, p.method, p.code(0))
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/id/"+p.entity, `{"disabled":false}`)
 		p.s.Fails(engine.Invalid, "enforcements all have it", p.s.Root, engine.Delete, "identity/mfa/method/totp/"+p.method, "")
 
@@ -202,9 +202,9 @@ func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 
 		// The method is disabled while a login waits.
 		p.enforce(`"auth_method_types":"userpass"`)
-		id = p.begin()
+		id = p.beginLogin()
 		p.s.Must(p.s.Root, engine.Delete, "sys/auth/userpass", "")
-		p.refuses("mfa_request_id", id, p.method, p.code(0))
+		p.wantDenied("mfa_request_id", id, p.method, p.code(0))
 	})
 }
 
@@ -212,13 +212,13 @@ func TestEnforcementsNameLogins(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		group := activetest.Data(t, p.s.Must(p.s.Root, engine.Update, "identity/group", `{"name":"g","member_entity_ids":"`+p.entity+`"}`))["id"].(string)
 		accessor := p.s.Accessor("userpass/")
-		for _, whom := range []string{`"auth_method_accessors":"` + accessor + `"`, `"identity_group_ids":"` + group + `"`, `"identity_entity_ids":"` + p.entity + `"`} {
+		for _, targets := range []string{`"auth_method_accessors":"` + accessor + `"`, `"identity_group_ids":"` + group + `"`, `"identity_entity_ids":"` + p.entity + `"`} {
 			p.s.Must(p.s.Root, engine.Delete, "identity/mfa/login-enforcement/all", "")
 			if p.s.Must("", engine.Update, login, `{"password":"right"}`).Auth == nil {
 				t.Error("without an enforcement there is no token")
 			}
-			p.enforce(whom)
-			p.begin()
+			p.enforce(targets)
+			p.beginLogin()
 		}
 		p.s.Must(p.s.Root, engine.Delete, "identity/mfa/login-enforcement/all", "")
 		p.enforce(`"auth_method_types":"approle"`)
@@ -262,7 +262,7 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 // People make their own secret; one that is there stays.
 func TestGenerateOwn(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
-		resp, err := p.header(p.method + ":" + p.code(0))
+		resp, err := p.loginWithHeader(p.method + ":" + p.code(0))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -273,8 +273,8 @@ func TestGenerateOwn(t *testing.T) {
 			t.Errorf("a second secret: %+v", again)
 		}
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
-		if made := p.s.Must(own, engine.Update, "identity/mfa/method/totp/generate", body); made.Data == nil {
-			t.Errorf("%+v", made)
+		if generated := p.s.Must(own, engine.Update, "identity/mfa/method/totp/generate", body); generated.Data == nil {
+			t.Errorf("%+v", generated)
 		}
 		p.s.Fails(engine.Invalid, "no entity", p.s.Root, engine.Update, "identity/mfa/method/totp/generate", body)
 		p.s.Must(p.s.Root, engine.Delete, "identity/mfa/login-enforcement/all", "")
@@ -291,15 +291,15 @@ func TestSelfEnrolment(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		const path = "identity/mfa/method/totp/self-enroll"
 		body := func(id string) string { return `{"mfa_request_id":"` + id + `","mfa_method_id":"` + p.method + `"}` }
-		p.s.Fails(engine.Denied, "self-enrolment in this method is not allowed", "", engine.Update, path, body(p.begin()))
+		p.s.Fails(engine.Denied, "self-enrolment in this method is not allowed", "", engine.Update, path, body(p.beginLogin()))
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/"+p.method, `{"enable_self_enrollment":true}`)
-		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, path, body(p.begin()))
+		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, path, body(p.beginLogin()))
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
 		p.s.Fails(engine.Denied, "mfa_request_id", "", engine.Update, path, body("none"))
-		id := p.begin()
+		id := p.beginLogin()
 		for range 2 { // whoever did not scan the first one
-			made := activetest.Data(t, p.s.Must("", engine.Update, path, body(id)))
-			u, err := url.Parse(made["url"].(string))
+			generated := activetest.Data(t, p.s.Must("", engine.Update, path, body(id)))
+			u, err := url.Parse(generated["url"].(string))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -312,7 +312,7 @@ func TestSelfEnrolment(t *testing.T) {
 		if routine == 0 || p.store.Routine.Load() != routine {
 			t.Error("logins are routine, but one that enrols a factor must cause a snapshot")
 		}
-		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, path, body(p.begin()))
+		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, path, body(p.beginLogin()))
 	})
 }
 

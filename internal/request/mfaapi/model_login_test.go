@@ -148,8 +148,8 @@ func (w *world) chooseMethods(required *openapi.MFARequirement, factors map[*met
 }
 
 func (w *world) ownerAddsPasskey(token string, c *credential) {
-	step := func(answer string) object {
-		options, _ := w.must(w.do(w.namespace, token, engine.Update, "identity/mfa/passkeys", object{"method_id": c.method.id, "answer": answer}))["publicKey"].(object)
+	step := func(response string) object {
+		options, _ := w.must(w.do(w.namespace, token, engine.Update, "identity/mfa/passkeys", object{"method_id": c.method.id, "answer": response}))["publicKey"].(object)
 		return options
 	}
 	d := &passkeytest.Device{Origin: site}

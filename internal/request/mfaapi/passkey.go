@@ -11,50 +11,50 @@ import (
 )
 
 func (a *API) passkeyRoutes() []engine.Route {
-	settings := param.Fields[mfa.Passkeys]()
-	waiting := []engine.Field{{Name: "mfa_request_id", Help: "What the login answered."}, {Name: "mfa_method_id", Help: "ID of the method."}}
-	whose := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity whose passkeys they are."}}
-	asked := engine.Answers{engine.Update: passkey.Options{}}
+	settings := param.Fields[mfa.PasskeyConfig]()
+	loginFields := []engine.Field{{Name: "mfa_request_id", Help: "What the login answered."}, {Name: "mfa_method_id", Help: "ID of the method."}}
+	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity whose passkeys they are."}}
+	responses := engine.Answers{engine.Update: passkey.Options{}}
 	return []engine.Route{
 		{Path: "mfa/method/webauthn", Help: "Make a method of passkeys.", Fields: settings, AnyNode: true,
-			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writePasskeys), List: call.Handle(listMethods(mfa.WebAuthn))},
+			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writePasskeyMethod), List: call.Handle(listMethods(mfa.WebAuthn))},
 		{Path: "mfa/method/webauthn/{method_id}", Help: "A method of passkeys.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
 			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(readMethod(mfa.WebAuthn)), Write: call.Handle(writePasskeys), Delete: call.Handle(a.deleteMethod(mfa.WebAuthn))},
+			Read:    call.Handle(readMethod(mfa.WebAuthn)), Write: call.Handle(writePasskeyMethod), Delete: call.Handle(a.deleteMethod(mfa.WebAuthn))},
 		{Path: "mfa/method/webauthn/self-enroll", Help: "Ask the browser of who is logging in, and has no passkey yet, to make one. Its answer goes to sys/mfa/validate.",
-			Public: true, Answers: asked, Fields: waiting, Write: call.Handle(a.challenge(true))},
+			Public: true, Answers: responses, Fields: loginFields, Write: call.Handle(a.challenge(true))},
 		{Path: "mfa/method/webauthn/challenge", Help: "Ask the browser of who is logging in for a passkey. Its answer goes to sys/mfa/validate.",
-			Public: true, Answers: asked, Fields: waiting, Write: call.Handle(a.challenge(false))},
-		{Path: "mfa/method/webauthn/admin-destroy", Help: "Delete the passkeys of an entity.", Fields: whose, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.WebAuthn))},
+			Public: true, Answers: responses, Fields: loginFields, Write: call.Handle(a.challenge(false))},
+		{Path: "mfa/method/webauthn/admin-destroy", Help: "Delete the passkeys of an entity.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.WebAuthn))},
 	}
 }
 
-func writePasskeys(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	m, err := toWrite(ctx, c, req, mfa.WebAuthn)
+func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	m, err := loadOrNewMethod(ctx, c, req, mfa.WebAuthn)
 	if err != nil {
 		return nil, err
 	}
 	if m.Passkeys == nil {
-		m.Passkeys = param.New[mfa.Passkeys]()
+		m.Passkeys = param.New[mfa.PasskeyConfig]()
 	}
 	domain := m.Passkeys.ID
 	if err := param.Update(req.Data, m.Passkeys); err != nil {
 		return nil, err
 	}
-	if err := m.Passkeys.Settle(); err != nil {
+	if err := m.Passkeys.Normalize(); err != nil {
 		return nil, err
 	}
 	if domain != "" && m.Passkeys.ID != domain {
 		return nil, engine.Invalidf("relying_party_id stays %q: all passkeys that people have are for it. Make another method for %q", domain, m.Passkeys.ID)
 	}
 	m.Name = m.Passkeys.Name
-	return written(ctx, c, req, m)
+	return saveMethod(ctx, c, req, m)
 }
 
 // challenge asks the browser of a waiting login to use a passkey, or to create one.
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		return a.updateWaiting(ctx, c, req, mfa.WebAuthn, func(w *waitingLogin, m mfa.Known) (any, error) {
+		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Known) (any, error) {
 			return w.person.Challenge(ctx, m, w.needs, w.Pending, create)
 		})
 	}

@@ -20,24 +20,24 @@ func (p *person) usePasskeys(settings string) {
 	p.enforce(`"auth_method_types":"userpass"`)
 }
 
-// asked is what the browser is asked at a login: "self-enroll" to make a passkey, "challenge" to use one.
-func (p *person) asked(what, id string) map[string]any {
+// requestChallenge is what the browser is requestChallenge at a login: "self-enroll" to make a passkey, "challenge" to use one.
+func (p *person) requestChallenge(endpoint, id string) map[string]any {
 	p.t.Helper()
-	resp := p.s.Must("", engine.Update, "identity/mfa/method/webauthn/"+what, `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
+	resp := p.s.Must("", engine.Update, "identity/mfa/method/webauthn/"+endpoint, `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
 	return activetest.Data(p.t, resp)["publicKey"].(map[string]any)
 }
 
-// passes ends a login with the browser's answer.
-func (p *person) passes(id, answer string) {
+// finishLogin ends a login with the browser's answer.
+func (p *person) finishLogin(id, response string) {
 	p.t.Helper()
-	if resp, err := p.validate(id, p.method, inText(answer)); err != nil || resp.Auth == nil || resp.Auth.EntityID != p.entity {
+	if resp, err := p.validate(id, p.method, escapeJSON(response)); err != nil || resp.Auth == nil || resp.Auth.EntityID != p.entity {
 		p.t.Fatalf("%+v, %v", resp, err)
 	}
 }
 
-// inText is JSON as it stands inside a text of JSON.
-func inText(answer string) string {
-	quoted := strconv.Quote(answer)
+// escapeJSON is JSON as it stands inside a text of JSON.
+func escapeJSON(response string) string {
+	quoted := strconv.Quote(response)
 	return quoted[1 : len(quoted)-1]
 }
 
@@ -46,24 +46,24 @@ func TestPasskey(t *testing.T) {
 		p.reset()
 		p.usePasskeys("")
 		device := &passkeytest.Device{Origin: site}
-		id := p.begin()
-		asked := p.asked("self-enroll", id)
-		if who := asked["user"].(map[string]any); who["name"] != "ada" || asked["rp"].(map[string]any)["id"] != "vault.example.com" {
-			t.Errorf("the browser is asked for %v", asked)
+		id := p.beginLogin()
+		options := p.requestChallenge("self-enroll", id)
+		if who := options["user"].(map[string]any); who["name"] != "ada" || options["rp"].(map[string]any)["id"] != "vault.example.com" {
+			t.Errorf("the browser is asked for %v", options)
 		}
-		made := device.Make(t, asked)
-		p.passes(id, made)
-		p.refuses("mfa_request_id", id, p.method, inText(made)) // the login is over
+		registration := device.Make(t, options)
+		p.finishLogin(id, registration)
+		p.wantDenied("mfa_request_id", id, p.method, escapeJSON(registration)) // the login is over
 
-		id = p.begin()
+		id = p.beginLogin()
 		p.s.Fails(engine.Denied, "has a second factor for this login already", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
-		answer := device.Use(t, p.asked("challenge", id))
-		p.passes(id, answer)
-		other := p.begin()
-		p.refuses("needs a passkey", other, p.method, inText(answer)) // nothing was asked yet
-		p.asked("challenge", other)
-		p.refuses("not accepted", other, p.method, inText(answer)) // the answer to another question
-		if _, err := p.header(p.method + ":123456"); err == nil || !strings.Contains(err.Error(), "needs a passkey, not a code") {
+		response := device.Use(t, p.requestChallenge("challenge", id))
+		p.finishLogin(id, response)
+		other := p.beginLogin()
+		p.wantDenied("needs a passkey", other, p.method, escapeJSON(response)) // nothing was asked yet
+		p.requestChallenge("challenge", other)
+		p.wantDenied("not accepted", other, p.method, escapeJSON(response)) // the answer to another question
+		if _, err := p.loginWithHeader(p.method + ":123456"); err == nil || !strings.Contains(err.Error(), "needs a passkey, not a code") {
 			t.Errorf("by the header: %v", err)
 		}
 	})
@@ -75,26 +75,26 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 		p.reset()
 		p.usePasskeys("")
 		device := &passkeytest.Device{Origin: site, Count: 7}
-		id := p.begin()
-		p.passes(id, device.Make(t, p.asked("self-enroll", id)))
+		id := p.beginLogin()
+		p.finishLogin(id, device.Make(t, p.requestChallenge("self-enroll", id)))
 
-		id = p.begin()
+		id = p.beginLogin()
 		device.Origin = "https://vault.example.com.evil.test"
-		p.refuses("not accepted", id, p.method, inText(device.Use(t, p.asked("challenge", id))))
+		p.wantDenied("not accepted", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
 		stranger := &passkeytest.Device{Origin: site}
 		stranger.Make(t, map[string]any{"rp": map[string]any{"id": "vault.example.com"}, "challenge": "x"})
-		p.refuses("not accepted", id, p.method, inText(stranger.Use(t, p.asked("challenge", id))))
+		p.wantDenied("not accepted", id, p.method, escapeJSON(stranger.Use(t, p.requestChallenge("challenge", id))))
 		device.Origin, device.Count = site, 3
-		p.refuses("may have been copied", id, p.method, inText(device.Use(t, p.asked("challenge", id))))
+		p.wantDenied("may have been copied", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
 		for range 2 {
-			p.refuses("not accepted", id, p.method, "{}")
+			p.wantDenied("not accepted", id, p.method, "{}")
 		}
-		p.refuses("too many wrong answers", id, p.method, "{}")
+		p.wantDenied("too many wrong answers", id, p.method, "{}")
 		device.Count = 20
-		p.refuses("too many wrong answers", id, p.method, inText(device.Use(t, p.asked("challenge", id))))
+		p.wantDenied("too many wrong answers", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
 		time.Sleep(15 * time.Minute)
-		id = p.begin()
-		p.passes(id, device.Use(t, p.asked("challenge", id)))
+		id = p.beginLogin()
+		p.finishLogin(id, device.Use(t, p.requestChallenge("challenge", id)))
 	})
 }
 
@@ -158,14 +158,14 @@ func TestOwnPasskeys(t *testing.T) {
 		p.reset()
 		p.usePasskeys("")
 		first, second := &passkeytest.Device{Origin: site}, &passkeytest.Device{Origin: site}
-		id := p.begin()
-		resp, err := p.validate(id, p.method, inText(first.Make(t, p.asked("self-enroll", id))))
+		id := p.beginLogin()
+		resp, err := p.validate(id, p.method, escapeJSON(first.Make(t, p.requestChallenge("self-enroll", id))))
 		if err != nil {
 			t.Fatal(err)
 		}
 		token, own := resp.Auth.ClientToken, "identity/mfa/passkeys"
-		add := func(answer string) string {
-			return `{"method_id":"` + p.method + `","name":" key <1> ","answer":"` + inText(answer) + `"}`
+		add := func(response string) string {
+			return `{"method_id":"` + p.method + `","name":" key <1> ","answer":"` + escapeJSON(response) + `"}`
 		}
 		ask := func(answer string) map[string]any {
 			return activetest.Data(t, p.s.Must(token, engine.Update, own, add(answer)))["publicKey"].(map[string]any)
@@ -174,25 +174,25 @@ func TestOwnPasskeys(t *testing.T) {
 		ask("")
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add("{}"))
 		proof := first.Use(t, ask(""))
-		made := second.Make(t, ask(proof))
+		registration := second.Make(t, ask(proof))
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add(proof)) // it counted once
-		if resp := p.s.Must(token, engine.Update, own, add(made)); resp != nil && resp.Data != nil {
+		if resp := p.s.Must(token, engine.Update, own, add(registration)); resp != nil && resp.Data != nil {
 			t.Errorf("after the last answer: %+v", resp)
 		}
-		p.s.Fails(engine.Invalid, "nobody waits for this answer", token, engine.Update, own, add(made))
+		p.s.Fails(engine.Invalid, "nobody waits for this answer", token, engine.Update, own, add(registration))
 
 		list := activetest.Data(t, p.s.Must(token, engine.List, own, ""))
 		keys, info := list["keys"].([]any), list["key_info"].(map[string]any)
 		if len(keys) != 2 || info[keys[1].(string)].(map[string]any)["name"] != "key <1>" {
 			t.Fatalf("%v", list)
 		}
-		id = p.begin()
-		p.passes(id, second.Use(t, p.asked("challenge", id)))
+		id = p.beginLogin()
+		p.finishLogin(id, second.Use(t, p.requestChallenge("challenge", id)))
 		p.s.Must(token, engine.Delete, own+"/"+keys[0].(string), "")
 		p.s.Fails(engine.Invalid, "no passkey with this ID", token, engine.Delete, own+"/"+keys[0].(string), "")
 		p.s.Fails(engine.Invalid, "only passkey", token, engine.Delete, own+"/"+keys[1].(string), "")
-		id = p.begin()
-		p.refuses("not accepted", id, p.method, inText(first.Use(t, p.asked("challenge", id))))
+		id = p.beginLogin()
+		p.wantDenied("not accepted", id, p.method, escapeJSON(first.Use(t, p.requestChallenge("challenge", id))))
 		p.s.Fails(engine.Invalid, "nobody's", p.s.Root, engine.Update, own, add(""))
 
 		ask("")

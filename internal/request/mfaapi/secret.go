@@ -10,14 +10,14 @@ import (
 )
 
 func (a *API) secretRoutes() []engine.Route {
-	enrolled := engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}
-	whose := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity whose secret it is."}}
+	responses := engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}
+	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity whose secret it is."}}
 	return []engine.Route{
-		{Path: "mfa/method/totp/generate", Help: "Generate the caller's own secret. A caller who has another second factor sends its code in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: enrolled, Write: call.Handle(a.generateOwn)},
+		{Path: "mfa/method/totp/generate", Help: "Generate the caller's own secret. A caller who has another second factor sends its code in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: responses, Write: call.Handle(a.generateOwn)},
 		{Path: "mfa/method/totp/self-enroll", Help: "Make the secret of who is logging in, and has none yet.", Public: true, Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
 			Fields: []engine.Field{{Name: "mfa_request_id", Help: "What the login answered."}, {Name: "mfa_method_id", Help: "ID of the method."}}, Write: call.Handle(a.enrolAtLogin)},
-		{Path: "mfa/method/totp/admin-generate", Help: "Make the secret of an entity, for that person's app.", Fields: whose, Answers: enrolled, Write: call.Handle(generateFor)},
-		{Path: "mfa/method/totp/admin-destroy", Help: "Delete the secret of an entity, whose codes then count no more.", Fields: whose, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
+		{Path: "mfa/method/totp/admin-generate", Help: "Make the secret of an entity, for that person's app.", Fields: entityFields, Answers: responses, Write: call.Handle(adminGenerate)},
+		{Path: "mfa/method/totp/admin-destroy", Help: "Delete the secret of an entity, whose codes then count no more.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
 	}
 }
 
@@ -31,8 +31,8 @@ func (a *API) generateOwn(ctx context.Context, c *call.Call, req *engine.Request
 	})
 }
 
-func generateFor(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	e, err := entityOf(ctx, c, req)
+func adminGenerate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	e, err := requireEntity(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
@@ -40,8 +40,8 @@ func generateFor(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	return generate(ctx, c, req, p, p.AdminGenerate)
 }
 
-// entityOf is the entity that the request names.
-func entityOf(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
+// requireEntity is the entity that the request names.
+func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
 	id := req.Data.String("entity_id")
 	e, err := c.Identities.Entity(ctx, c.Tx, id)
 	if err == nil && (e == nil || e.ID != id) {
@@ -52,39 +52,39 @@ func entityOf(ctx context.Context, c *call.Call, req *engine.Request) (*identity
 
 // generate responds with the secret that enrol generates for the request's method, unless p has one already.
 func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Known) (*mfa.Enrolment, error)) (*engine.Response, error) {
-	m, err := visible(ctx, c, req.Data.String("method_id"), mfa.TOTP)
+	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
 	}
-	have, err := p.Has(ctx, *m)
+	enrolled, err := p.HasFactor(ctx, *m)
 	if err != nil {
 		return nil, err
 	}
-	if have {
+	if enrolled {
 		return &engine.Response{Warnings: []string{"Entity already has a secret for MFA method \"" + m.ID + "\": it stays as it is. To replace it, delete it with admin-destroy first."}}, nil
 	}
-	made, err := enrol(ctx, *m)
+	enrolment, err := enrol(ctx, *m)
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: made}, nil
+	return &engine.Response{Data: enrolment}, nil
 }
 
 // enrolAtLogin begins a TOTP enrolment for a waiting login.
 func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return a.updateWaiting(ctx, c, req, mfa.TOTP, func(w *waitingLogin, m mfa.Known) (any, error) {
+	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(w *loginState, m mfa.Known) (any, error) {
 		return w.person.BeginTOTP(ctx, m, w.needs, w.Pending)
 	})
 }
 
 // destroy resets an entity's factor for a method of that type.
-func destroy(kind string) call.Handler {
+func destroy(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		m, err := visible(ctx, c, req.Data.String("method_id"), kind)
+		m, err := requireMethod(ctx, c, req.Data.String("method_id"), methodType)
 		if err != nil {
 			return nil, err
 		}
-		e, err := entityOf(ctx, c, req)
+		e, err := requireEntity(ctx, c, req)
 		if err != nil {
 			return nil, err
 		}

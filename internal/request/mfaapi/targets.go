@@ -13,9 +13,9 @@ import (
 // Targets that the enforcement already had may stay, so that deleting an entity does not block later updates.
 func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
 	for _, list := range []struct {
-		name, advice string
-		had, has     []string
-		exists       func(p *call.Place, value string) (bool, error)
+		name, advice      string
+		previous, current []string
+		exists            func(p *call.Place, value string) (bool, error)
 	}{
 		{"auth_method_types", `use a type as "vault auth enable" takes it`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
 			return p.Routing.IsAuthType(kind), nil
@@ -29,8 +29,8 @@ func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement)
 			return entity != nil, err
 		}},
 	} {
-		for _, value := range list.has {
-			if slices.Contains(list.had, value) {
+		for _, value := range list.current {
+			if slices.Contains(list.previous, value) {
 				continue
 			}
 			found, err := existsHereOrBelow(ctx, c, func(p *call.Place) (bool, error) { return list.exists(p, value) })

@@ -19,22 +19,22 @@ func (a *API) LoginRoutes() []engine.Route {
 		}, Write: call.Handle(a.validate)}}
 }
 
-var errRequest = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, used already, or older than 5 minutes: log in again")
+var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, used already, or older than 5 minutes: log in again")
 
 // validate judges by the rules of now: what has changed since the login's first factor counts.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	codes, err := payload(req.Data.Raw("mfa_payload"))
+	codes, err := parsePayload(req.Data.Raw("mfa_payload"))
 	if err != nil {
 		return nil, err
 	}
-	w, err := a.waiting(ctx, c, req)
+	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
 	if err := a.guard.Check(ctx, w.person, w.needs, codes, w.Pending); err != nil {
 		return nil, err
 	}
-	mfa.Done(req.Storage, w.id)
+	mfa.DeletePending(req.Storage, w.id)
 	t, raw, warnings, err := c.Realm.Tokens.Issue(ctx, c.Tx, token.Spec{Grant: w.Grant, Path: w.Path, Mount: c.Routing.ByUUID(w.Mount).Mount, EntityID: w.Entity})
 	if err != nil {
 		return nil, err
@@ -43,26 +43,26 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 	return &engine.Response{Warnings: warnings}, nil
 }
 
-// waitingLogin is a stored login, with the person and the needs as they are now.
-type waitingLogin struct {
+// loginState is a stored login, with the person and the needs as they are now.
+type loginState struct {
 	*mfa.Pending
 	id     string
 	person mfa.Person
 	needs  []mfa.Need
 }
 
-// waiting returns the login that mfa_request_id names. req is a request to sys/ or identity/, which share their storage.
-func (a *API) waiting(ctx context.Context, c *call.Call, req *engine.Request) (*waitingLogin, error) {
+// loadPendingLogin returns the login that mfa_request_id names. req is a request to sys/ or identity/, which share their storage.
+func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Request) (*loginState, error) {
 	id := req.Data.String("mfa_request_id")
 	if id == "" {
 		return nil, engine.Invalidf("the mfa_request_id parameter is required: a login answers it")
 	}
-	p, err := mfa.Waiting(ctx, req.Storage, id)
+	p, err := mfa.LoadPending(ctx, req.Storage, id)
 	if err != nil {
 		return nil, err
 	}
 	if p == nil || c.Routing.ByUUID(p.Mount) == nil { // the auth method may have been disabled since
-		return nil, errRequest
+		return nil, errInvalidRequestID
 	}
 	mount := c.Routing.ByUUID(p.Mount).Entry
 	// If the alias has moved, the factors of its former entity must not decide this login.
@@ -73,17 +73,17 @@ func (a *API) waiting(ctx context.Context, c *call.Call, req *engine.Request) (*
 	if e == nil || e.ID != p.Entity {
 		return nil, engine.Errorf(engine.Denied, "login MFA: the entity or alias of this login was merged, moved or deleted: log in again")
 	}
-	who, err := c.Identities.Caller(ctx, c.Tx, p.Entity)
+	caller, err := c.Identities.Caller(ctx, c.Tx, p.Entity)
 	if err != nil {
 		return nil, err
 	}
-	needs, err := a.guard.Needs(ctx, c.Tx, c.Line(), mfa.Login{Accessor: mount.Accessor, Type: mount.Type, Who: who})
-	return &waitingLogin{p, id, c.Person(who.Entity), needs}, err
+	needs, err := a.guard.Needs(ctx, c.Tx, c.Line(), mfa.Login{Accessor: mount.Accessor, Type: mount.Type, Who: caller})
+	return &loginState{p, id, c.Person(caller.Entity), needs}, err
 }
 
-// updateWaiting calls update with the request's waiting login and its method, which must be of that type. It stores the login and responds with update's result.
-func (a *API) updateWaiting(ctx context.Context, c *call.Call, req *engine.Request, kind string, update func(*waitingLogin, mfa.Known) (any, error)) (*engine.Response, error) {
-	w, err := a.waiting(ctx, c, req)
+// updatePendingLogin calls update with the request's waiting login and its method, which must be of that type. It stores the login and responds with update's result.
+func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Known) (any, error)) (*engine.Response, error) {
+	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (a *API) updateWaiting(ctx context.Context, c *call.Call, req *engine.Reque
 	if id == "" {
 		return nil, engine.Invalidf("the mfa_method_id parameter is required")
 	}
-	m, err := visible(ctx, c, id, kind)
+	m, err := requireMethod(ctx, c, id, methodType)
 	if err != nil {
 		return nil, err
 	}
@@ -102,11 +102,11 @@ func (a *API) updateWaiting(ctx context.Context, c *call.Call, req *engine.Reque
 	return &engine.Response{Data: data}, w.Put(req, w.id)
 }
 
-// payload are the codes by their method. A code is a text, or a list with one.
-func payload(given json.RawMessage) (mfa.Codes, error) {
+// parsePayload are the codes by their method. A code is a text, or a list with one.
+func parsePayload(raw json.RawMessage) (mfa.Codes, error) {
 	var values map[string]json.RawMessage
-	if len(given) > 0 {
-		if err := json.Unmarshal(given, &values); err != nil {
+	if len(raw) > 0 {
+		if err := json.Unmarshal(raw, &values); err != nil {
 			return nil, engine.Invalidf("mfa_payload must be an object: {\"METHOD_ID\": [\"123456\"]}")
 		}
 	}
@@ -114,11 +114,11 @@ func payload(given json.RawMessage) (mfa.Codes, error) {
 	for method, value := range values {
 		var list []string
 		if json.Unmarshal(value, &list) != nil || len(list) != 1 {
-			var text string
-			if json.Unmarshal(value, &text) != nil {
+			var code string
+			if json.Unmarshal(value, &code) != nil {
 				return nil, engine.Invalidf("mfa_payload must have one code, a text, for each method: {\"METHOD_ID\": [\"123456\"]}")
 			}
-			list = []string{text}
+			list = []string{code}
 		}
 		codes.Add(method, list[0])
 	}

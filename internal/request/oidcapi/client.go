@@ -47,29 +47,29 @@ type assignment struct {
 }
 
 var (
-	clients     = documents[client]{"oidc/client/", "client"}
-	assignments = documents[assignment]{"oidc/assignment/", "assignment"}
+	clients     = collection[client]{"oidc/client/", "client"}
+	assignments = collection[assignment]{"oidc/assignment/", "assignment"}
 )
 
 const (
-	clientIDs    = "oidc/client-id/" // + a client's ID: its name
-	allowAll     = "allow_all"       // the assignment of everybody, which is not stored
-	public       = "public"
-	confidential = "confidential"
-	maxRedirects = 100
+	clientIDPrefix = "oidc/client-id/" // + a client's ID: its name
+	allowAll       = "allow_all"       // the assignment of everybody, which is not stored
+	public         = "public"
+	confidential   = "confidential"
+	maxRedirects   = 100
 )
 
 func (a *API) clientRoutes() []engine.Route {
-	answers := func(read any) engine.Answers {
+	responses := func(read any) engine.Answers {
 		return engine.Answers{engine.Read: read, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	}
 	return []engine.Route{
 		{Path: "oidc/client", Help: "All clients.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[listedClient]{}}, List: listClients},
-		{Path: "oidc/client/{name}", Help: "An application that has people sign in here.", Fields: named("Name of the client.", param.Fields[client]()...), AnyNode: true, Exists: clients.exists,
-			Answers: answers(param.Answer[client]{}), Read: clients.read, Write: a.writeClient, Delete: deleteClient},
+		{Path: "oidc/client/{name}", Help: "An application that has people sign in here.", Fields: withNameField("Name of the client.", param.Fields[client]()...), AnyNode: true, Exists: clients.exists,
+			Answers: responses(param.Answer[client]{}), Read: clients.read, Write: a.writeClient, Delete: deleteClient},
 		{Path: "oidc/assignment", Help: "The names of all assignments.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAssignments},
-		{Path: "oidc/assignment/{name}", Help: "Who may use a client.", Fields: named("Name of the assignment.", param.Fields[assignment]()...), AnyNode: true, Exists: assignments.exists,
-			Answers: answers(param.Answer[assignment]{}), Read: readAssignment, Write: writeAssignment, Delete: deleteAssignment},
+		{Path: "oidc/assignment/{name}", Help: "Who may use a client.", Fields: withNameField("Name of the assignment.", param.Fields[assignment]()...), AnyNode: true, Exists: assignments.exists,
+			Answers: responses(param.Answer[assignment]{}), Read: readAssignment, Write: writeAssignment, Delete: deleteAssignment},
 	}
 }
 
@@ -101,7 +101,7 @@ func (a *API) writeClient(ctx context.Context, req *engine.Request) (*engine.Res
 		if c.Type == confidential {
 			c.Secret = "hvo_secret_" + rand.Text() + rand.Text()
 		}
-		req.Storage.Put(clientIDs+c.ID, []byte(name))
+		req.Storage.Put(clientIDPrefix+c.ID, []byte(name))
 	}
 	return nil, clients.put(req.Storage, name, c)
 }
@@ -124,24 +124,24 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 		if name == allowAll {
 			continue
 		}
-		if _, err := assignments.need(ctx, req.Storage, name); err != nil {
+		if _, err := assignments.require(ctx, req.Storage, name); err != nil {
 			return err
 		}
 	}
-	k, err := a.use(ctx, req, c.Key)
+	k, err := a.ensureKey(ctx, req, c.Key)
 	if err != nil {
 		return err
 	}
-	return fits("id_token_ttl", c.IDTokenTTL, k)
+	return checkTokenTTL("id_token_ttl", c.IDTokenTTL, k)
 }
 
 // checkRedirect refuses an address to which no browser may be sent: one that it would run, or open on its own machine.
 func checkRedirect(uri string) error {
 	u, err := url.Parse(uri)
-	web := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")
 	switch {
 	case err != nil, u.Scheme == "", len(uri) > 2048, strings.Contains(uri, "#"), strings.ContainsFunc(uri, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }),
-		web && u.Host == "", web && u.User != nil:
+		isHTTP && u.Host == "", isHTTP && u.User != nil:
 		return engine.Invalidf("redirect_uris: %q is not an absolute URI without a fragment", uri)
 	case slices.Contains([]string{"javascript", "data", "vbscript", "file", "blob", "about", "filesystem", "view-source"}, u.Scheme):
 		return engine.Invalidf("redirect_uris: the scheme %q is not one of an application", u.Scheme)
@@ -149,21 +149,21 @@ func checkRedirect(uri string) error {
 	return nil
 }
 
-// redirects says whether people may be sent back to uri. It must be registered, to the letter; only the port of an address on the person's own
+// allowsRedirect says whether people may be sent back to uri. It must be registered, to the letter; only the port of an address on the person's own
 // machine may be another (RFC 8252, 7.3).
-func (c *client) redirects(uri string) bool {
+func (c *client) allowsRedirect(uri string) bool {
 	if slices.Contains(c.Redirects, uri) {
 		return true
 	}
-	if len(uri) > maxText {
+	if len(uri) > maxParamSize {
 		return false
 	}
-	asked, own := loopback(uri)
-	return own && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := loopback(known); return ok && known == asked })
+	requested, isLoopback := stripLoopbackPort(uri)
+	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
 }
 
-// loopback returns uri without its port. It reports false unless uri is http at localhost or a loopback address.
-func loopback(uri string) (string, bool) {
+// stripLoopbackPort returns uri without its port. It reports false unless uri is http at localhost or a stripLoopbackPort address.
+func stripLoopbackPort(uri string) (string, bool) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {
 		return "", false
@@ -172,15 +172,15 @@ func loopback(uri string) (string, bool) {
 	if u.Hostname() != "localhost" && (err != nil || !ip.IsLoopback()) {
 		return "", false
 	}
-	before, port := "http://"+u.Hostname(), u.Port()
+	base, port := "http://"+u.Hostname(), u.Port()
 	if ip.Is6() {
-		before = "http://[" + u.Hostname() + "]"
+		base = "http://[" + u.Hostname() + "]"
 	}
-	path, ok := strings.CutPrefix(uri, before)
+	path, ok := strings.CutPrefix(uri, base)
 	if port != "" {
-		path, ok = strings.CutPrefix(uri, before+":"+port)
+		path, ok = strings.CutPrefix(uri, base+":"+port)
 	}
-	return before + path, ok
+	return base + path, ok
 }
 
 func deleteClient(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -189,16 +189,16 @@ func deleteClient(ctx context.Context, req *engine.Request) (*engine.Response, e
 	if err != nil || c == nil {
 		return nil, err
 	}
-	req.Storage.Delete(clientIDs + c.ID)
-	req.Storage.Delete(clients.folder + name)
+	req.Storage.Delete(clientIDPrefix + c.ID)
+	req.Storage.Delete(clients.prefix + name)
 	return nil, nil
 }
 
 func listClients(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	names, infos := []string{}, map[string]listedClient{}
-	err := clients.all(ctx, req.Storage, func(name string, c *client) error {
+	err := clients.forEach(ctx, req.Storage, func(name string, c *client) error {
 		names = append(names, name)
-		infos[name] = listedClient{c.Key, texts(c.Redirects), texts(c.Assignments), c.Type, c.IDTokenTTL, c.AccessTokenTTL, c.ID}
+		infos[name] = listedClient{c.Key, nonNil(c.Redirects), nonNil(c.Assignments), c.Type, c.IDTokenTTL, c.AccessTokenTTL, c.ID}
 		return nil
 	})
 	if err != nil {
@@ -210,23 +210,23 @@ func listClients(ctx context.Context, req *engine.Request) (*engine.Response, er
 	return &engine.Response{Data: engine.Named[listedClient]{Keys: names, Info: infos}}, nil
 }
 
-// texts is list, which is never null in JSON.
-func texts(list []string) []string { return append([]string{}, list...) }
+// nonNil is list, which is never null in JSON.
+func nonNil(list []string) []string { return append([]string{}, list...) }
 
 // clientByID returns the client with that ID; nil if there is none.
 func clientByID(ctx context.Context, v storage.View, id string) (*client, error) {
 	if !call.ValidName(id) {
 		return nil, nil
 	}
-	name, err := v.Get(ctx, clientIDs+id)
+	name, err := v.Get(ctx, clientIDPrefix+id)
 	if err != nil || !name.Exists() {
 		return nil, err
 	}
 	return clients.load(ctx, v, string(name.Value))
 }
 
-// admits says whether who may use c.
-func (c *client) admits(ctx context.Context, v storage.View, who *identity.Caller) (bool, error) {
+// isAssigned says whether who may use c.
+func (c *client) isAssigned(ctx context.Context, v storage.View, caller *identity.Caller) (bool, error) {
 	for _, name := range c.Assignments {
 		if name == allowAll {
 			return true, nil
@@ -235,7 +235,7 @@ func (c *client) admits(ctx context.Context, v storage.View, who *identity.Calle
 		if err != nil {
 			return false, err
 		}
-		if a != nil && (slices.Contains(a.Entities, who.Entity.ID) || slices.ContainsFunc(who.Groups, func(g *identity.Group) bool { return slices.Contains(a.Groups, g.ID) })) {
+		if a != nil && (slices.Contains(a.Entities, caller.Entity.ID) || slices.ContainsFunc(caller.Groups, func(g *identity.Group) bool { return slices.Contains(a.Groups, g.ID) })) {
 			return true, nil
 		}
 	}
@@ -243,10 +243,10 @@ func (c *client) admits(ctx context.Context, v storage.View, who *identity.Calle
 }
 
 func listAssignments(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, assignments.folder, "", 0)
+	names, err := req.Storage.List(ctx, assignments.prefix, "", 0)
 	names = append(names, allowAll)
 	slices.Sort(names)
-	return listed(names, err)
+	return listResponse(names, err)
 }
 
 func readAssignment(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -284,7 +284,7 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 		return nil, engine.Invalidf("the assignment %q is part of the server, and cannot be deleted", name)
 	}
 	var users []string
-	err := clients.all(ctx, req.Storage, func(user string, c *client) error {
+	err := clients.forEach(ctx, req.Storage, func(user string, c *client) error {
 		if slices.Contains(c.Assignments, name) {
 			users = append(users, user)
 		}
@@ -296,9 +296,9 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 	if len(users) > 0 {
 		return nil, engine.Invalidf("the assignment %q cannot be deleted: the clients %s have it", name, strings.Join(users, ", "))
 	}
-	req.Storage.Delete(assignments.folder + name)
+	req.Storage.Delete(assignments.prefix + name)
 	return nil, nil
 }
 
-// signs says whether c's key may sign for it.
-func (c *client) signs(k *oidc.Key) bool { return k != nil && k.Allows(c.ID) }
+// canUseKey says whether c's key may sign for it.
+func (c *client) canUseKey(k *oidc.Key) bool { return k != nil && k.Allows(c.ID) }

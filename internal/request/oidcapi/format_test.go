@@ -13,9 +13,9 @@ func TestStored(t *testing.T) {
 	storagetest.Vectors(t, "../../../docs/format/oidc.md", &role{Key: "default", ClientID: "app", TTL: 3600}, &config{Issuer: "https://vault.example.com:8200"},
 		&client{Key: "default", Redirects: []string{"https://app.example.com/callback"}, Assignments: []string{allowAll}, Type: confidential, IDTokenTTL: 3600, AccessTokenTTL: 3600,
 			ID: "CLIENT", Secret: "hvo_secret_SECRET"},
-		&code{grant: granted, Redirect: "https://app.example.com/callback", Nonce: "n",
-			Challenge: hashed("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"), SignedIn: 1750000000, Expires: 1750000060, Access: "HASH", Used: true},
-		&access{grant: granted, Expires: 1750003600},
+		&authCode{grant: granted, Redirect: "https://app.example.com/callback", Nonce: "n",
+			Challenge: hashSecret("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"), AuthTime: 1750000000, Expires: 1750000060, AccessTokenHash: "HASH", Used: true},
+		&accessToken{grant: granted, Expires: 1750003600},
 		&provider{Issuer: "https://vault.example.com:8200", AllowedClients: []string{"*"}, Scopes: []string{"profile"}, ID: "PROVIDER"},
 		&scope{Template: `{"name":{{identity.entity.name}}}`, Description: "Names."}, &assignment{Entities: []string{entity}, Groups: []string{}})
 }

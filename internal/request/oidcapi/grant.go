@@ -19,17 +19,17 @@ type grant struct {
 	Scopes     []string `json:"scopes,omitempty"`
 }
 
-// permission is the part of a grant that the current configuration still allows.
-type permission struct {
+// validGrant is the part of a grant that the current configuration still allows.
+type validGrant struct {
 	provider *provider
 	client   *client
-	person   *identity.Caller
+	user     *identity.Caller
 	scopes   []string
 }
 
-// current checks the grant against the current provider, client, assignments and entity. It returns nil if the grant
+// revalidate checks the grant against the revalidate provider, client, assignments and entity. It returns nil if the grant
 // was withdrawn, or belongs to another provider than the one in the request's path.
-func (g *grant) current(ctx context.Context, c *call.Call, req *engine.Request) (*permission, error) {
+func (g *grant) revalidate(ctx context.Context, c *call.Call, req *engine.Request) (*validGrant, error) {
 	if g.Provider != req.Data.String("name") {
 		return nil, nil
 	}
@@ -37,20 +37,20 @@ func (g *grant) current(ctx context.Context, c *call.Call, req *engine.Request) 
 	if err != nil || p == nil || p.ID != g.ProviderID || !p.allows(g.ClientID) {
 		return nil, err
 	}
-	by, err := clientByID(ctx, req.Storage, g.ClientID)
-	if err != nil || by == nil {
+	app, err := clientByID(ctx, req.Storage, g.ClientID)
+	if err != nil || app == nil {
 		return nil, err
 	}
-	who, err := c.Identities.Caller(ctx, c.Tx, g.Entity)
+	user, err := c.Identities.Caller(ctx, c.Tx, g.Entity)
 	if err == identity.ErrGone || err == identity.ErrDisabled {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	if admitted, err := by.admits(ctx, req.Storage, who); err != nil || !admitted {
+	if admitted, err := app.isAssigned(ctx, req.Storage, user); err != nil || !admitted {
 		return nil, err
 	}
 	supported := slices.DeleteFunc(slices.Clone(g.Scopes), func(s string) bool { return !slices.Contains(p.Scopes, s) })
-	return &permission{p, by, who, supported}, nil
+	return &validGrant{p, app, user, supported}, nil
 }

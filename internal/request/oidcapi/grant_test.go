@@ -29,7 +29,7 @@ func revealed(claims map[string]any) string {
 }
 
 // redeem exchanges a code, and returns the claims of the ID token, or nil if the code is refused.
-func (p *party) redeem(code string) map[string]any {
+func (p *relyingParty) redeem(code string) map[string]any {
 	p.t.Helper()
 	body, err := json.Marshal(map[string]string{"grant_type": "authorization_code", "code": code, "redirect_uri": callback, "client_id": p.id, "client_secret": p.secret})
 	if err != nil {
@@ -90,14 +90,14 @@ func TestWithdrawalAppliesToIssuedCodesAndTokens(t *testing.T) {
 			token := out["access_token"].(string)
 
 			apply(tc.changes...)
-			if _, info := p.ask(engine.Read, "userinfo", token, nil, nil); revealed(info) != tc.token {
+			if _, info := p.send(engine.Read, "userinfo", token, nil, nil); revealed(info) != tc.token {
 				t.Errorf("userinfo reveals %s, want %s", revealed(info), tc.token)
 			}
 			if got := revealed(p.redeem(second)); got != tc.code {
 				t.Errorf("the code reveals %s, want %s", got, tc.code)
 			}
 			p.provider = "default"
-			if _, info := p.ask(engine.Read, "userinfo", token, nil, nil); revealed(info) != nothing {
+			if _, info := p.send(engine.Read, "userinfo", token, nil, nil); revealed(info) != nothing {
 				t.Errorf("userinfo of another provider reveals %s", revealed(info))
 			}
 		})
@@ -122,7 +122,7 @@ func TestLongParametersAreNotEchoed(t *testing.T) {
 		for _, path := range []string{"token", "userinfo"} {
 			in := map[string]string{"grant_type": "authorization_code", "code": "x", "client_id": p.id, "client_secret": p.secret}
 			in[name] = long
-			if resp, _ := p.ask(engine.Update, path, "", nil, in); resp.Status < 400 || len(resp.Body) > 1000 {
+			if resp, _ := p.send(engine.Update, path, "", nil, in); resp.Status < 400 || len(resp.Body) > 1000 {
 				t.Errorf("%s with a long %s: status %d, %d bytes", path, name, resp.Status, len(resp.Body))
 			}
 		}

@@ -21,15 +21,15 @@ import (
 // API serves identity/oidc/ in all namespaces. Safe for concurrent use.
 type API struct {
 	keyring
-	origin
+	serverAddress
 }
 
-// origin is the URL at which clients reach this node: the issuer, unless one is configured.
-type origin struct{ addr string }
+// serverAddress is the URL at which clients reach this node: the issuer, unless one is configured.
+type serverAddress struct{ addr string }
 
 // New makes the API of a node that clients reach at addr, a URL; "": nobody knows.
 func New(addr string) *API {
-	return &API{keyring{oidc.NewKeys()}, origin{strings.TrimSuffix(addr, "/")}}
+	return &API{keyring{oidc.NewKeyCache()}, serverAddress{strings.TrimSuffix(addr, "/")}}
 }
 
 // Routes are relative to identity/.
@@ -37,37 +37,37 @@ func (a *API) Routes() []engine.Route {
 	return slices.Concat(a.configRoutes(), a.keyRoutes(), a.roleRoutes(), a.tokenRoutes(), a.providerRoutes(), a.clientRoutes(), a.flowRoutes(), a.exchangeRoutes())
 }
 
-// documents are the stored records of one kind, by their names.
-type documents[T any] struct {
-	folder string // in the storage of a namespace, with a slash at the end
-	what   string // in errors
+// collection are the stored records of one kind, by their names.
+type collection[T any] struct {
+	prefix string // in the storage of a namespace, with a slash at the end
+	kind   string // in errors
 }
 
 // load returns the document of that name; nil if there is none.
-func (d documents[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
+func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
 	t := new(T)
-	if found, err := storage.GetJSON(ctx, v, d.folder+name, t); err != nil || !found {
+	if found, err := storage.GetJSON(ctx, v, d.prefix+name, t); err != nil || !found {
 		return nil, err
 	}
 	return t, nil
 }
 
-// need is load for a document that something else names.
-func (d documents[T]) need(ctx context.Context, v storage.View, name string) (*T, error) {
+// require is load for a document that something else names.
+func (d collection[T]) require(ctx context.Context, v storage.View, name string) (*T, error) {
 	t, err := d.load(ctx, v, name)
 	if err == nil && t == nil {
-		err = engine.Invalidf("there is no %s %q", d.what, name)
+		err = engine.Invalidf("there is no %s %q", d.kind, name)
 	}
 	return t, err
 }
 
-func (d documents[T]) put(v storage.View, name string, t *T) error {
-	return storage.PutJSON(v, d.folder+name, t)
+func (d collection[T]) put(v storage.View, name string, t *T) error {
+	return storage.PutJSON(v, d.prefix+name, t)
 }
 
-// all yields every document until f returns an error.
-func (d documents[T]) all(ctx context.Context, v storage.View, f func(name string, t *T) error) error {
-	names, err := v.List(ctx, d.folder, "", 0)
+// forEach yields every document until f returns an error.
+func (d collection[T]) forEach(ctx context.Context, v storage.View, f func(name string, t *T) error) error {
+	names, err := v.List(ctx, d.prefix, "", 0)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (d documents[T]) all(ctx context.Context, v storage.View, f func(name strin
 	return nil
 }
 
-func (d documents[T]) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (d collection[T]) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	t, err := d.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
@@ -94,17 +94,17 @@ func (d documents[T]) read(ctx context.Context, req *engine.Request) (*engine.Re
 	return &engine.Response{Data: param.Show(t)}, nil
 }
 
-func (d documents[T]) list(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, d.folder, "", 0)
-	return listed(names, err)
+func (d collection[T]) list(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	names, err := req.Storage.List(ctx, d.prefix, "", 0)
+	return listResponse(names, err)
 }
 
-func (d documents[T]) exists(ctx context.Context, req *engine.Request) (bool, error) {
-	version, err := req.Storage.Version(ctx, d.folder+req.Data.String("name"))
+func (d collection[T]) exists(ctx context.Context, req *engine.Request) (bool, error) {
+	version, err := req.Storage.Version(ctx, d.prefix+req.Data.String("name"))
 	return version != 0, err
 }
 
-func listed(names []string, err error) (*engine.Response, error) {
+func listResponse(names []string, err error) (*engine.Response, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -117,14 +117,14 @@ func listed(names []string, err error) (*engine.Response, error) {
 // sortedSet returns the sorted list without duplicates, as Vault stores it.
 func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-func checkName(what, name string) error {
+func checkName(kind, name string) error {
 	if !call.ValidName(name) {
-		return engine.Invalidf("the name of a %s has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends", what)
+		return engine.Invalidf("the name of a %s has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends", kind)
 	}
 	return nil
 }
 
-func named(help string, more ...engine.Field) []engine.Field {
+func withNameField(help string, more ...engine.Field) []engine.Field {
 	return append([]engine.Field{{Name: "name", Help: help}}, more...)
 }
 
@@ -175,8 +175,8 @@ func cleanIssuer(issuer string) (string, error) {
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// base is the URL of the API of c's namespace, at configured, or where clients reach this node.
-func (a origin) base(c *call.Call, configured string) (string, error) {
+// baseURL is the URL of the API of c's namespace, at configured, or where clients reach this node.
+func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr
 	}
@@ -187,16 +187,16 @@ func (a origin) base(c *call.Call, configured string) (string, error) {
 }
 
 // issuer is that of identity tokens.
-func (a origin) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
+func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
 	conf := new(config)
 	if _, err := storage.GetJSON(ctx, req.Storage, configKey, conf); err != nil {
 		return "", err
 	}
-	return a.base(c, conf.Issuer)
+	return a.baseURL(c, conf.Issuer)
 }
 
-// caller is who asks, as an entity of the request's own namespace.
-func caller(c *call.Call) (*identity.Caller, error) {
+// callerIdentity is who asks, as an entity of the request's own namespace.
+func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	switch {
 	case c.Identity == nil:
 		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token stands for nobody)")
@@ -206,10 +206,10 @@ func caller(c *call.Call) (*identity.Caller, error) {
 	return c.Identity, nil
 }
 
-// bare is a JSON document without the usual envelope.
-func bare(status int, v any) (*engine.Response, error) {
+// jsonResponse is a JSON document without the usual envelope.
+func jsonResponse(status int, v any) (*engine.Response, error) {
 	body, err := json.Marshal(v)
 	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Body: body}}, err
 }
 
-func ok(v any) (*engine.Response, error) { return bare(http.StatusOK, v) }
+func okResponse(v any) (*engine.Response, error) { return jsonResponse(http.StatusOK, v) }

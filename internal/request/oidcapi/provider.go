@@ -33,8 +33,8 @@ type scope struct {
 }
 
 var (
-	providers = documents[provider]{"oidc/provider/", "provider"}
-	scopes    = documents[scope]{"oidc/scope/", "scope"}
+	providers = collection[provider]{"oidc/provider/", "provider"}
+	scopes    = collection[scope]{"oidc/scope/", "scope"}
 )
 
 const (
@@ -43,19 +43,19 @@ const (
 )
 
 func (a *API) providerRoutes() []engine.Route {
-	provided, scoped := named("Name of the provider.", param.Fields[provider]()...), named("Name of the scope.", param.Fields[scope]()...)
-	only := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
+	providerFields, scopeFields := withNameField("Name of the provider.", param.Fields[provider]()...), withNameField("Name of the scope.", param.Fields[scope]()...)
+	clientFilter := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
 	return []engine.Route{
-		{Path: "oidc/provider", Help: "All providers.", Fields: []engine.Field{only}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
-		{Path: "oidc/provider/{name}", Help: "An issuer to which applications send people.", Fields: provided, AnyNode: true,
+		{Path: "oidc/provider", Help: "All providers.", Fields: []engine.Field{clientFilter}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
+		{Path: "oidc/provider/{name}", Help: "An issuer to which applications send people.", Fields: providerFields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: param.Answer[provider]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
-		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "What applications need to know of the provider.", Public: true, Fields: named("Name of the provider."),
+		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "What applications need to know of the provider.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}}, Read: call.Handle(a.discoverProvider)},
-		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: named("Name of the provider."),
+		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: a.providerKeys},
 		{Path: "oidc/scope", Help: "The names of all scopes.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: scopes.list},
-		{Path: "oidc/scope/{name}", Help: "Claims that applications ask for by name.", Fields: scoped, AnyNode: true, Exists: scopes.exists,
+		{Path: "oidc/scope/{name}", Help: "Claims that applications ask for by name.", Fields: scopeFields, AnyNode: true, Exists: scopes.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[scope]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    scopes.read, Write: writeScope, Delete: deleteScope},
 	}
@@ -70,8 +70,8 @@ func loadProvider(ctx context.Context, v storage.View, name string) (*provider, 
 	return p, err
 }
 
-// needProvider is loadProvider for what cannot do without.
-func needProvider(ctx context.Context, req *engine.Request) (*provider, error) {
+// requireProvider is loadProvider for what cannot do without.
+func requireProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
 	if err == nil && p == nil {
 		err = engine.Errorf(engine.NotFound, "there is no provider %q", req.Data.String("name"))
@@ -121,9 +121,9 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	}
 	p.AllowedClients = sortedSet(p.AllowedClients)
 	p.Scopes = slices.DeleteFunc(sortedSet(p.Scopes), func(s string) bool { return s == openid })
-	claimed, warnings := map[string]string{}, []string(nil)
+	scopeByClaim, warnings := map[string]string{}, []string(nil)
 	for _, name := range p.Scopes {
-		s, err := scopes.need(ctx, req.Storage, name)
+		s, err := scopes.require(ctx, req.Storage, name)
 		if err != nil {
 			return nil, err
 		}
@@ -131,11 +131,11 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		if err != nil {
 			return nil, err
 		}
-		for _, claim := range template.Names() {
-			if other, taken := claimed[claim]; taken && other != name {
+		for _, claim := range template.ClaimNames() {
+			if other, taken := scopeByClaim[claim]; taken && other != name {
 				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both have the claim %q. Applications that ask for both get that of the one they name last.", other, name, claim))
 			}
-			claimed[claim] = name
+			scopeByClaim[claim] = name
 		}
 	}
 	if err := providers.put(req.Storage, name, p); err != nil || len(warnings) == 0 {
@@ -149,12 +149,12 @@ func deleteProvider(_ context.Context, req *engine.Request) (*engine.Response, e
 	if name == defaultProvider {
 		return nil, engine.Invalidf("the provider %q is part of the server, and cannot be deleted", name)
 	}
-	req.Storage.Delete(providers.folder + name)
+	req.Storage.Delete(providers.prefix + name)
 	return nil, nil
 }
 
 func (a *API) listProviders(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, providers.folder, "", 0)
+	names, err := req.Storage.List(ctx, providers.prefix, "", 0)
 	if err != nil {
 		return nil, err
 	}
@@ -183,8 +183,8 @@ func (p *provider) allows(client string) bool {
 	return slices.Contains(p.AllowedClients, "*") || slices.Contains(p.AllowedClients, client)
 }
 
-func (a origin) providerIssuer(c *call.Call, p *provider, name string) (string, error) {
-	base, err := a.base(c, p.Issuer)
+func (a serverAddress) providerIssuer(c *call.Call, p *provider, name string) (string, error) {
+	base, err := a.baseURL(c, p.Issuer)
 	return base + "/provider/" + name, err
 }
 
@@ -198,7 +198,7 @@ type metadata struct {
 	RequestObject  bool     `json:"request_parameter_supported"`
 	RequestURI     bool     `json:"request_uri_parameter_supported"`
 	Claims         bool     `json:"claims_parameter_supported"`
-	NamesIssuer    bool     `json:"authorization_response_iss_parameter_supported"`
+	IssParameter   bool     `json:"authorization_response_iss_parameter_supported"`
 	Algorithms     []string `json:"id_token_signing_alg_values_supported"`
 	Responses      []string `json:"response_types_supported"`
 	ResponseModes  []string `json:"response_modes_supported"`
@@ -210,7 +210,7 @@ type metadata struct {
 }
 
 func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	p, err := needProvider(ctx, req)
+	p, err := requireProvider(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +224,7 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 	if !c.Here.Root() {
 		page += "?namespace=" + url.QueryEscape(strings.TrimSuffix(c.Here.Path, "/"))
 	}
-	return ok(metadata{Issuer: issuer, KeysURI: issuer + "/.well-known/keys", Authorization: page, Token: issuer + "/token", UserInfo: issuer + "/userinfo", NamesIssuer: true,
+	return okResponse(metadata{Issuer: issuer, KeysURI: issuer + "/.well-known/keys", Authorization: page, Token: issuer + "/token", UserInfo: issuer + "/userinfo", IssParameter: true,
 		Algorithms: oidc.Algorithms(), Responses: []string{"code"}, ResponseModes: []string{"query"}, Scopes: slices.Concat(p.Scopes, []string{openid}),
 		SubjectTypes: []string{"public"}, Grants: []string{"authorization_code"}, Authentication: []string{"none", "client_secret_basic", "client_secret_post"},
 		Challenges: []string{"plain", "S256"}})
@@ -232,23 +232,23 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 
 // providerKeys are those of the clients that may use the provider.
 func (a keyring) providerKeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	p, err := needProvider(ctx, req)
+	p, err := requireProvider(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	used := map[string]bool{}
-	err = clients.all(ctx, req.Storage, func(_ string, c *client) error {
+	err = clients.forEach(ctx, req.Storage, func(_ string, c *client) error {
 		used[c.Key] = used[c.Key] || p.allows(c.ID)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	keys, err := a.published(ctx, req, func(name string) bool { return used[name] })
+	keys, err := a.publishedKeys(ctx, req, func(name string) bool { return used[name] })
 	if err != nil {
 		return nil, err
 	}
-	return ok(keys)
+	return okResponse(keys)
 }
 
 func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -272,7 +272,7 @@ func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, err
 	if _, err := oidc.ParseTemplate(s.Template); err != nil {
 		return nil, err
 	}
-	s.Template = oidc.PlainTemplate(s.Template)
+	s.Template = oidc.DecodeTemplate(s.Template)
 	return nil, scopes.put(req.Storage, name, s)
 }
 
@@ -282,7 +282,7 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 		return nil, engine.Invalidf("the scope %q is part of every provider, and cannot be deleted", openid)
 	}
 	var users []string
-	err := providers.all(ctx, req.Storage, func(user string, p *provider) error {
+	err := providers.forEach(ctx, req.Storage, func(user string, p *provider) error {
 		if slices.Contains(p.Scopes, name) {
 			users = append(users, user)
 		}
@@ -294,6 +294,6 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if len(users) > 0 {
 		return nil, engine.Invalidf("the scope %q cannot be deleted: the providers %s have it", name, strings.Join(users, ", "))
 	}
-	req.Storage.Delete(scopes.folder + name)
+	req.Storage.Delete(scopes.prefix + name)
 	return nil, nil
 }

@@ -27,8 +27,8 @@ const (
 	verifier = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk" // of RFC 7636, appendix B
 )
 
-// party is an application of a provider, as the conformance suite has one.
-type party struct {
+// relyingParty is an application of a provider, as the conformance suite has one.
+type relyingParty struct {
 	t          testing.TB
 	s          *activetest.Server
 	id, secret string
@@ -37,15 +37,15 @@ type party struct {
 }
 
 // register makes a client of that name, with more JSON members, which begin with a comma.
-func register(t testing.TB, s *activetest.Server, user, name, more string) *party {
+func register(t testing.TB, s *activetest.Server, user, name, more string) *relyingParty {
 	t.Helper()
 	s.Must(s.Root, engine.Update, "identity/oidc/client/"+name, `{"key":"k","assignments":"allow_all","redirect_uris":["`+callback+`","http://127.0.0.1/cb","com.example.app:/cb"]`+more+`}`)
 	got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/oidc/client/"+name, ""))
 	secret, _ := got["client_secret"].(string)
-	return &party{t, s, got["client_id"].(string), secret, "default", user}
+	return &relyingParty{t, s, got["client_id"].(string), secret, "default", user}
 }
 
-func startProvider(t testing.TB) *party {
+func startProvider(t testing.TB) *relyingParty {
 	t.Helper()
 	s, user, _ := start(t)
 	s.Must(s.Root, engine.Update, "identity/oidc/scope/profile", `{"template":`+activetest.Quote(`{"name":{{identity.entity.name}},"nickname":{{identity.entity.metadata.nick}}}`)+`}`)
@@ -54,7 +54,7 @@ func startProvider(t testing.TB) *party {
 }
 
 // authorize sends the request of the code flow with changes: "name=value" sets a parameter, "name=" leaves it out.
-func (p *party) authorize(changes ...string) (code string, answer map[string]string, location url.Values) {
+func (p *relyingParty) authorize(changes ...string) (code string, response map[string]string, location url.Values) {
 	p.t.Helper()
 	in := map[string]string{"scope": "openid profile", "response_type": "code", "client_id": p.id, "redirect_uri": callback, "state": "a&b=c", "nonce": "n"}
 	for _, c := range changes {
@@ -67,19 +67,19 @@ func (p *party) authorize(changes ...string) (code string, answer map[string]str
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	answer = raw[map[string]string](p.t, p.s, p.user, engine.Update, "identity/oidc/provider/"+p.provider+"/authorize", string(body))
-	if to := answer["location"]; to != "" {
+	response = rawResponse[map[string]string](p.t, p.s, p.user, engine.Update, "identity/oidc/provider/"+p.provider+"/authorize", string(body))
+	if to := response["location"]; to != "" {
 		u, err := url.Parse(to)
 		if err != nil || !strings.HasPrefix(to, in["redirect_uri"]) {
 			p.t.Fatalf("the browser goes to %s", to)
 		}
 		location = u.Query()
 	}
-	return answer["code"], answer, location
+	return response["code"], response, location
 }
 
-// ask sends a request with a header to the provider, and returns the status and the answer.
-func (p *party) ask(op engine.Operation, path, token string, header http.Header, in map[string]string) (*engine.Raw, map[string]any) {
+// send sends a request with a header to the provider, and returns the status and the answer.
+func (p *relyingParty) send(op engine.Operation, path, token string, header http.Header, in map[string]string) (*engine.Raw, map[string]any) {
 	p.t.Helper()
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -97,26 +97,26 @@ func (p *party) ask(op engine.Operation, path, token string, header http.Header,
 }
 
 // exchange sends a code with the client's secret in the body, and changes as authorize has them.
-func (p *party) exchange(code string, changes ...string) (status int, out map[string]any) {
+func (p *relyingParty) exchange(code string, changes ...string) (status int, out map[string]any) {
 	p.t.Helper()
 	in := map[string]string{"grant_type": "authorization_code", "code": code, "redirect_uri": callback, "client_id": p.id, "client_secret": p.secret}
 	for _, c := range changes {
 		name, value, _ := strings.Cut(c, "=")
 		in[name] = value
 	}
-	resp, out := p.ask(engine.Update, "token", "", nil, in)
+	resp, out := p.send(engine.Update, "token", "", nil, in)
 	return resp.Status, out
 }
 
 // claims are those of an ID token, which the provider's published keys verify.
-func (p *party) claims(out map[string]any) map[string]any {
+func (p *relyingParty) claims(out map[string]any) map[string]any {
 	p.t.Helper()
 	text, _ := out["id_token"].(string)
 	parsed, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.ES256})
 	if err != nil {
 		p.t.Fatalf("%v: %v", out, err)
 	}
-	set := raw[jose.JSONWebKeySet](p.t, p.s, "", engine.Read, "identity/oidc/provider/"+p.provider+"/.well-known/keys", "")
+	set := rawResponse[jose.JSONWebKeySet](p.t, p.s, "", engine.Read, "identity/oidc/provider/"+p.provider+"/.well-known/keys", "")
 	claims := map[string]any{}
 	if keys := set.Key(parsed.Headers[0].KeyID); len(keys) != 1 || parsed.Claims(keys[0].Key, &claims) != nil {
 		p.t.Fatal("no published key verifies the token")
@@ -136,9 +136,9 @@ func TestBasicProvider(t *testing.T) {
 	p := startProvider(t)
 	issuer := "https://vault.example.com:8200/v1/identity/oidc/provider/default"
 	t.Run("oidcc-server", func(t *testing.T) {
-		code, answer, location := p.authorize()
-		if answer["state"] != "a&b=c" || location.Get("state") != "a&b=c" || location.Get("code") != code || location.Get("tenant") != "1" || location.Get("iss") != issuer {
-			t.Errorf("authorize: %v, %v", answer, location)
+		code, response, location := p.authorize()
+		if response["state"] != "a&b=c" || location.Get("state") != "a&b=c" || location.Get("code") != code || location.Get("tenant") != "1" || location.Get("iss") != issuer {
+			t.Errorf("authorize: %v, %v", response, location)
 		}
 		status, out := p.exchange(code)
 		if status != 200 || out["token_type"] != "Bearer" || out["expires_in"] != 86400.0 {
@@ -151,11 +151,11 @@ func TestBasicProvider(t *testing.T) {
 			t.Errorf("claims: %v", claims)
 		}
 		for _, op := range []engine.Operation{engine.Read, engine.Update} { // oidcc-userinfo-get, oidcc-userinfo-post-header
-			if _, info := p.ask(op, "userinfo", out["access_token"].(string), nil, nil); info["sub"] != claims["sub"] || info["name"] != claims["name"] || info["iss"] != nil {
+			if _, info := p.send(op, "userinfo", out["access_token"].(string), nil, nil); info["sub"] != claims["sub"] || info["name"] != claims["name"] || info["iss"] != nil {
 				t.Errorf("userinfo: %v", info)
 			}
 		}
-		if _, info := p.ask(engine.Update, "userinfo", "", nil, map[string]string{"access_token": out["access_token"].(string)}); info["sub"] != claims["sub"] { // oidcc-userinfo-post-body
+		if _, info := p.send(engine.Update, "userinfo", "", nil, map[string]string{"access_token": out["access_token"].(string)}); info["sub"] != claims["sub"] { // oidcc-userinfo-post-body
 			t.Errorf("userinfo: %v", info)
 		}
 		p.s.Fails(engine.Denied, "invalid token", out["access_token"].(string), engine.Read, "auth/token/lookup-self", "") // it is no token of this server
@@ -166,7 +166,7 @@ func TestBasicProvider(t *testing.T) {
 		if status, out := p.exchange(code); status != 400 || out["error"] != "invalid_grant" {
 			t.Errorf("again: %d %v", status, out)
 		}
-		if resp, info := p.ask(engine.Read, "userinfo", first["access_token"].(string), nil, nil); resp.Status != 401 || info["error"] != "invalid_token" || resp.Header.Get("WWW-Authenticate") == "" {
+		if resp, info := p.send(engine.Read, "userinfo", first["access_token"].(string), nil, nil); resp.Status != 401 || info["error"] != "invalid_token" || resp.Header.Get("WWW-Authenticate") == "" {
 			t.Errorf("what was got for a code that two have: %d %v", resp.Status, info)
 		}
 	})
@@ -177,8 +177,8 @@ func TestBasicProvider(t *testing.T) {
 		}
 	})
 	t.Run("oidcc-ensure-request-with-unknown-parameter-succeeds", func(t *testing.T) { // and display, ui_locales, claims_locales, acr_values, login_hint, id_token_hint
-		if code, answer, _ := p.authorize("extra=foobar", "display=popup", "ui_locales=se", "claims_locales=se", "acr_values=1 2", "login_hint=a@b", "id_token_hint=x", "scope=email openid phone"); code == "" {
-			t.Errorf("%v", answer)
+		if code, response, _ := p.authorize("extra=foobar", "display=popup", "ui_locales=se", "claims_locales=se", "acr_values=1 2", "login_hint=a@b", "id_token_hint=x", "scope=email openid phone"); code == "" {
+			t.Errorf("%v", response)
 		}
 	})
 	t.Run("oidcc-server-client-secret-basic", func(t *testing.T) {
@@ -187,10 +187,10 @@ func TestBasicProvider(t *testing.T) {
 			return http.Header{"Authorization": {"Basic " + base64.StdEncoding.EncodeToString([]byte(p.id+":"+secret))}}
 		}
 		in := map[string]string{"grant_type": "authorization_code", "code": code, "redirect_uri": callback}
-		if resp, out := p.ask(engine.Update, "token", "", basic("wrong"), in); resp.Status != 401 || out["error"] != "invalid_client" || !strings.HasPrefix(resp.Header.Get("WWW-Authenticate"), "Basic") {
+		if resp, out := p.send(engine.Update, "token", "", basic("wrong"), in); resp.Status != 401 || out["error"] != "invalid_client" || !strings.HasPrefix(resp.Header.Get("WWW-Authenticate"), "Basic") {
 			t.Errorf("with a wrong secret: %d %v", resp.Status, out)
 		}
-		if resp, out := p.ask(engine.Update, "token", "", basic(p.secret), in); resp.Status != 200 {
+		if resp, out := p.send(engine.Update, "token", "", basic(p.secret), in); resp.Status != 200 {
 			t.Errorf("%d %v", resp.Status, out)
 		}
 	})
@@ -220,23 +220,23 @@ func TestBasicProvider(t *testing.T) {
 func TestRefusedRequests(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
-	stays := func(want string, changes ...string) {
+	wantNoRedirect := func(want string, changes ...string) {
 		t.Helper()
-		if code, answer, location := p.authorize(changes...); code != "" || location != nil || answer["error"] != want {
-			t.Errorf("%q: %v", changes, answer)
+		if code, response, location := p.authorize(changes...); code != "" || location != nil || response["error"] != want {
+			t.Errorf("%q: %v", changes, response)
 		}
 	}
-	stays("invalid_client", "client_id=other")
-	stays("invalid_client", "client_id=")
-	stays("invalid_client", "client_id=../client/app")
+	wantNoRedirect("invalid_client", "client_id=other")
+	wantNoRedirect("invalid_client", "client_id=")
+	wantNoRedirect("invalid_client", "client_id=../client/app")
 	for _, uri := range []string{"", "https://app.example.com/callback", callback + "&a=b", "https://evil.example.com/", "http://127.0.0.1/other", "http://127.0.0.1:1@evil.example.com/cb", "http://localhost/cb",
 		"http://127.0.0.2/cb", "https://127.0.0.1/cb", "http://127.0.0.1:8080/cb#x"} {
-		stays("invalid_request", "redirect_uri="+uri) // oidcc-ensure-registered-redirect-uri
+		wantNoRedirect("invalid_request", "redirect_uri="+uri) // oidcc-ensure-registered-redirect-uri
 	}
 	for _, uri := range []string{"http://127.0.0.1:54321/cb", "http://127.0.0.1/cb", "com.example.app:/cb"} { // RFC 8252
-		code, answer, _ := p.authorize("redirect_uri=" + uri)
+		code, response, _ := p.authorize("redirect_uri=" + uri)
 		if _, out := p.exchange(code, "redirect_uri="+uri); out["id_token"] == nil {
-			t.Errorf("%s: %v, %v", uri, answer, out)
+			t.Errorf("%s: %v, %v", uri, response, out)
 		}
 	}
 	for want, changes := range map[string][]string{
@@ -246,13 +246,13 @@ func TestRefusedRequests(t *testing.T) {
 		"request_not_supported":     {"request=eyJ"}, // oidcc-unsigned-request-object-supported-correctly-or-rejected-as-unsupported
 		"request_uri_not_supported": {"request_uri=https://x"},
 	} {
-		if _, answer, location := p.authorize(changes...); answer["error"] != want || location.Get("error") != want || location.Get("state") != "a&b=c" || location.Get("code") != "" {
-			t.Errorf("%q: %v", changes, answer)
+		if _, response, location := p.authorize(changes...); response["error"] != want || location.Get("error") != want || location.Get("state") != "a&b=c" || location.Get("code") != "" {
+			t.Errorf("%q: %v", changes, response)
 		}
 	}
 	for _, changes := range [][]string{{"max_age=-1"}, {"max_age=x"}, {"response_mode=fragment"}, {"code_challenge=short"}, {"code_challenge_method=S256"}, {"code_challenge=" + verifier, "code_challenge_method=S512"}, {"state=" + strings.Repeat("x", 5000)}} {
-		if _, answer, location := p.authorize(changes...); answer["error"] != "invalid_request" || location.Get("error") != "invalid_request" {
-			t.Errorf("%.40q: %v", changes, answer)
+		if _, response, location := p.authorize(changes...); response["error"] != "invalid_request" || location.Get("error") != "invalid_request" {
+			t.Errorf("%.40q: %v", changes, response)
 		}
 	}
 
@@ -285,8 +285,8 @@ func TestPublicClient(t *testing.T) {
 	if p.secret != "" {
 		t.Error("a public client has a secret")
 	}
-	if _, answer, _ := p.authorize(); answer["error"] != "invalid_request" || !strings.Contains(answer["error_description"], "PKCE") {
-		t.Errorf("without PKCE: %v", answer)
+	if _, response, _ := p.authorize(); response["error"] != "invalid_request" || !strings.Contains(response["error_description"], "PKCE") {
+		t.Errorf("without PKCE: %v", response)
 	}
 	code, _, _ := p.authorize("code_challenge=" + verifier)
 	if status, out := p.exchange(code, "code_verifier="+verifier); status != 200 {
@@ -303,38 +303,38 @@ func TestAssignments(t *testing.T) {
 		t.Helper()
 		p.s.Must(p.s.Root, engine.Update, "identity/"+path, body)
 	}
-	denied := func(why string) {
+	wantDenied := func(why string) {
 		t.Helper()
-		if _, answer, location := p.authorize(); location.Get("error") != "access_denied" || !strings.Contains(answer["error_description"], why) {
-			t.Errorf("%v, want %q", answer, why)
+		if _, response, location := p.authorize(); location.Get("error") != "access_denied" || !strings.Contains(response["error_description"], why) {
+			t.Errorf("%v, want %q", response, why)
 		}
 	}
 	write("oidc/assignment/staff", `{}`)
 	write("oidc/client/app", `{"assignments":"staff"}`)
-	denied("no assignment")
+	wantDenied("no assignment")
 	group := activetest.Data(t, p.s.Must(p.s.Root, engine.Update, "identity/group", `{"name":"g","member_entity_ids":"`+entity+`"}`))["id"].(string)
 	write("oidc/assignment/staff", `{"group_ids":"`+group+`"}`)
 	code, _, _ := p.authorize()
 	late, _, _ := p.authorize()
 	_, out := p.exchange(code)
 	write("group/id/"+group, `{"member_entity_ids":[]}`)
-	if resp, _ := p.ask(engine.Read, "userinfo", out["access_token"].(string), nil, nil); resp.Status != 401 {
+	if resp, _ := p.send(engine.Read, "userinfo", out["access_token"].(string), nil, nil); resp.Status != 401 {
 		t.Errorf("userinfo of who may not use the client any more: %d", resp.Status)
 	}
 	if _, out := p.exchange(late); out["error"] != "invalid_grant" {
 		t.Errorf("a code of who may not use the client any more: %v", out)
 	}
 	write("oidc/assignment/staff", `{"entity_ids":"`+entity+`"}`)
-	if code, answer, _ := p.authorize(); code == "" {
-		t.Errorf("%v", answer)
+	if code, response, _ := p.authorize(); code == "" {
+		t.Errorf("%v", response)
 	}
 	p.s.Must(p.s.Root, engine.Update, "sys/policy/default", `{"policy":"path \"cubbyhole/*\" { capabilities = [\"read\"] }"}`)
-	denied("policies do not allow")
+	wantDenied("policies do not allow")
 	p.user = p.s.Root
-	denied("no entity")
+	wantDenied("no entity")
 	p.user = ""
-	if _, answer, location := p.authorize(); answer["error"] != "login_required" || location.Get("error") != "login_required" { // oidcc-prompt-none-not-logged-in
-		t.Errorf("nobody is signed in: %v", answer)
+	if _, response, location := p.authorize(); response["error"] != "login_required" || location.Get("error") != "login_required" { // oidcc-prompt-none-not-logged-in
+		t.Errorf("nobody is signed in: %v", response)
 	}
 	p.s.Fails(engine.Invalid, "the clients app have it", p.s.Root, engine.Delete, "identity/oidc/assignment/staff", "")
 }
@@ -352,19 +352,19 @@ func TestTimesOfTheProvider(t *testing.T) {
 		if _, out := p.exchange(late); out["error"] != "invalid_grant" {
 			t.Errorf("a minute later: %v", out)
 		}
-		if _, answer, _ := p.authorize("max_age=10"); answer["error"] != "login_required" { // oidcc-max-age-1
-			t.Errorf("max_age=10 after a minute: %v", answer)
+		if _, response, _ := p.authorize("max_age=10"); response["error"] != "login_required" { // oidcc-max-age-1
+			t.Errorf("max_age=10 after a minute: %v", response)
 		}
-		if code, answer, _ := p.authorize("max_age=10000"); code == "" {
-			t.Errorf("max_age=10000: %v", answer)
+		if code, response, _ := p.authorize("max_age=10000"); code == "" {
+			t.Errorf("max_age=10000: %v", response)
 		}
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":"path \"auth/token/create\" { capabilities = [\"update\"] }"}`)
 		p.user = p.s.Must(p.user, engine.Update, "auth/token/create", `{}`).Auth.ClientToken
-		if _, answer, _ := p.authorize("max_age=10"); answer["error"] != "login_required" {
-			t.Errorf("a new token that was made with an old one: %v", answer)
+		if _, response, _ := p.authorize("max_age=10"); response["error"] != "login_required" {
+			t.Errorf("a new token that was made with an old one: %v", response)
 		}
 		time.Sleep(9 * time.Minute)
-		if resp, _ := p.ask(engine.Read, "userinfo", out["access_token"].(string), nil, nil); resp.Status != 401 {
+		if resp, _ := p.send(engine.Read, "userinfo", out["access_token"].(string), nil, nil); resp.Status != 401 {
 			t.Errorf("an access token after its time: %d", resp.Status)
 		}
 		synctest.Wait()
@@ -415,11 +415,11 @@ func TestBadInputOfTheProvider(t *testing.T) {
 		t.Errorf("a list of clients: %v", info)
 	}
 	p.s.Must(p.s.Root, engine.Update, "identity/oidc/provider/p", `{"allowed_client_ids":[]}`)
-	if d := raw[map[string]any](t, p.s, "", engine.Read, "identity/oidc/provider/p/.well-known/openid-configuration", ""); d["authorization_endpoint"] != "https://id.example.com/ui/vault/identity/oidc/provider/p/authorize" || !slices.Contains(d["scopes_supported"].([]any), any("profile")) {
+	if d := rawResponse[map[string]any](t, p.s, "", engine.Read, "identity/oidc/provider/p/.well-known/openid-configuration", ""); d["authorization_endpoint"] != "https://id.example.com/ui/vault/identity/oidc/provider/p/authorize" || !slices.Contains(d["scopes_supported"].([]any), any("profile")) {
 		t.Errorf("discovery: %v", d)
 	}
 	p.s.Must(p.s.Root, engine.Delete, "identity/oidc/client/app", "")
-	if _, answer, _ := p.authorize(); answer["error"] != "invalid_client" {
-		t.Errorf("after the client was deleted: %v", answer)
+	if _, response, _ := p.authorize(); response["error"] != "invalid_client" {
+		t.Errorf("after the client was deleted: %v", response)
 	}
 }

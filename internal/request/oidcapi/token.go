@@ -24,12 +24,12 @@ type role struct {
 	TTL      int64  `json:"ttl" param:",seconds" default:"24h" help:"Time that the tokens live." answer:"Seconds."`
 }
 
-var roles = documents[role]{"oidc/role/", "role"}
+var roles = collection[role]{"oidc/role/", "role"}
 
 func (a *API) roleRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "oidc/role", Help: "The names of all roles.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: roles.list},
-		{Path: "oidc/role/{name}", Help: "What identity tokens are like.", Fields: named("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
+		{Path: "oidc/role/{name}", Help: "What identity tokens are like.", Fields: withNameField("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[role]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    roles.read, Write: a.writeRole, Delete: deleteRole},
 	}
@@ -56,17 +56,17 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	if r.Key == "" {
 		return nil, engine.Invalidf("the key parameter is required: it names the key that signs the tokens")
 	}
-	k, err := a.use(ctx, req, r.Key)
+	k, err := a.ensureKey(ctx, req, r.Key)
 	if err != nil {
 		return nil, err
 	}
-	if err := fits("ttl", r.TTL, k); err != nil {
+	if err := checkTokenTTL("ttl", r.TTL, k); err != nil {
 		return nil, err
 	}
 	if _, err := oidc.ParseTemplate(r.Template); err != nil {
 		return nil, err
 	}
-	r.Template = oidc.PlainTemplate(r.Template)
+	r.Template = oidc.DecodeTemplate(r.Template)
 	return nil, roles.put(req.Storage, name, r)
 }
 
@@ -78,23 +78,23 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 // recoverRole recovers a role whose key still exists and fits it, as a write demands.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
-	result, err := from.CopyEntry(ctx, roles.folder+name, req, roles.folder+name)
+	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
 	if err != nil || !result.Writes() {
 		return result, err
 	}
-	r, err := roles.need(ctx, req.Storage, name)
+	r, err := roles.require(ctx, req.Storage, name)
 	if err != nil {
 		return result, err
 	}
-	k, err := a.use(ctx, req, r.Key)
+	k, err := a.ensureKey(ctx, req, r.Key)
 	if err != nil {
 		return result, err
 	}
-	return result, fits("ttl", r.TTL, k)
+	return result, checkTokenTTL("ttl", r.TTL, k)
 }
 
 func deleteRole(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	req.Storage.Delete(roles.folder + req.Data.String("name"))
+	req.Storage.Delete(roles.prefix + req.Data.String("name"))
 	return nil, nil
 }
 
@@ -127,7 +127,7 @@ type keySet struct {
 
 func (a *API) tokenRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "oidc/token/{name}", Help: "A signed token that says who asks.", Fields: named("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
+		{Path: "oidc/token/{name}", Help: "A signed token that says who asks.", Fields: withNameField("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
 		{Path: "oidc/introspect", Help: "Whether an identity token is valid, and whom it is about still active.",
 			Fields:  []engine.Field{{Name: "token", Help: "The token."}, {Name: "client_id", Help: "Whom it must be for."}},
 			Answers: engine.Answers{engine.Update: engine.Bare{Data: activity{}}}, Write: call.Handle(a.introspect)},
@@ -139,15 +139,15 @@ func (a *API) tokenRoutes() []engine.Route {
 }
 
 func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	r, err := roles.need(ctx, req.Storage, req.Data.String("name"))
+	r, err := roles.require(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
-	who, err := caller(c)
+	caller, err := callerIdentity(c)
 	if err != nil {
 		return nil, err
 	}
-	k, err := a.needKey(ctx, req, r.Key)
+	k, err := a.requireKey(ctx, req, r.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -164,8 +164,8 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	}
 	now := time.Now()
 	claims := map[string]any{}
-	template.Fill(claims, who, now)
-	standard(claims, issuer, who.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
+	template.Fill(claims, caller, now)
+	setStandardClaims(claims, issuer, caller.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
 	token, err := k.Sign(claims)
 	if err != nil {
 		return nil, err
@@ -173,57 +173,57 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: issued{r.ClientID, token, r.TTL}}, nil
 }
 
-// standard sets the claims of every token, last, so that no template has its way with them.
-func standard(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
+// setStandardClaims sets the claims of every token, last, so that no template has its way with them.
+func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
 	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+ttl
 }
 
 func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	text := strings.TrimSpace(req.Data.String("token"))
-	if text == "" {
+	rawToken := strings.TrimSpace(req.Data.String("token"))
+	if rawToken == "" {
 		return nil, engine.Invalidf("the token parameter is required")
 	}
 	issuer, err := a.issuer(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	claims, fault, err := a.verify(ctx, req, text)
+	claims, reason, err := a.verify(ctx, req, rawToken)
 	if err != nil {
 		return nil, err
 	}
-	if fault == "" {
+	if reason == "" {
 		expected := jwt.Expected{Issuer: issuer, Time: time.Now()}
 		if client := req.Data.String("client_id"); client != "" {
 			expected.AnyAudience = jwt.Audience{client}
 		}
 		if err := claims.ValidateWithLeeway(expected, 0); err != nil {
-			fault = "the token is not valid: " + err.Error()
+			reason = "the token is not valid: " + err.Error()
 		}
 	}
-	if fault == "" {
-		who, err := c.Identities.Entity(ctx, c.Tx, claims.Subject)
+	if reason == "" {
+		entity, err := c.Identities.Entity(ctx, c.Tx, claims.Subject)
 		if err != nil {
 			return nil, err
 		}
-		if who == nil || who.Disabled {
-			fault = "the entity is gone or disabled"
+		if entity == nil || entity.Disabled {
+			reason = "the entity is gone or disabled"
 		}
 	}
-	return ok(activity{fault == "", fault})
+	return okResponse(activity{reason == "", reason})
 }
 
 // verify returns the claims of a token that one of the namespace's keys has signed, or what is wrong with it.
-func (a keyring) verify(ctx context.Context, req *engine.Request, text string) (claims jwt.Claims, fault string, err error) {
+func (a keyring) verify(ctx context.Context, req *engine.Request, rawToken string) (claims jwt.Claims, reason string, err error) {
 	var algorithms []jose.SignatureAlgorithm
 	for _, name := range oidc.Algorithms() {
 		algorithms = append(algorithms, jose.SignatureAlgorithm(name))
 	}
-	token, err := jwt.ParseSigned(text, algorithms)
+	token, err := jwt.ParseSigned(rawToken, algorithms)
 	if err != nil {
 		return claims, "this is not a signed token", nil
 	}
-	keys, err := a.published(ctx, req, func(string) bool { return true })
+	keys, err := a.publishedKeys(ctx, req, func(string) bool { return true })
 	if err != nil {
 		return claims, "", err
 	}
@@ -240,26 +240,26 @@ func (a *API) discover(ctx context.Context, c *call.Call, req *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
-	return ok(discovery{issuer, issuer + "/.well-known/keys", []string{"id_token"}, []string{"public"}, oidc.Algorithms()})
+	return okResponse(discovery{issuer, issuer + "/.well-known/keys", []string{"id_token"}, []string{"public"}, oidc.Algorithms()})
 }
 
 func (a *API) publicKeys(ctx context.Context, _ *call.Call, req *engine.Request) (*engine.Response, error) {
-	keys, err := a.published(ctx, req, func(string) bool { return true })
+	keys, err := a.publishedKeys(ctx, req, func(string) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	return ok(keys)
+	return okResponse(keys)
 }
 
-// published are the public halves of the keys that which names.
-func (a keyring) published(ctx context.Context, req *engine.Request, which func(name string) bool) (*jose.JSONWebKeySet, error) {
+// publishedKeys are the public halves of the keys that which names.
+func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
-	names, err := oidc.Names(ctx, req.Storage)
+	names, err := oidc.ListKeys(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
-		if !which(name) {
+		if !include(name) {
 			continue
 		}
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
@@ -269,7 +269,7 @@ func (a keyring) published(ctx context.Context, req *engine.Request, which func(
 		if k == nil { // deleted just now
 			return nil, storage.ErrConflict
 		}
-		public, err := k.Public(time.Now())
+		public, err := k.PublicKeys(time.Now())
 		if err != nil {
 			return nil, err
 		}

@@ -26,8 +26,8 @@ func start(t testing.TB) (s *activetest.Server, ada, entity string) {
 	return s, login.Auth.ClientToken, login.Auth.EntityID
 }
 
-// raw decodes an answer without an envelope.
-func raw[T any](t testing.TB, s *activetest.Server, token string, op engine.Operation, path, body string) T {
+// rawResponse decodes an answer without an envelope.
+func rawResponse[T any](t testing.TB, s *activetest.Server, token string, op engine.Operation, path, body string) T {
 	t.Helper()
 	var v T
 	if err := json.Unmarshal(s.Must(token, op, path, body).Raw.Body, &v); err != nil {
@@ -36,15 +36,15 @@ func raw[T any](t testing.TB, s *activetest.Server, token string, op engine.Oper
 	return v
 }
 
-// token asks for one of role, and returns it with its claims, which the published keys verify.
-func token(t testing.TB, s *activetest.Server, who, role string) (string, map[string]any) {
+// issueToken asks for one of role, and returns it with its claims, which the published keys verify.
+func issueToken(t testing.TB, s *activetest.Server, callerToken, role string) (string, map[string]any) {
 	t.Helper()
-	got := activetest.Data(t, s.Must(who, engine.Read, "identity/oidc/token/"+role, ""))["token"].(string)
+	got := activetest.Data(t, s.Must(callerToken, engine.Read, "identity/oidc/token/"+role, ""))["token"].(string)
 	parsed, err := jwt.ParseSigned(got, []jose.SignatureAlgorithm{jose.ES256, jose.RS256, jose.EdDSA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	set := raw[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "")
+	set := rawResponse[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "")
 	keys := set.Key(parsed.Headers[0].KeyID)
 	claims := map[string]any{}
 	if len(keys) != 1 || parsed.Claims(keys[0].Key, &claims) != nil {
@@ -60,7 +60,7 @@ type activity struct {
 
 func introspect(t testing.TB, s *activetest.Server, token, more string) activity {
 	t.Helper()
-	return raw[activity](t, s, s.Root, engine.Update, "identity/oidc/introspect", `{"token":"`+token+`"`+more+`}`)
+	return rawResponse[activity](t, s, s.Root, engine.Update, "identity/oidc/introspect", `{"token":"`+token+`"`+more+`}`)
 }
 
 func TestIdentityTokens(t *testing.T) {
@@ -68,7 +68,7 @@ func TestIdentityTokens(t *testing.T) {
 	s, ada, entity := start(t)
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+entity, `{"name":"Ada","metadata":{"team":"core"}}`)
 	s.Must(s.Root, engine.Update, "identity/oidc/role/app", `{"key":"k","ttl":"1h","client_id":"app","template":`+activetest.Quote(`{"user":{{identity.entity.name}},"team":{{identity.entity.metadata.team}}}`)+`}`)
-	text, claims := token(t, s, ada, "app")
+	text, claims := issueToken(t, s, ada, "app")
 	want := map[string]any{"iss": "https://vault.example.com:8200/v1/identity/oidc", "sub": entity, "aud": "app", "user": "Ada", "team": "core", "namespace": "root"}
 	for name, v := range want {
 		if claims[name] != v {
@@ -97,10 +97,10 @@ func TestIdentityTokens(t *testing.T) {
 
 	// Another issuer, as a load balancer has it.
 	s.Must(s.Root, engine.Update, "identity/oidc/config", `{"issuer":"https://lb.example.com/"}`)
-	if _, claims := token(t, s, ada, "app"); claims["iss"] != "https://lb.example.com/v1/identity/oidc" {
+	if _, claims := issueToken(t, s, ada, "app"); claims["iss"] != "https://lb.example.com/v1/identity/oidc" {
 		t.Errorf("issuer: %v", claims["iss"])
 	}
-	d := raw[map[string]any](t, s, "", engine.Read, "identity/oidc/.well-known/openid-configuration", "")
+	d := rawResponse[map[string]any](t, s, "", engine.Read, "identity/oidc/.well-known/openid-configuration", "")
 	if d["issuer"] != "https://lb.example.com/v1/identity/oidc" || d["jwks_uri"] != "https://lb.example.com/v1/identity/oidc/.well-known/keys" {
 		t.Errorf("discovery: %v", d)
 	}
@@ -114,9 +114,9 @@ func TestRotate(t *testing.T) {
 	t.Parallel()
 	s, ada, _ := start(t)
 	s.Must(s.Root, engine.Update, "identity/oidc/role/app", `{"key":"k"}`)
-	old, _ := token(t, s, ada, "app")
+	old, _ := issueToken(t, s, ada, "app")
 	s.Must(s.Root, engine.Update, "identity/oidc/key/k/rotate", "{}")
-	now, _ := token(t, s, ada, "app")
+	now, _ := issueToken(t, s, ada, "app")
 	if !introspect(t, s, old, "").Active || !introspect(t, s, now, "").Active {
 		t.Error("a rotation ends tokens")
 	}
@@ -125,7 +125,7 @@ func TestRotate(t *testing.T) {
 		t.Error("verification_ttl=0 does not end what the key signed, or more than that")
 	}
 	s.Must(s.Root, engine.Update, "identity/oidc/key/k", `{"algorithm":"EdDSA"}`)
-	if other, _ := token(t, s, ada, "app"); !introspect(t, s, other, "").Active || !introspect(t, s, old, "").Active {
+	if other, _ := issueToken(t, s, ada, "app"); !introspect(t, s, other, "").Active || !introspect(t, s, old, "").Active {
 		t.Error("another algorithm ends tokens")
 	}
 	for range 100 {
@@ -146,7 +146,7 @@ func TestKeysRotateByThemselves(t *testing.T) {
 		defer func() { s.Session.Close() }()
 		s.Must(s.Root, engine.Update, "identity/oidc/key/k", `{"algorithm":"ES256","rotation_period":"1h","verification_ttl":"90m"}`)
 		ids := func() (ids []string) {
-			for _, k := range raw[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "").Keys {
+			for _, k := range rawResponse[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "").Keys {
 				ids = append(ids, k.KeyID)
 			}
 			return ids

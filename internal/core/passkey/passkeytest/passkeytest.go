@@ -50,7 +50,7 @@ func (d *Device) Make(t testing.TB, options map[string]any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	data := d.data(options["rp"].(map[string]any)["id"].(string), protocol.FlagAttestedCredentialData)
+	data := d.authenticatorData(options["rp"].(map[string]any)["id"].(string), protocol.FlagAttestedCredentialData)
 	data = append(data, make([]byte, 16)...) // the model of the device, which it does not tell
 	data = binary.BigEndian.AppendUint16(data, uint16(len(d.id)))
 	data = append(append(data, d.id...), public...)
@@ -58,7 +58,7 @@ func (d *Device) Make(t testing.TB, options map[string]any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d.answer(t, map[string]any{"clientDataJSON": encode(d.client(t, "webauthn.create", options)), "attestationObject": encode(object), "transports": []string{"internal"}})
+	return d.credentialJSON(t, map[string]any{"clientDataJSON": encode(d.clientData(t, "webauthn.create", options)), "attestationObject": encode(object), "transports": []string{"internal"}})
 }
 
 // Use answers options that ask for a passkey.
@@ -67,36 +67,36 @@ func (d *Device) Use(t testing.TB, options map[string]any) string {
 	if d.Count > 0 {
 		d.Count++
 	}
-	data, client := d.data(options["rpId"].(string), 0), d.client(t, "webauthn.get", options)
+	data, client := d.authenticatorData(options["rpId"].(string), 0), d.clientData(t, "webauthn.get", options)
 	sum := sha256.Sum256(client)
 	signed := sha256.Sum256(append(data[:len(data):len(data)], sum[:]...))
 	signature, err := ecdsa.SignASN1(rand.Reader, d.key, signed[:])
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d.answer(t, map[string]any{"clientDataJSON": encode(client), "authenticatorData": encode(data), "signature": encode(signature), "userHandle": d.user})
+	return d.credentialJSON(t, map[string]any{"clientDataJSON": encode(client), "authenticatorData": encode(data), "signature": encode(signature), "userHandle": d.user})
 }
 
-func (d *Device) data(site string, more protocol.AuthenticatorFlags) []byte {
-	sum := sha256.Sum256([]byte(site))
-	return binary.BigEndian.AppendUint32(append(sum[:], byte(protocol.FlagUserPresent|protocol.FlagUserVerified|more)), d.Count)
+func (d *Device) authenticatorData(rpID string, extraFlags protocol.AuthenticatorFlags) []byte {
+	sum := sha256.Sum256([]byte(rpID))
+	return binary.BigEndian.AppendUint32(append(sum[:], byte(protocol.FlagUserPresent|protocol.FlagUserVerified|extraFlags)), d.Count)
 }
 
-func (d *Device) client(t testing.TB, kind string, options map[string]any) []byte {
+func (d *Device) clientData(t testing.TB, kind string, options map[string]any) []byte {
 	t.Helper()
 	return marshal(t, map[string]any{"type": kind, "challenge": options["challenge"], "origin": d.Origin, "crossOrigin": false})
 }
 
-func (d *Device) answer(t testing.TB, response map[string]any) string {
+func (d *Device) credentialJSON(t testing.TB, response map[string]any) string {
 	t.Helper()
 	return string(marshal(t, map[string]any{"id": encode(d.id), "rawId": encode(d.id), "type": "public-key", "clientExtensionResults": map[string]any{}, "response": response}))
 }
 
 func marshal(t testing.TB, v any) []byte {
 	t.Helper()
-	text, err := json.Marshal(v)
+	encoded, err := json.Marshal(v)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return text
+	return encoded
 }

@@ -18,7 +18,7 @@ type ownKey struct {
 	Created int64  `json:"created" help:"Unix time."`
 }
 
-func (a *API) ownRoutes() []engine.Route {
+func (a *API) ownPasskeyRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "mfa/passkeys", Help: "The passkeys of who asks. A write adds one, and answers what the browser is to be asked, until nothing is left to ask: first to use a passkey that is there, then to make another.",
 			Fields: []engine.Field{
@@ -26,19 +26,19 @@ func (a *API) ownRoutes() []engine.Route {
 				{Name: "answer", Help: "The browser's answer to the last question, as JSON in a text. Leave it out to begin."},
 				{Name: "name", Help: "What to call the passkey, with the last answer."},
 			},
-			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}}, List: call.Handle(listOwn), Write: call.Handle(a.addOwn)},
+			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}}, List: call.Handle(listOwnPasskeys), Write: call.Handle(a.addOwnPasskey)},
 		{Path: "mfa/passkeys/{id}", Help: "A passkey of who asks. The last one for a method cannot be deleted.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as listed."}},
-			Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: call.Handle(deleteOwn)},
+			Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: call.Handle(deleteOwnPasskey)},
 	}
 }
 
-var errNobody = engine.Invalidf("this token is nobody's: passkeys belong to people who have signed in with an auth method")
+var errNoEntity = engine.Invalidf("this token is nobody's: passkeys belong to people who have signed in with an auth method")
 
-func listOwn(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
+func listOwnPasskeys(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	if c.Identity == nil {
 		return nil, engine.ErrNotFound
 	}
-	keys, err := c.Person(c.Identity.Entity).OwnKeys(ctx)
+	keys, err := c.Person(c.Identity.Entity).ListPasskeys(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -47,38 +47,38 @@ func listOwn(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Resp
 	}
 	out := engine.Named[ownKey]{Info: map[string]ownKey{}}
 	for _, k := range keys {
-		out.Keys = append(out.Keys, k.Handle())
-		out.Info[k.Handle()] = ownKey{k.Method.ID, k.Method.Passkeys.Site.Name, k.Name, k.Created}
+		out.Keys = append(out.Keys, k.EncodedID())
+		out.Info[k.EncodedID()] = ownKey{k.Method.ID, k.Method.Passkeys.RelyingParty.Name, k.Name, k.Created}
 	}
 	return &engine.Response{Data: out}, nil
 }
 
-func (a *API) addOwn(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+func (a *API) addOwnPasskey(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	if c.Identity == nil {
-		return nil, errNobody
+		return nil, errNoEntity
 	}
-	m, err := visible(ctx, c, req.Data.String("method_id"), mfa.WebAuthn)
+	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.WebAuthn)
 	if err != nil {
 		return nil, err
 	}
-	options, err := a.guard.Add(ctx, c.Person(c.Identity.Entity), *m, req.Data.String("answer"), strings.TrimSpace(req.Data.String("name")))
+	options, err := a.guard.AddPasskey(ctx, c.Person(c.Identity.Entity), *m, req.Data.String("answer"), strings.TrimSpace(req.Data.String("name")))
 	if err != nil || options == nil {
 		return nil, err
 	}
 	return &engine.Response{Data: options}, nil
 }
 
-func deleteOwn(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+func deleteOwnPasskey(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	if c.Identity == nil {
-		return nil, errNobody
+		return nil, errNoEntity
 	}
-	keys, err := c.Person(c.Identity.Entity).OwnKeys(ctx)
+	keys, err := c.Person(c.Identity.Entity).ListPasskeys(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, k := range keys {
-		if k.Handle() == req.Data.String("id") {
-			return nil, c.Person(c.Identity.Entity).Drop(ctx, k)
+		if k.EncodedID() == req.Data.String("id") {
+			return nil, c.Person(c.Identity.Entity).DeletePasskey(ctx, k)
 		}
 	}
 	return nil, engine.Invalidf("you have no passkey with this ID: list identity/mfa/passkeys")

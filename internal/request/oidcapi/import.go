@@ -54,7 +54,7 @@ func Adopt(v storage.View, kind, name string, a Adopted) error {
 		if a.Public {
 			c.Type, c.Secret = public, ""
 		}
-		v.Put(clientIDs+c.ID, []byte(name))
+		v.Put(clientIDPrefix+c.ID, []byte(name))
 		return clients.put(v, name, c)
 	}
 	return engine.Invalidf("unknown kind %q", kind)
@@ -65,9 +65,9 @@ func AdoptKey(_ context.Context, req *engine.Request, name string, k *oidc.Key) 
 	if err := checkName("key", name); err != nil {
 		return err
 	}
-	if err := k.Check(); err != nil {
+	if err := k.Validate(); err != nil {
 		return err
 	}
-	req.Work.Add(k.Rotates, keyWork+name)
+	req.Work.Add(k.Rotates, rotationPrefix+name)
 	return k.Put(req.Storage, name)
 }

@@ -37,8 +37,8 @@ func TestGivenAuthority(t *testing.T) {
 		if strings.HasSuffix(args, "PEM") {
 			public = strings.TrimSpace(public) // it reads back as it was written
 		}
-		m.refused("config/ca", body{"private_key": private, "public_key": other}, "public_key is not that of private_key")
-		m.refused("config/ca", body{"private_key": private, "generate_signing_key": true}, "cannot be given")
+		m.wantInvalid("config/ca", body{"private_key": private, "public_key": other}, "public_key is not that of private_key")
+		m.wantInvalid("config/ca", body{"private_key": private, "generate_signing_key": true}, "cannot be given")
 		m.write("config/ca", body{"private_key": strings.ReplaceAll(private, "\n", `\n`), "public_key": public})
 		if got := m.read("config/ca"); got["public_key"] != public || len(got) != 1 {
 			t.Errorf("%s: the authority is %v, not %s", args, got, public)
@@ -80,13 +80,13 @@ func TestAuthorityRefuses(t *testing.T) {
 		{body{"key_type": "dsa"}, "unknown key_type"},
 		{body{"key_type": "ecdsa-sha2-nistp256", "key_bits": 384}, "leave key_bits out"},
 	} {
-		m.refused("config/ca", c.in, c.want)
+		m.wantInvalid("config/ca", c.in, c.want)
 	}
 	if _, err := m.Do(engine.Read, "config/ca", nil); err == nil || engine.KindOf(err) != engine.Invalid {
 		t.Errorf("an authority that is not there: %v", err)
 	}
 	m.write("config/ca", body{"key_type": "ssh-ed25519"})
-	m.refused("config/ca", body{"key_type": "ssh-ed25519"}, "keys are already configured")
+	m.wantInvalid("config/ca", body{"key_type": "ssh-ed25519"}, "keys are already configured")
 }
 
 // A role is read as it was written, and one that could not work is refused.
@@ -107,9 +107,9 @@ func TestRoles(t *testing.T) {
 		{body{"key_type": "otp", "default_user": "u", "cidr_list": "10.0.0.1"}, "10.0.0.1/32"},
 		{body{"key_type": "otp", "default_user": "u", "port": -1}, "port -1"},
 	} {
-		m.refused("roles/web", c.in, c.want)
+		m.wantInvalid("roles/web", c.in, c.want)
 	}
-	m.refused("roles/-web", body{"key_type": "otp", "default_user": "u"}, "the name of a role")
+	m.wantInvalid("roles/-web", body{"key_type": "otp", "default_user": "u"}, "the name of a role")
 	resp, err := m.Do(engine.Update, "roles/web", body{"key_type": "ca", "allow_user_certificates": true, "ttl": "4h", "cidr_list": "10.0.0.0/8", "port": 22})
 	if err != nil || len(resp.Warnings) != 1 || resp.Warnings[0] != "ignored for key_type=ca: cidr_list" {
 		t.Errorf("a parameter without effect: %v, %v", resp, err)

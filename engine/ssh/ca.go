@@ -20,14 +20,14 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// authorityPlace is where the authority stands, JSON.
-const authorityPlace = "authority"
+// caStorageKey is where the authority stands, JSON.
+const caStorageKey = "authority"
 
 // Terraform's provider matches the start of this error.
 var errNoCA = engine.Invalidf("keys haven't been configured yet: write to config/ca first")
 
-// authorityRequest is what config/ca takes.
-type authorityRequest struct {
+// caRequest is what config/ca takes.
+type caRequest struct {
 	Generate  *bool  `json:"generate_signing_key" help:"Make the key here, rather than take private_key. True unless a key is given."`
 	Private   string `json:"private_key" help:"Private key of the authority, as ssh-keygen writes it, without a passphrase."`
 	Public    string `json:"public_key" help:"Its public key, which may have a comment. It can be left out."`
@@ -42,23 +42,23 @@ type authorityInfo struct {
 	Public string `json:"public_key" help:"For TrustedUserCAKeys of hosts, or @cert-authority in known_hosts."`
 }
 
-// authorityRecord is how the authority is stored.
-type authorityRecord struct {
+// caRecord is how the authority is stored.
+type caRecord struct {
 	Private []byte `json:"private_key"` // PKCS #8
 	authorityInfo
 }
 
-// authority is the key that signs.
-type authority struct {
+// certAuthority is the key that signs.
+type certAuthority struct {
 	ssh.AlgorithmSigner
 	public string // as it was given
 }
 
 // Format prints nothing of the key material.
-func (a *authority) Format(f fmt.State, _ rune) { io.WriteString(f, "[authority]") }
+func (a *certAuthority) Format(f fmt.State, _ rune) { io.WriteString(f, "[authority]") }
 
-func decodeAuthority(b []byte) (*authority, error) {
-	var record authorityRecord
+func decodeCA(b []byte) (*certAuthority, error) {
+	var record caRecord
 	if err := json.Unmarshal(b, &record); err != nil {
 		return nil, err
 	}
@@ -71,12 +71,12 @@ func decodeAuthority(b []byte) (*authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &authority{signer.(ssh.AlgorithmSigner), record.Public}, nil
+	return &certAuthority{signer.(ssh.AlgorithmSigner), record.Public}, nil
 }
 
-// authority is the mount's, or an error that says there is none.
-func (b *backend) authority(ctx context.Context, v storage.View) (*authority, error) {
-	a, _, err := b.authorities.Get(ctx, v, authorityPlace, authorityPlace, decodeAuthority)
+// loadCA is the mount's, or an error that says there is none.
+func (b *backend) loadCA(ctx context.Context, v storage.View) (*certAuthority, error) {
+	a, _, err := b.caCache.Get(ctx, v, caStorageKey, caStorageKey, decodeCA)
 	if err != nil {
 		return nil, fmt.Errorf("ssh: read the authority: %w", err)
 	}
@@ -87,32 +87,32 @@ func (b *backend) authority(ctx context.Context, v storage.View) (*authority, er
 }
 
 // publicLine returns the public key as hosts append it to a file: with its type, and with a newline at the end.
-func (a *authority) publicLine() []byte {
+func (a *certAuthority) publicLine() []byte {
 	if len(strings.Fields(a.public)) < 2 { // only the base64 part was given
 		return ssh.MarshalAuthorizedKey(a.PublicKey())
 	}
 	return []byte(strings.TrimSpace(a.public) + "\n")
 }
 
-func (b *backend) authorityRoutes() []engine.Route {
+func (b *backend) caRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "config/ca", Help: "The key that signs certificates. It never leaves.", Fields: param.Fields[authorityRequest](),
+		{Path: "config/ca", Help: "The key that signs certificates. It never leaves.", Fields: param.Fields[caRequest](),
 			Answers: engine.Answers{engine.Read: authorityInfo{}, engine.Update: engine.Maybe{Data: authorityInfo{}}, engine.Delete: engine.Nothing{}},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-				a, err := b.authority(ctx, req.Storage)
+				a, err := b.loadCA(ctx, req.Storage)
 				if err != nil {
 					return nil, err
 				}
 				return &engine.Response{Data: authorityInfo{a.public}}, nil
 			},
-			Write: writeAuthority,
+			Write: writeCA,
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
-				req.Storage.Delete(authorityPlace)
+				req.Storage.Delete(caStorageKey)
 				return nil, nil
 			}},
 		{Path: "public_key", Help: "The public key of the authority, as text, without a token.", Public: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-				a, err := b.authority(ctx, req.Storage)
+				a, err := b.loadCA(ctx, req.Storage)
 				if errors.Is(err, errNoCA) {
 					return nil, engine.ErrNotFound
 				}
@@ -124,18 +124,18 @@ func (b *backend) authorityRoutes() []engine.Route {
 	}
 }
 
-// writeAuthority sets the authority once: hosts trust the key that there is, so it is replaced only after it was deleted.
-func writeAuthority(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	in, err := param.Decode[authorityRequest](req.Data)
+// writeCA sets the authority once: hosts trust the key that there is, so it is replaced only after it was deleted.
+func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	in, err := param.Decode[caRequest](req.Data)
 	if err != nil {
 		return nil, err
 	}
-	version, err := req.Storage.Version(ctx, authorityPlace)
+	version, err := req.Storage.Version(ctx, caStorageKey)
 	if err != nil {
 		return nil, err
 	}
-	given := in.Private != "" || in.Public != ""
-	generate := !given
+	hasKey := in.Private != "" || in.Public != ""
+	generate := !hasKey
 	if in.Generate != nil {
 		generate = *in.Generate
 	}
@@ -144,30 +144,30 @@ func writeAuthority(ctx context.Context, req *engine.Request) (*engine.Response,
 		return nil, engine.Invalidf("keys are already configured: to replace the CA, have the hosts trust the new key, then delete config/ca")
 	case in.ManagedID != "" || in.Managed != "":
 		return nil, engine.Invalidf("managed keys are not supported: leave out managed_key_name and managed_key_id")
-	case generate && given:
+	case generate && hasKey:
 		return nil, engine.Invalidf("generate_signing_key makes a key, so private_key and public_key cannot be given: set it to false, or leave them out")
 	case !generate && in.Private == "":
 		return nil, engine.Invalidf("private_key is missing: give it, or set generate_signing_key=true")
 	}
-	record := &authorityRecord{}
+	record := &caRecord{}
 	if generate {
 		err = record.generate(req, in)
 	} else {
-		err = record.take(in)
+		err = record.importKey(in)
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer clear(record.Private)
-	if err := storage.PutJSON(req.Storage, authorityPlace, record); err != nil || in.Generate != nil && !generate {
+	if err := storage.PutJSON(req.Storage, caStorageKey, record); err != nil || in.Generate != nil && !generate {
 		return nil, err
 	}
 	return &engine.Response{Data: record.authorityInfo}, nil
 }
 
 // generate makes the key that in asks for.
-func (r *authorityRecord) generate(req *engine.Request, in *authorityRequest) error {
-	k, err := parseKind(in.KeyType, in.KeyBits, 4096)
+func (r *caRecord) generate(req *engine.Request, in *caRequest) error {
+	k, err := parseKeySpec(in.KeyType, in.KeyBits, 4096)
 	if err != nil {
 		return err
 	}
@@ -175,47 +175,47 @@ func (r *authorityRecord) generate(req *engine.Request, in *authorityRequest) er
 	if err != nil {
 		return err
 	}
-	return r.set(signer, "")
+	return r.setKey(signer, "")
 }
 
-// take reads the key that in gives.
-func (r *authorityRecord) take(in *authorityRequest) error {
-	key, unreadable := usertext.PlainPEM(in.Private)
+// importKey reads the key that in gives.
+func (r *caRecord) importKey(in *caRequest) error {
+	key, pemErr := usertext.PlainPEM(in.Private)
 	parsed, err := ssh.ParseRawPrivateKey(key)
-	if _, locked := errors.AsType[*ssh.PassphraseMissingError](err); locked || errors.Is(unreadable, usertext.ErrEncrypted) {
+	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted || errors.Is(pemErr, usertext.ErrEncrypted) {
 		return engine.Invalidf("private_key has a passphrase: take it off a copy of the key first (ssh-keygen -p -N '' -f FILE)")
 	}
-	if k, is := parsed.(*ed25519.PrivateKey); is {
+	if k, ok := parsed.(*ed25519.PrivateKey); ok {
 		parsed = *k
 	}
-	signer, is := parsed.(crypto.Signer)
-	if err != nil || !is {
+	signer, ok := parsed.(crypto.Signer)
+	if err != nil || !ok {
 		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key as ssh-keygen writes it")
 	}
-	return r.set(signer, lines(in.Public))
+	return r.setKey(signer, unescapeNewlines(in.Public))
 }
 
-// lines has real line ends where a shell script has put \n for them.
-func lines(text string) string {
+// unescapeNewlines has real line ends where a shell script has put \n for them.
+func unescapeNewlines(text string) string {
 	if strings.Contains(strings.TrimSpace(text), "\n") {
 		return text
 	}
 	return strings.ReplaceAll(text, `\n`, "\n")
 }
 
-// set stores signer, with its public key as the caller has it, or "".
-func (r *authorityRecord) set(signer crypto.Signer, public string) error {
-	own, err := ssh.NewPublicKey(signer.Public())
+// setKey stores signer, with its public key as the caller has it, or "".
+func (r *caRecord) setKey(signer crypto.Signer, public string) error {
+	derived, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {
 		return engine.Invalidf("private_key is of a type that SSH has not: it must be RSA, ECDSA (P-256, P-384, P-521) or Ed25519")
 	}
-	r.Public = string(ssh.MarshalAuthorizedKey(own))
+	r.Public = string(ssh.MarshalAuthorizedKey(derived))
 	if strings.TrimSpace(public) != "" {
-		other, err := parsePublic(public)
+		supplied, err := parsePublicKey(public)
 		if err != nil {
 			return err
 		}
-		if string(other.Marshal()) != string(own.Marshal()) {
+		if string(supplied.Marshal()) != string(derived.Marshal()) {
 			return engine.Invalidf("public_key is not that of private_key: leave it out, or give the one of the same pair")
 		}
 		r.Public = public // unchanged, or Terraform would replace the CA

@@ -20,13 +20,13 @@ func (m *Method) Usable() error {
 
 // AdoptSecret stores the base32 secret that another server generated for an entity and the TOTP method m.
 // settings are those that the method had at the time.
-func AdoptSecret(tx *storage.Tx, m Known, entity, text string, settings *Method) error {
+func AdoptSecret(tx *storage.Tx, m Known, entity, encodedKey string, settings *Method) error {
 	if err := settings.Usable(); err != nil {
 		return err
 	}
-	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(text, "=")); err != nil || len(key) == 0 {
+	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(encodedKey, "=")); err != nil || len(key) == 0 {
 		return engine.Invalidf("its TOTP secret is missing or malformed")
 	}
-	s := &secret{Text: text, Algorithm: settings.Algorithm, Digits: settings.Digits, Period: settings.Period, Skew: settings.Skew}
+	s := &secret{Key: encodedKey, Algorithm: settings.Algorithm, Digits: settings.Digits, Period: settings.Period, Skew: settings.Skew}
 	return (&factor{method: m, owner: entity, secret: s}).save(tx)
 }
