@@ -20,13 +20,13 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// caStorageKey is where the authority stands, JSON.
+// caStorageKey is the storage key of the caRecord.
 const caStorageKey = "authority"
 
 // Terraform's provider matches the start of this error.
 var errNoCA = engine.Invalidf("keys haven't been configured yet: write to config/ca first")
 
-// caRequest is what config/ca takes.
+// caRequest holds the parameters of a write to config/ca.
 type caRequest struct {
 	Generate  *bool  `json:"generate_signing_key" help:"Make the key here, rather than take private_key. True unless a key is given."`
 	Private   string `json:"private_key" help:"Private key of the authority, as ssh-keygen writes it, without a passphrase."`
@@ -37,24 +37,24 @@ type caRequest struct {
 	Managed   string `json:"managed_key_name" help:"Not supported."`
 }
 
-// authorityInfo is what everybody may know of the authority.
+// authorityInfo is the public part of the CA.
 type authorityInfo struct {
 	Public string `json:"public_key" help:"For TrustedUserCAKeys of hosts, or @cert-authority in known_hosts."`
 }
 
-// caRecord is how the authority is stored.
+// caRecord is the stored form of the CA.
 type caRecord struct {
 	Private []byte `json:"private_key"` // PKCS #8
 	authorityInfo
 }
 
-// certAuthority is the key that signs.
+// certAuthority is the CA key that signs certificates.
 type certAuthority struct {
 	ssh.AlgorithmSigner
-	public string // as it was given
+	public string // exactly as it was written
 }
 
-// Format prints nothing of the key material.
+// Format implements fmt.Formatter, so that the key material is never printed.
 func (a *certAuthority) Format(f fmt.State, _ rune) { io.WriteString(f, "[authority]") }
 
 func decodeCA(b []byte) (*certAuthority, error) {
@@ -74,7 +74,7 @@ func decodeCA(b []byte) (*certAuthority, error) {
 	return &certAuthority{signer.(ssh.AlgorithmSigner), record.Public}, nil
 }
 
-// loadCA is the mount's, or an error that says there is none.
+// loadCA returns the mount's CA, or errNoCA if none is configured.
 func (b *backend) loadCA(ctx context.Context, v storage.View) (*certAuthority, error) {
 	a, _, err := b.caCache.Get(ctx, v, caStorageKey, caStorageKey, decodeCA)
 	if err != nil {
@@ -86,7 +86,7 @@ func (b *backend) loadCA(ctx context.Context, v storage.View) (*certAuthority, e
 	return a, nil
 }
 
-// publicLine returns the public key as hosts append it to a file: with its type, and with a newline at the end.
+// publicLine returns the public key with its type and a trailing newline, so that hosts can append it to a file.
 func (a *certAuthority) publicLine() []byte {
 	if len(strings.Fields(a.public)) < 2 { // only the base64 part was given
 		return ssh.MarshalAuthorizedKey(a.PublicKey())
@@ -124,7 +124,7 @@ func (b *backend) caRoutes() []engine.Route {
 	}
 }
 
-// writeCA sets the authority once: hosts trust the key that there is, so it is replaced only after it was deleted.
+// writeCA configures the CA. Hosts trust the existing key, so it must be deleted explicitly before it can be replaced.
 func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[caRequest](req.Data)
 	if err != nil {
@@ -165,7 +165,7 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	return &engine.Response{Data: record.authorityInfo}, nil
 }
 
-// generate makes the key that in asks for.
+// generate generates a key of the requested type and size.
 func (r *caRecord) generate(req *engine.Request, in *caRequest) error {
 	k, err := parseKeySpec(in.KeyType, in.KeyBits, 4096)
 	if err != nil {
@@ -178,7 +178,7 @@ func (r *caRecord) generate(req *engine.Request, in *caRequest) error {
 	return r.setKey(signer, "")
 }
 
-// importKey reads the key that in gives.
+// importKey parses the key pair in the request.
 func (r *caRecord) importKey(in *caRequest) error {
 	key, pemErr := usertext.PlainPEM(in.Private)
 	parsed, err := ssh.ParseRawPrivateKey(key)
@@ -195,7 +195,7 @@ func (r *caRecord) importKey(in *caRequest) error {
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }
 
-// unescapeNewlines has real line ends where a shell script has put \n for them.
+// unescapeNewlines replaces each literal \n, as shell scripts send it, with a newline. Multi-line input is returned unchanged.
 func unescapeNewlines(text string) string {
 	if strings.Contains(strings.TrimSpace(text), "\n") {
 		return text
@@ -203,7 +203,7 @@ func unescapeNewlines(text string) string {
 	return strings.ReplaceAll(text, `\n`, "\n")
 }
 
-// setKey stores signer, with its public key as the caller has it, or "".
+// setKey sets r's key pair. public is the public key as the caller sent it, or "" to derive it from signer.
 func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	derived, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// keygen is a key pair by ssh-keygen.
+// keygen generates a key pair with ssh-keygen.
 func keygen(t *testing.T, args ...string) (private, public string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "key")
@@ -27,7 +27,7 @@ func keygen(t *testing.T, args ...string) (private, public string) {
 	return read(path), read(path + ".pub")
 }
 
-// A key that ssh-keygen made signs, and its public key keeps its comment.
+// A key from ssh-keygen can be imported as the CA, and its public key keeps its comment.
 func TestGivenAuthority(t *testing.T) {
 	t.Parallel()
 	_, other := keygen(t, "-t", "ed25519", "-N", "")
@@ -89,7 +89,7 @@ func TestAuthorityRefuses(t *testing.T) {
 	m.wantInvalid("config/ca", body{"key_type": "ssh-ed25519"}, "keys are already configured")
 }
 
-// A role is read as it was written, and one that could not work is refused.
+// A role reads back as it was written, and an invalid role is rejected.
 func TestRoles(t *testing.T) {
 	t.Parallel()
 	m := mount(t)

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/ssh.md.
+// TestStored checks the stored formats against docs/format/ssh.md.
 func TestStored(t *testing.T) {
 	t.Parallel()
 	ca, otp := param.New[role](), param.New[role]()

@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// body is the parameters of a request.
+// body holds the parameters of a request.
 type body = map[string]any
 
-// mounted is an ssh engine on a store of its own, as a caller called ada sees it.
+// mounted is an ssh engine with its own store. Requests come from a caller named ada.
 type mounted struct {
 	*enginetest.Mounted
 	*testing.T
@@ -31,14 +31,14 @@ func mount(t *testing.T) mounted {
 	return mounted{m, t}
 }
 
-// mountWithCA is a mount with an authority of Ed25519.
+// mountWithCA returns a mount with an Ed25519 CA.
 func mountWithCA(t *testing.T) mounted {
 	m := mount(t)
 	m.write("config/ca", body{"key_type": "ed25519"})
 	return m
 }
 
-// write succeeds, and gives the data.
+// write sends a write that must succeed, and returns the response data.
 func (m mounted) write(path string, in body) body {
 	m.Helper()
 	resp, err := m.Do(engine.Update, path, in)
@@ -65,7 +65,7 @@ func (m mounted) data(path string, resp *engine.Response, err error) (out body) 
 	return out
 }
 
-// wantInvalid fails by the caller's fault, with a text that holds want.
+// wantInvalid checks that a write fails as invalid, with an error that contains want.
 func (m mounted) wantInvalid(path string, in body, want string) {
 	m.Helper()
 	_, err := m.Do(engine.Update, path, in)
@@ -74,7 +74,7 @@ func (m mounted) wantInvalid(path string, in body, want string) {
 	}
 }
 
-// certificate is the one that an answer has.
+// certificate parses the certificate in a response.
 func (m mounted) certificate(data body) *ssh.Certificate {
 	m.Helper()
 	text, _ := data["signed_key"].(string)
@@ -85,7 +85,7 @@ func (m mounted) certificate(data body) *ssh.Certificate {
 	return public.(*ssh.Certificate)
 }
 
-// A key of Ed25519, and one of RSA with 2048 bits.
+// These are an Ed25519 key and a 2048-bit RSA key.
 const (
 	edKey  = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIJW43BhnohYK4/E0SaKATk8ecEFwGJwfJoZU14CRu1O someone@example.com"
 	rsaKey = "ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQDG3HYObzHk74bL9dJR+HMRzYpu4H8SXyCLH8HOcGD6MoQIiyJvQmuiC4EgbpczI10Xt2cVgOowkBw4vzkNnqtto0Brrkd5NaVKBlGZF5sBr81amX52hmXzE32IuVuo4FjYAIsVF64/NGVD0YhZuA5EcS68cNwSV/NmVJski0ufKqM9GrQuw0oQ2TcO/npOBeCtz03CntWUfc5nJBZ3fNzLehyFqKGf+Rm/XrkAwcG1t0Uwd3j+tDGZ2rDeFBCGC4UAA7vVBMACj7jZ/rrN1XfZIiVV47jJnwk20bp7einpSPtVpm1WPHaP1ZC3+rN2kE5oDa7QmqwQcNrs4X8nVK6f"

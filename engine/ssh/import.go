@@ -11,13 +11,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// foreignIssuer is an authority as another server stores it.
+// foreignIssuer is a CA as another server stores it.
 type foreignIssuer struct {
 	id, name        string
 	private, public string
 }
 
-// Import implements takeover.Importer. Newer servers have several authorities, each with a name; here the mount has the default one.
+// Import implements takeover.Importer. Newer source servers can have several named CAs in a mount. Only the default CA is
+// imported.
 func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	for _, known := range []string{"salt", "config/legacyMigrationInfo"} {
 		if err := from.Pass(known); err != nil {
@@ -50,9 +51,9 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	})
 }
 
-// importDefaultCA takes over the authority that signs by default, and returns it.
+// importDefaultCA imports the default CA and returns it.
 func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.Target) (defaultCA foreignIssuer, err error) {
-	if defaultCA, err = readLegacyCA(from); err != nil { // newer servers keep it beside its copy
+	if defaultCA, err = readLegacyCA(from); err != nil { // newer servers keep the legacy CA next to its migrated copy
 		return defaultCA, err
 	}
 	var defaultID string
@@ -78,7 +79,7 @@ func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.T
 	return defaultCA, into.Write(ctx, "config/ca", takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public))
 }
 
-// readLegacyCA is the one authority of servers that have no more. The oldest stored it as plain text.
+// readLegacyCA reads the CA of a server that supports only one per mount. The oldest versions store it as plain text.
 func readLegacyCA(from takeover.Foreign) (foreignIssuer, error) {
 	var found foreignIssuer
 	for _, half := range []struct {
@@ -105,12 +106,12 @@ func readLegacyCA(from takeover.Foreign) (foreignIssuer, error) {
 	return found, nil
 }
 
-// convertRole brings a role into the words of the API.
+// convertRole converts another server's stored role to API parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	var version int
-	_ = json.Unmarshal(r["role_version"], &version) // the first had none
+	_ = json.Unmarshal(r["role_version"], &version) // the first version has no such field
 	if version < 3 {
-		r.Drop("not_before_duration") // it came with the third
+		r.Drop("not_before_duration") // added in version 3
 	}
 	r.Drop("role_version", "issuer_ref")
 	if r.Blank("allowed_user_key_types_lengths") {
@@ -126,7 +127,7 @@ func convertRole(r takeover.Record) takeover.Record {
 	return r
 }
 
-// importZeroAddress takes over which roles are good for any host, of those that came along.
+// importZeroAddress imports config/zeroaddress, keeping only the OTP roles that were imported.
 func importZeroAddress(ctx context.Context, from takeover.Foreign, into takeover.Target, roles []string) error {
 	value, err := from.Get("config/zeroaddress")
 	if err != nil || value == nil {

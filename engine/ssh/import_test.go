@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 )
 
-// newKeyPair is a key as ssh-keygen writes it, with its public half.
+// newKeyPair returns a private key in ssh-keygen's format, and its public key.
 func newKeyPair(t *testing.T) (private, public string) {
 	t.Helper()
 	m := mountWithCA(t)
@@ -33,7 +33,7 @@ func toJSON(v any) string {
 	return string(b)
 }
 
-// A mount of another server signs by the same authority, by roles that mean the same. What has no place here is named.
+// An imported mount keeps its CA and the meaning of its roles. Anything that cannot be imported is reported.
 func TestImport(t *testing.T) {
 	t.Parallel()
 	private, public := newKeyPair(t)

@@ -21,13 +21,14 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// keySpec is what keys are made: of a type, and as many bits.
+// keySpec is the type and size of a key to generate.
 type keySpec struct {
 	name string // rsa, ec or ed25519
 	bits int64
 }
 
-// parseKeySpec checks a type, by its short name or OpenSSH's, and a size. For 0 bits, RSA keys have as many as usual.
+// parseKeySpec validates a key type and size. name is a short name or an OpenSSH name. If bits is 0, the type's default size is
+// used.
 func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
@@ -52,7 +53,7 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	return k, nil
 }
 
-// generate makes a key of a kind, once a request: a request that meets a conflict does not spend the time again.
+// generate generates the key. A request that is retried after a conflict reuses it, because generation is slow.
 func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	return engine.Once(req, "key", func() (s crypto.Signer, err error) {
 		switch k.name {
@@ -71,7 +72,7 @@ func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	})
 }
 
-// encodePrivateKey is a private key as ssh and ssh-keygen read it.
+// encodePrivateKey encodes a private key in a format that ssh and ssh-keygen can read.
 func encodePrivateKey(s crypto.Signer) (string, error) {
 	block := &pem.Block{}
 	var err error
@@ -90,7 +91,7 @@ func encodePrivateKey(s crypto.Signer) (string, error) {
 	return string(pem.EncodeToMemory(block)), nil
 }
 
-// parsePublicKey reads a line as in authorized_keys, or only its base64 part.
+// parsePublicKey parses an authorized_keys line, or only its base64 part.
 func parsePublicKey(text string) (ssh.PublicKey, error) {
 	if raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil {
 		if bare, err := ssh.ParsePublicKey(raw); err == nil {
@@ -110,16 +111,16 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 	return public, nil
 }
 
-// keyLengths are the types of keys that a role signs, with the lengths of each; none: the type has one only.
+// keyLengths maps the key types that a role allows to their allowed lengths. A type with a fixed size needs no lengths.
 type keyLengths map[string][]int64
 
-// shortNames are the names of types that stand for several of OpenSSH's.
+// shortNames maps each short key type name to the OpenSSH names that it covers.
 func shortNames() map[string][]string {
 	ecdsa := []string{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoSKECDSA256}
 	return map[string][]string{"rsa": {ssh.KeyAlgoRSA}, "dsa": {"ssh-dss"}, "ec": ecdsa, "ecdsa": ecdsa, "ed25519": {ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519}}
 }
 
-// Take implements param.Value: a length is a number, a list of them, or a text with commas.
+// Take implements param.Value. A type's lengths are a number, a list of numbers, or a comma-separated string.
 func (l *keyLengths) Take(input any) error {
 	raw, _ := input.(json.RawMessage)
 	var lengths map[string]any
@@ -155,7 +156,7 @@ func (l *keyLengths) Take(input any) error {
 	return nil
 }
 
-// checkLengths refuses a type that there is not, or one whose keys differ in length without saying which.
+// checkLengths rejects an unknown key type. It also requires at least one length for a type that comes in several sizes.
 func checkLengths(name string, sizes []int64) error {
 	known := false
 	for short, types := range shortNames() {
@@ -178,7 +179,7 @@ func (l *keyLengths) Shown() any {
 	return *l
 }
 
-// checkKey refuses a key of a type or length that the role does not sign.
+// checkKey rejects a key whose type or length the role does not allow.
 func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	if len(l) == 0 {
 		return nil
@@ -196,7 +197,7 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	return engine.Invalidf("the role does not sign keys of type %s with %d bits (allowed_user_key_lengths)", public.Type(), bits)
 }
 
-// keyBits is a key's size in bits; 0 where its type has one only.
+// keyBits returns the size of a key in bits, or 0 if its type has a fixed size.
 func keyBits(public ssh.PublicKey) int64 {
 	k, ok := public.(ssh.CryptoPublicKey)
 	if !ok {

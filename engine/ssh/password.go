@@ -16,29 +16,29 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// passwordPrefix: password/<SHA-256 of it> is what a one-time password is good for.
+// passwordPrefix, followed by the SHA-256 hash of a one-time password, is the storage key of its otpRecord.
 const passwordPrefix = "password/"
 
-// What hosts send to see whether they reach the server, and what it answers.
+// A host sends echoRequest to test its connection, and the server returns echoResponse.
 const (
 	echoRequest  = "verify-echo-request"
 	echoResponse = "verify-echo-response"
 )
 
-// login is what a one-time password is good for. Verifying it answers this.
+// login is the user, host and role that a one-time password is valid for. It is also the response of verify.
 type login struct {
 	User string `json:"username"`
 	IP   string `json:"ip"`
 	Role string `json:"role_name"`
 }
 
-// otpRecord is a one-time password as it is stored.
+// otpRecord is the stored form of a one-time password.
 type otpRecord struct {
 	login
 	Expires int64 `json:"until"` // Unix time
 }
 
-// credential is a one-time password.
+// credential is the response that carries a one-time password.
 type credential struct {
 	Key  string `json:"key" help:"The password."`
 	Type string `json:"key_type"`
@@ -51,7 +51,7 @@ type echo struct {
 	Message string `json:"message"`
 }
 
-// rolesOf are the roles of an address.
+// rolesOf lists the roles that apply to an address.
 type rolesOf struct {
 	Roles []string `json:"roles"`
 }
@@ -68,13 +68,13 @@ func (b *backend) passwordRoutes() []engine.Route {
 	}
 }
 
-// otpStorageKey is the place of a one-time password. It is random, so its hash says nothing of it.
+// otpStorageKey returns the storage key of a one-time password. The password is random, so its hash reveals nothing.
 func otpStorageKey(password string) string {
 	sum := sha256.Sum256([]byte(password))
 	return passwordPrefix + hex.EncodeToString(sum[:])
 }
 
-// parseIP is the host that a request names.
+// parseIP parses the request's ip parameter.
 func parseIP(d engine.Data) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.TrimSpace(d.String("ip")))
 	if err != nil || ip.Zone() != "" {
@@ -83,7 +83,7 @@ func parseIP(d engine.Data) (netip.Addr, error) {
 	return ip.Unmap(), nil
 }
 
-// issueOTP makes a one-time password. Its lease ends it if nobody has used it by then.
+// issueOTP issues a one-time password. An unused password is deleted when its lease expires.
 func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("role")
 	r, err := b.loadRole(ctx, req.Storage, name, typeOTP)
@@ -129,13 +129,13 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	}, nil
 }
 
-// Revoke implements engine.Revoker: the password is good no more.
+// Revoke implements engine.Revoker. It deletes the password.
 func (b *backend) Revoke(_ context.Context, req *engine.Request, storageKey []byte) error {
 	req.Storage.Delete(string(storageKey))
 	return nil
 }
 
-// verify uses a password up. Of two requests at once one commits, and the other finds nothing.
+// verify consumes a password. If two requests race, one commits and the other does not find the password.
 func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	password := req.Data.String("otp")
 	if password == echoRequest {
@@ -154,7 +154,7 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 	return &engine.Response{Data: record.login}, nil
 }
 
-// lookup lists the roles that lend passwords for a host.
+// lookup lists the roles that issue passwords for a host.
 func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	ip, err := parseIP(req.Data)
 	if err != nil {

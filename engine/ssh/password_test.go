@@ -11,7 +11,7 @@ import (
 
 const otpNotFound = "OTP not found"
 
-// A password lets in once, the user, host and role that it was made for; its lease ends it.
+// A password is valid once, for the user, host and role that it was issued for. Revoking its lease invalidates it.
 func TestPassword(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -51,7 +51,7 @@ func TestPassword(t *testing.T) {
 	m.wantInvalid("creds/none", body{"ip": "10.0.0.1"}, "unknown role")
 }
 
-// Of several hosts that ask at once, one is told that a password is good.
+// If several hosts verify a password concurrently, exactly one succeeds.
 func TestPasswordOnce(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -78,7 +78,7 @@ func TestPasswordOnce(t *testing.T) {
 	}
 }
 
-// Roles of config/zeroaddress are for any host, until they are deleted.
+// Roles in config/zeroaddress apply to any host, until they are deleted.
 func TestZeroAddress(t *testing.T) {
 	t.Parallel()
 	m := mount(t)

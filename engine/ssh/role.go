@@ -12,23 +12,24 @@ import (
 	"github.com/strongroom/strongroom/engine/param"
 )
 
-// The types of roles.
+// These are the role types.
 const (
 	typeCA  = "ca"
 	typeOTP = "otp"
 )
 
-// defaultPort is the port of a role that gives none, or 0.
+// defaultPort is used if a role's port is unset or 0.
 const defaultPort = 22
 
-// role is whom a credential may be for, and what it may allow. One that the cache gives is shared.
+// role limits the users, hosts and permissions of the credentials that it issues. A cached role is shared and must not be
+// modified.
 type role struct {
 	commonParams
 	caParams
 	otpParams
 }
 
-// commonParams are the parameters of both types of role.
+// commonParams holds the parameters that both role types have.
 type commonParams struct {
 	Type                string `json:"key_type" enum:"ca,otp" help:"ca: keys are signed; otp: one-time passwords are lent."`
 	DefaultUser         string `json:"default_user" help:"User of the host where a request names none. Type otp needs one."`
@@ -39,7 +40,7 @@ type commonParams struct {
 	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"How long it lives at the most; 0: the mount's maximum."`
 }
 
-// caParams are the parameters of type ca.
+// caParams holds the parameters of a CA role.
 type caParams struct {
 	UserCertificates   bool              `json:"allow_user_certificates" help:"Keys of users are signed."`
 	HostCertificates   bool              `json:"allow_host_certificates" help:"Keys of hosts are signed."`
@@ -60,14 +61,14 @@ type caParams struct {
 	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are signed, for clocks that are late."`
 }
 
-// otpParams are the parameters of type otp.
+// otpParams holds the parameters of an OTP role.
 type otpParams struct {
 	CIDRs         string `json:"cidr_list" help:"Blocks of addresses whose hosts the role is for, separated by commas."`
 	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Blocks of addresses that it is not for."`
 	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. Clients are told it."`
 }
 
-// What reading a role answers, by its type.
+// These are the responses to reading a role of each type.
 type (
 	signingRole struct {
 		commonParams
@@ -84,7 +85,7 @@ func decodeRole(b []byte) (*role, error) {
 	return r, json.Unmarshal(b, r)
 }
 
-// show is the role in the API's form, in which it is stored too.
+// show returns the role in the API's format, which is also the stored format.
 func (r *role) show() map[string]any {
 	if r.Type == typeOTP {
 		return param.Show(&passwordRole{r.commonParams, r.otpParams})
@@ -92,7 +93,7 @@ func (r *role) show() map[string]any {
 	return param.Show(&signingRole{r.commonParams, r.caParams})
 }
 
-// ignoredParams are the parameters that were given and mean nothing to the role's type.
+// ignoredParams returns the parameters that were set but do not apply to the role's type.
 func (r *role) ignoredParams() (names []string) {
 	all, defaults, relevant := param.Show(r), param.Show(param.New[role]()), r.show()
 	for name, value := range all {
@@ -104,14 +105,14 @@ func (r *role) ignoredParams() (names []string) {
 	return names
 }
 
-// equalJSON compares two values in the API's form.
+// equalJSON reports whether two values have the same JSON encoding.
 func equalJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && string(x) == string(y)
 }
 
-// check refuses a role that could not work.
+// check returns an error if the role is invalid.
 func (r *role) check() error {
 	if r.MaxTTL > 0 && r.TTL > r.MaxTTL {
 		return engine.Invalidf("ttl must not be longer than max_ttl")
@@ -154,7 +155,7 @@ func (p *otpParams) check() error {
 	return nil
 }
 
-// allowsIP says whether the role's blocks have an address.
+// allowsIP reports whether ip is in the role's CIDR blocks and is not excluded.
 func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	within := func(list string) bool {
 		return slices.ContainsFunc(splitList(list), func(s string) bool {
@@ -165,10 +166,10 @@ func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	return within(p.CIDRs) && !within(p.ExcludedCIDRs)
 }
 
-// wildcard allows everything if it is the whole of a list. Among other entries it is a literal name, as in Vault.
+// wildcard allows everything if it is the only entry in a list. Among other entries it is a literal name, as in Vault.
 const wildcard = "*"
 
-// wildcardWarnings warns of each list in which * is not a wildcard.
+// wildcardWarnings returns a warning for each list in which * is a literal name instead of a wildcard.
 func (r *role) wildcardWarnings() (warnings []string) {
 	for _, list := range [][2]string{{"allowed_users", r.Users}, {"allowed_domains", r.Domains}, {"allowed_extensions", r.Extensions}} {
 		if list[1] != wildcard && slices.Contains(splitList(list[1]), wildcard) {
@@ -178,7 +179,7 @@ func (r *role) wildcardWarnings() (warnings []string) {
 	return warnings
 }
 
-// splitList are the parts of a list that is separated by commas.
+// splitList returns the trimmed, non-empty entries of a comma-separated list.
 func splitList(list string) (out []string) {
 	for s := range strings.SplitSeq(list, ",") {
 		if s = strings.TrimSpace(s); s != "" {
@@ -188,7 +189,8 @@ func splitList(list string) (out []string) {
 	return out
 }
 
-// expandList returns the entries of a list for a caller. It leaves out an entry whose template has no value.
+// expandList returns the entries of a list. If templates is true, it expands them for the caller and drops entries without a
+// value.
 func expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
 		return splitList(list)
@@ -201,11 +203,12 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 	return out
 }
 
-// listTemplate matches an entry that is only a template of metadata that administrators write. No login sets such metadata.
+// listTemplate matches an entry that consists of a single metadata template. It covers only metadata that administrators write,
+// which a login cannot set.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
-// splitValue returns the names in the value of a list's entry. Only a listTemplate can have several.
+// splitValue returns the names in an entry's expanded value. It splits at commas only if the entry matches listTemplate.
 // Otherwise a user who registers as "eve,root" with an identity provider would get a certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
@@ -214,7 +217,7 @@ func splitValue(entry, value string) []string {
 	return []string{value}
 }
 
-// expandTemplates replaces the templates in a text; false if one stands for nothing.
+// expandTemplates expands the identity templates in text. It reports false if a template has no value.
 func expandTemplates(text string, caller engine.Caller) (string, bool) {
 	if !strings.Contains(text, "{{") {
 		return text, true
@@ -237,7 +240,7 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 	return name, nil
 }
 
-// resolveTTL is how long a credential lives for which ttl is asked; 0: nothing is.
+// resolveTTL returns the lifetime of a credential for the requested ttl. If ttl is 0, the role's or the mount's default applies.
 func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
 	maxTTL := m.MaxTTL
 	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {

@@ -13,15 +13,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// rolePrefix: role/<name> is a role, in the form of the API.
+// rolePrefix is the storage prefix of roles, which are stored by name in the API's format.
 const rolePrefix = "role/"
 
-// roleListed is a role in the list.
+// roleListed is a role in a list response.
 type roleListed struct {
 	Type string `json:"key_type"`
 }
 
-// roleRoutes are the life of roles.
+// roleRoutes returns the routes that manage roles.
 func roleRoutes() []engine.Route {
 	roleResponse := engine.Either{param.Answer[signingRole]{}, param.Answer[passwordRole]{}}
 	return []engine.Route{
@@ -95,13 +95,14 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	return nil, nil
 }
 
-// deleteRole deletes a role. One that is made later by the same name is not good for any address because this one was.
+// deleteRole deletes a role. It also removes the role from config/zeroaddress, so that a new role with the same name does not
+// inherit access to every host.
 func deleteRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(rolePrefix + req.Data.String("role"))
 	return nil, removeZeroAddressRole(ctx, req.Storage, req.Data.String("role"))
 }
 
-// loadRole is the loadRole of that name and type, or an error that says there is none.
+// loadRole returns the named role. It fails if the role does not exist or has a different type.
 func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType string) (*role, error) {
 	storageKey := rolePrefix + name
 	r, _, err := b.roles.Get(ctx, v, storageKey, storageKey, decodeRole)
@@ -118,7 +119,7 @@ func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType st
 	return r, nil
 }
 
-// validName says whether a name can stand in a path.
+// validName reports whether name is a valid role name.
 func validName(name string) bool {
 	validChar := func(c rune) bool {
 		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-.@", c)

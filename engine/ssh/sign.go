@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/engine/param"
 )
 
-// certificateRequest is what sign and issue take besides the key.
+// certificateRequest holds the parameters that sign and issue share.
 type certificateRequest struct {
 	TTL        time.Duration     `json:"ttl" help:"How long the certificate lives; the role's if it is left out."`
 	Principals string            `json:"valid_principals" help:"Users or hosts that the certificate is for, separated by commas; the role's default user if it is left out."`
@@ -29,13 +29,13 @@ type certificateRequest struct {
 	Extensions map[string]string `json:"extensions" help:"Extensions, such as permit-pty."`
 }
 
-// signed is a certificate. It is stored nowhere.
+// signed is the response that carries a certificate. Certificates are not stored.
 type signed struct {
 	Serial string `json:"serial_number" help:"In hexadecimal."`
 	Key    string `json:"signed_key" help:"The certificate, for a file next to the private key whose name ends in -cert.pub."`
 }
 
-// issued is a certificate with a key that was made for it.
+// issued is the response that carries a certificate and its generated private key.
 type issued struct {
 	signed
 	Private     string `json:"private_key"`
@@ -89,7 +89,7 @@ func (b *backend) issue(ctx context.Context, req *engine.Request) (*engine.Respo
 	return &engine.Response{Data: issued{s, private, k.name}}, nil
 }
 
-// signPublicKey signs public as req asks for, if the role allows it.
+// signPublicKey returns the requested certificate for public, if the role allows it.
 func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public ssh.PublicKey) (signed, error) {
 	name := req.Data.String("role")
 	r, err := b.loadRole(ctx, req.Storage, name, typeCA)
@@ -149,7 +149,7 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 	return signed{strconv.FormatUint(c.Serial, 16), string(ssh.MarshalAuthorizedKey(c))}, nil
 }
 
-// keyID is what the host's log calls the certificate.
+// keyID returns the certificate's key ID, which appears in the host's log.
 func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller engine.Caller) (string, error) {
 	if requested != "" {
 		if !c.KeyIDs {
@@ -165,7 +165,7 @@ func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller en
 	return strings.NewReplacer("{{token_display_name}}", caller.DisplayName, "{{role_name}}", role, "{{public_key_hash}}", hex.EncodeToString(sum[:])).Replace(format), nil
 }
 
-// applyRequest gives c its type, principals, critical options and extensions, if the role allows them.
+// applyRequest sets c's type, principals, critical options and extensions from the request, if the role allows them.
 func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller engine.Caller) error {
 	var err error
 	switch in.Type {
@@ -221,7 +221,7 @@ func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string,
 	return names, nil
 }
 
-// hostPrincipals are those that are asked for, if the role allows them.
+// hostPrincipals returns the requested hosts, if the role allows them.
 func (r *role) hostPrincipals(requested string, caller engine.Caller) ([]string, error) {
 	names := splitList(requested)
 	for _, name := range names {
@@ -241,7 +241,8 @@ func (r *role) allowsHost(name string, caller engine.Caller) bool {
 	})
 }
 
-// criticalOptions are the critical criticalOptions that are asked for, if the role allows them, or the role's.
+// criticalOptions returns the requested critical options, if the role allows them. If none are requested, it returns the
+// defaults.
 func (c *caParams) criticalOptions(requested map[string]string) (map[string]string, error) {
 	if len(requested) == 0 {
 		return c.DefaultOptions, nil
@@ -252,7 +253,7 @@ func (c *caParams) criticalOptions(requested map[string]string) (map[string]stri
 	return requested, nil
 }
 
-// extensions are those that are asked for, if the role allows them, or the role's.
+// extensions returns the requested extensions, if the role allows them. If none are requested, it returns the defaults.
 func (c *caParams) extensions(requested map[string]string, caller engine.Caller) (map[string]string, error) {
 	if len(requested) > 0 {
 		if disallowed := notInList(requested, c.Extensions); c.Extensions != wildcard && len(disallowed) > 0 {
@@ -274,7 +275,7 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 	return out, nil
 }
 
-// notInList are the names that a list does not have.
+// notInList returns the sorted keys of requested that are missing from a comma-separated list.
 func notInList(requested map[string]string, list string) []string {
 	allowed := splitList(list)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(requested)), func(name string) bool { return slices.Contains(allowed, name) })

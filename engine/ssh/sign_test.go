@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// A certificate of a user has what the role says, and a client that trusts the authority accepts it.
+// A user certificate has the role's settings, and a client that trusts the CA accepts it.
 func TestSignUser(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -42,7 +42,7 @@ func TestSignUser(t *testing.T) {
 	}
 }
 
-// What a role does not allow is refused, with the parameter that would.
+// A request that the role does not allow is rejected, and the error names the parameter that would allow it.
 func TestSignRefuses(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -161,7 +161,7 @@ func TestSignHost(t *testing.T) {
 	}
 }
 
-// A role signs keys of the types and lengths that it names.
+// A role signs only keys of the types and lengths that it lists.
 func TestKeyLengths(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -206,7 +206,7 @@ func TestKeyLengths(t *testing.T) {
 	}
 }
 
-// A key that is made fits its certificate, in the form that ssh reads.
+// A generated key matches its certificate, and has a format that ssh can read.
 func TestIssue(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -223,7 +223,7 @@ func TestIssue(t *testing.T) {
 	m.wantInvalid("issue/web", body{"key_type": "rsa", "key_bits": 1024}, "2048, 3072 or 4096")
 }
 
-// An RSA authority signs by the role's algorithm.
+// An RSA CA signs with the role's algorithm.
 func TestAlgorithms(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -245,7 +245,7 @@ func TestAlgorithms(t *testing.T) {
 	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set it to default")
 }
 
-// A certificate begins a little before now, and ends with its mount's limit.
+// The TTL comes from the request, the role or the mount, and must not exceed the role's or the mount's maximum.
 func TestLife(t *testing.T) {
 	t.Parallel()
 	u := commonParams{}

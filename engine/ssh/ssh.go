@@ -1,6 +1,6 @@
-// Package ssh is the engine that lets people and machines into hosts by SSH: it signs keys of users and hosts within what
-// roles allow, and lends one-time passwords. It owns what docs/format/ssh.md describes. It stores no certificate, and of a
-// one-time password the hash alone.
+// Package ssh implements the SSH secrets engine. It signs user and host keys within the limits of a role, and issues one-time
+// passwords. Certificates are not stored, and passwords are stored only as hashes. docs/format/ssh.md describes the storage
+// format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/ssh
 package ssh
@@ -19,7 +19,7 @@ type backend struct {
 	roles   *storage.Cache[*role]
 }
 
-// Factory makes the engine of an ssh mount.
+// Factory creates the engine for an ssh mount.
 func Factory(engine.Env) (engine.Engine, error) {
 	return &backend{storage.NewCache[*certAuthority](1), storage.NewCache[*role](256)}, nil
 }
@@ -35,7 +35,7 @@ func (b *backend) Routes() []engine.Route {
 	}})
 }
 
-// tidied says what was removed.
+// tidied is the response of tidy/dynamic-keys.
 type tidied struct {
 	Message string `json:"message"`
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// zeroAddressKey has the roles that are good for any host, as rolesOf in JSON.
+// zeroAddressKey is the storage key for the list of roles that apply to any host.
 const zeroAddressKey = "zeroaddress"
 
-// loadZeroAddressRoles are the roles that are good for any host.
+// loadZeroAddressRoles returns the roles that apply to any host.
 func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) {
 	out := rolesOf{Roles: []string{}}
 	_, err := storage.GetJSON(ctx, v, zeroAddressKey, &out)
@@ -56,7 +56,7 @@ func orNotFound(err error) error {
 	return err
 }
 
-// removeZeroAddressRole takes a role off the list.
+// removeZeroAddressRole removes a role from config/zeroaddress.
 func removeZeroAddressRole(ctx context.Context, v storage.View, name string) error {
 	config, err := loadZeroAddressRoles(ctx, v)
 	if err != nil || !slices.Contains(config.Roles, name) {

@@ -15,23 +15,24 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// usagePrefix: use/<name> is what codes of a key have been tried, JSON.
+// usagePrefix is the storage prefix of each key's usage record, which is stored as JSON.
 const usagePrefix = "use/"
 
-// Guesses are limited as those of passwords are: so many wrong codes in a row, and none counts for a while.
+// Guesses are limited, as for passwords. After maxFailures consecutive wrong codes, all codes are rejected for lockoutDuration.
 const (
 	maxFailures     = 5
 	lockoutDuration = 15 * time.Minute
 )
 
-// usage is what codes of a key have been tried. It is stored, so that a code counts once on all nodes.
+// usage records a key's used codes and failed attempts. It is stored, so that a code is accepted only once across all nodes.
 type usage struct {
-	Steps       []int64 `json:"steps,omitempty"` // the periods since 1970 whose codes were used, as far as they may come again
-	Failures    int     `json:"wrong,omitempty"` // codes in a row
-	LastFailure int64   `json:"last,omitempty"`  // Unix time of the last wrong one
+	Steps       []int64 `json:"steps,omitempty"` // time steps of the used codes that are still within the skew window
+	Failures    int     `json:"wrong,omitempty"` // consecutive wrong codes
+	LastFailure int64   `json:"last,omitempty"`  // Unix time of the last wrong code
 }
 
-// current is the code of this moment. It includes its period, because a token that may read codes often may not read the key.
+// current is the response that carries the current code. It includes the period, because tokens that can read codes often cannot
+// read the key.
 type current struct {
 	Code    string `json:"code"`
 	Period  int64  `json:"period" help:"Seconds between two codes."`
@@ -42,7 +43,7 @@ type checked struct {
 	Valid bool `json:"valid"`
 }
 
-// code is the code of a period.
+// code returns the code for a time step.
 func (k *key) code(step int64) (string, error) {
 	code, err := hotp.GenerateCodeCustom(k.Secret, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(k.Digits), Algorithm: parseAlgorithm(k.Algorithm)})
 	if err != nil {
@@ -51,7 +52,7 @@ func (k *key) code(step int64) (string, error) {
 	return code, nil
 }
 
-// requireKey is the key that req names, or an error that says there is none.
+// requireKey returns the key in the request's path, or an error if it does not exist.
 func requireKey(ctx context.Context, req *engine.Request) (*key, error) {
 	k, found, err := loadKey(ctx, req)
 	if err == nil && !found {
@@ -73,7 +74,7 @@ func readCode(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: current{Code: code, Period: k.Period, Expires: (step + 1) * k.Period}}, nil
 }
 
-// checkCode says whether a code counts. Of two requests with the same code one commits, and the other is refused.
+// checkCode validates a code. If two requests race with the same code, one commits and the other is rejected.
 func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	code := strings.ReplaceAll(req.Data.String("code"), " ", "")
 	if code == "" {
@@ -99,7 +100,7 @@ func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	return &engine.Response{Data: checked{valid}}, storage.PutJSON(req.Storage, storageKey, u)
 }
 
-// validate notes a code, and says whether it counts.
+// validate reports whether code is valid, and records the attempt in u.
 func (u *usage) validate(k *key, code string, now time.Time) (bool, error) {
 	step := now.Unix() / k.Period
 	u.Steps = slices.DeleteFunc(u.Steps, func(used int64) bool { return used < step-k.Skew })

@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// algorithms are the hash functions by the numbers that they are stored as.
+// algorithms lists the hash algorithms, indexed by the number that the source server stores.
 var algorithms = []string{"SHA1", "SHA256", "SHA512"}
 
 // Import implements takeover.Importer.

@@ -18,15 +18,15 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Limits of what callers may ask for. A code as large as the last is made in a fraction of a second.
+// These constants limit request parameters. The largest QR code takes less than a second to generate.
 const (
 	minKeySize  = 16 // RFC 4226, R6
 	maxKeySize  = 512
 	maxQRSize   = 2000
-	maxNameSize = 256 // bytes of an issuer or account, which stand in the barcode
+	maxNameSize = 256 // limit in bytes for the issuer and the account, which the QR code contains
 )
 
-// keyRequest is what a write of a key takes.
+// keyRequest holds the parameters for writing a key.
 type keyRequest struct {
 	Generate  bool          `json:"generate" help:"Make the key here, rather than take one."`
 	Exported  bool          `json:"exported" default:"true" help:"Answer the new key as a URL and a barcode. It is never shown again."`
@@ -42,7 +42,7 @@ type keyRequest struct {
 	QRSize    int64         `json:"qr_size" default:"200" help:"Width of the barcode in pixels, at most 2000; 0: none."`
 }
 
-// info is what may be known of a key.
+// info holds the settings of a key that a read returns.
 type info struct {
 	Account   string `json:"account_name"`
 	Algorithm string `json:"algorithm" enum:"SHA1,SHA256,SHA512"`
@@ -51,23 +51,23 @@ type info struct {
 	Period    int64  `json:"period" help:"Seconds."`
 }
 
-// key is a key as it is stored.
+// key is the stored form of a key.
 type key struct {
 	info
 	Skew   int64  `json:"skew"`
 	Secret string `json:"key"` // Base32 without padding
 }
 
-// Format prints nothing of the key material.
+// Format implements fmt.Formatter, so that the key material is never printed.
 func (k *key) Format(f fmt.State, _ rune) { fmt.Fprint(f, "[key]") }
 
-// made is a new key, for an authenticator app.
+// made is the response that exports a generated key to an authenticator app.
 type made struct {
 	Barcode string `json:"barcode,omitempty" help:"PNG of a QR code, in base64."`
 	URL     string `json:"url" help:"The same as text: otpauth://…"`
 }
 
-// buildKey is the buildKey that is asked for, and what is answered of it, if anything.
+// buildKey generates or imports the requested key. The second result is nil unless a generated key is exported.
 func (r *keyRequest) buildKey() (*key, *made, error) {
 	if r.Generate {
 		return r.generate()
@@ -93,7 +93,8 @@ func (r *keyRequest) buildKey() (*key, *made, error) {
 	return k, nil, err
 }
 
-// parseURL takes over what a URL says, and returns its secret (https://github.com/google/google-authenticator/wiki/Key-Uri-Format).
+// parseURL copies the settings from r.URL into r, and returns the URL's secret
+// (https://github.com/google/google-authenticator/wiki/Key-Uri-Format).
 func (r *keyRequest) parseURL() (string, error) {
 	k, err := otp.NewKeyFromURL(r.URL)
 	if err != nil || !strings.HasPrefix(strings.ToLower(r.URL), "otpauth://") {
@@ -127,7 +128,7 @@ func (r *keyRequest) parseURL() (string, error) {
 	return k.Secret(), nil
 }
 
-// newKey is the key of that secret, if the rest of the request makes sense.
+// newKey validates r's settings, and returns a key with those settings and the given secret.
 func (r *keyRequest) newKey(secret string) (*key, error) {
 	r.Algorithm = strings.ToUpper(r.Algorithm)
 	switch {
@@ -145,7 +146,7 @@ func (r *keyRequest) newKey(secret string) (*key, error) {
 	return &key{info{r.Account, r.Algorithm, r.Digits, r.Issuer, int64(r.Period / time.Second)}, r.Skew, secret}, nil
 }
 
-// parseAlgorithm is the hash function of that name; -1 if there is none.
+// parseAlgorithm returns the named hash algorithm, or -1 if the name is unknown.
 func parseAlgorithm(name string) otp.Algorithm {
 	switch name {
 	case "SHA1":
@@ -158,7 +159,7 @@ func parseAlgorithm(name string) otp.Algorithm {
 	return -1
 }
 
-// generate makes a key.
+// generate generates a random key.
 func (r *keyRequest) generate() (*key, *made, error) {
 	switch {
 	case r.URL != "" || r.Key != "":

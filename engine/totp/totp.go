@@ -1,5 +1,6 @@
-// Package totp is the engine of one-time codes that follow the clock (RFC 6238): it makes codes for other services, and checks those of
-// people's authenticator apps. It owns what docs/format/totp.md describes. A key is shown once, when it is made here, and never again.
+// Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). It generates codes for other services,
+// and validates codes from users' authenticator apps. A generated key is returned only once, when it is created.
+// docs/format/totp.md describes the storage format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/totp
 package totp
@@ -13,12 +14,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// keyPrefix: key/<name> is a key, JSON.
+// keyPrefix is the storage prefix of keys, which are stored by name as JSON.
 const keyPrefix = "key/"
 
 type backend struct{}
 
-// Factory makes the engine of a totp mount.
+// Factory creates the engine for a totp mount.
 func Factory(engine.Env) (engine.Engine, error) { return backend{}, nil }
 
 // nameField is the path parameter that names a key.
@@ -51,7 +52,7 @@ func listKeys(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// loadKey is the key that req names.
+// loadKey returns the key in the request's path, and reports whether it exists.
 func loadKey(ctx context.Context, req *engine.Request) (*key, bool, error) {
 	k := &key{}
 	found, err := storage.GetJSON(ctx, req.Storage, keyPrefix+req.Data.String("name"), k)
@@ -82,7 +83,7 @@ func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) 
 		return nil, err
 	}
 	name := req.Data.String("name")
-	req.Storage.Delete(usagePrefix + name) // codes of another key
+	req.Storage.Delete(usagePrefix + name) // any usage record belongs to the replaced key
 	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {
 		return nil, err
 	}

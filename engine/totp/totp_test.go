@@ -20,7 +20,7 @@ import (
 
 type body = map[string]any
 
-// mustDo is the data of a request that succeeds.
+// mustDo sends a request that must succeed, and returns the response data.
 func mustDo(t *testing.T, m *enginetest.Mounted, op engine.Operation, path string, in body) (out body) {
 	t.Helper()
 	resp, err := m.Do(op, path, in)
@@ -79,7 +79,7 @@ func TestCodeReportsItsExpiry(t *testing.T) {
 	})
 }
 
-// A code counts once, in its period and those next to it, and guesses are limited.
+// A code is valid once, in its own period or an adjacent one, and guesses are limited.
 func TestCodesCountOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestCodesCountOnce(t *testing.T) {
 	})
 }
 
-// Of several requests at once with one code, one is told that it counts.
+// If several requests validate the same code concurrently, exactly one succeeds.
 func TestOneOfSeveral(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -137,7 +137,7 @@ func TestOneOfSeveral(t *testing.T) {
 	}
 }
 
-// A new key is shown once, as a URL by which another engine makes the same codes, and as a barcode.
+// A generated key is returned once, as a URL and a QR code. A key imported from the URL generates the same codes.
 func TestGenerate(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -202,13 +202,13 @@ func TestRefuses(t *testing.T) {
 	}
 }
 
-// TestStored holds the stored forms to docs/format/totp.md.
+// TestStored checks the stored formats against docs/format/totp.md.
 func TestStored(t *testing.T) {
 	t.Parallel()
 	storagetest.Vectors(t, "../../docs/format/totp.md", &key{info{"ada@example.com", "SHA1", 6, "Example", 30}, 1, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"}, &usage{Steps: []int64{31556952}}, &usage{Failures: 2, LastFailure: 946684800})
 }
 
-// The largest barcode is made in reasonable time and memory.
+// The largest QR code can be generated in reasonable time and memory.
 func TestLargestBarcode(t *testing.T) {
 	t.Parallel()
 	name := strings.Repeat("n", maxNameSize)

@@ -8,19 +8,21 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// A signed-in person sets up or replaces an authenticator app in two requests. The first stores nothing, so an abandoned
-// setup leaves the old app working. The second proves the new secret and an existing factor, and stores both results at once.
+// A signed-in user sets up or replaces an authenticator app in two requests. The first stores nothing, so the old app keeps
+// working if the setup is abandoned. The second verifies codes for both the new secret and an existing factor, and stores both
+// results atomically.
 
-// Setup completes the setup of an authenticator app.
+// Setup holds the parameters that complete the setup of an authenticator app.
 type Setup struct {
 	Secret string // base32, from ProposeSecret
-	Code   string // of Secret
-	// CurrentCode proves the person's existing secret for CurrentMethod. To replace an app, that is the app's own method.
+	Code   string // current code for Secret
+	// CurrentCode is a code for the user's existing secret of CurrentMethod. When an app is replaced, the code must come from
+	// that app.
 	CurrentMethod, CurrentCode string
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// maxLoginAge limits the first enrolment, for which a token stands in for the password.
+// maxLoginAge limits the age of the token for a first enrolment, where the token is the only proof of the password.
 const maxLoginAge = 15 * time.Minute
 
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
@@ -35,14 +37,14 @@ func (p Person) ProposeSecret(ctx context.Context, m Known) (*Enrolment, error) 
 		return nil, err
 	}
 	name := p.Entity.Name
-	if replaces { // some apps overwrite an entry of the same name, and its code is still needed
+	if replaces { // some apps overwrite an entry with the same name, but the old entry's code is still needed
 		name += time.Now().UTC().Format(" (2006-01-02 15.04.05)")
 	}
 	_, enrolment, err := newSecret(m, name)
 	return enrolment, err
 }
 
-// SetUpAuthenticator stores the person's secret for the TOTP method m, and replaces any that they have.
+// SetUpAuthenticator stores the user's secret for the TOTP method m, replacing any existing secret.
 func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup Setup) error {
 	if !m.SelfEnrol {
 		return errAdminEnrols
@@ -71,7 +73,8 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }
 
-// verifyCurrentCode checks the code of an existing app. Only an app's own code replaces it: two enforcements may require two factors.
+// verifyCurrentCode checks the code from an existing app. Replacing an app requires a code from that same app, because two
+// enforcements may require two separate factors.
 func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Known, setup Setup) (proved bool, _ error) {
 	factors, err := p.factors(ctx)
 	if err != nil {

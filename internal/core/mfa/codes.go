@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Codes are the proofs that a client sends, by the ID or name of their method. For a passkey, the code is the browser's response.
+// Codes maps a method's ID or name to the code that a client sent for it. For a passkey, the code is the browser's response.
 type Codes map[string]string
 
 // Add adds a code, which clients may send as "passcode=123456".

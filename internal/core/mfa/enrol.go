@@ -7,12 +7,13 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// enroller describes who asks to add a factor to a person. The zero value is the person's own token, which may come from the password alone.
+// enroller describes the caller who wants to add a factor for a user. The zero value means the user's own token, which may have
+// been obtained with only the password.
 type enroller struct {
 	admin  bool   // a policy lets the caller enrol any entity
-	proved bool   // the caller has just proved one of the person's factors
-	login  bool   // the caller has no token, only a waiting login
-	needs  []Need // of that login
+	proved bool   // the caller has just verified one of the user's factors
+	login  bool   // the caller has a pending login instead of a token
+	needs  []Need // requirements of the pending login
 }
 
 var (
@@ -22,8 +23,8 @@ var (
 
 // mayEnrol is the only function that decides who may add a factor (ADR 29). It returns nil, a denial, or a storage error.
 //
-// The password may be stolen, so it is enough only for a person's first factor. The rule looks at all of the person's factors:
-// it must not depend on which enforcements exist or apply to this login.
+// The password may be stolen, so it is sufficient only for a user's first factor. The rule considers all of the user's factors.
+// It must not depend on which enforcements exist or apply to this login.
 func (p Person) mayEnrol(ctx context.Context, m Known, requester enroller) error {
 	if requester.admin {
 		return nil
@@ -47,17 +48,17 @@ func (p Person) mayEnrol(ctx context.Context, m Known, requester enroller) error
 	return engine.Errorf(engine.Denied, "login MFA: this person has a second factor already, for the method %s: prove it in the same request to add another, or ask an administrator", methodIDs(enrolled))
 }
 
-// enrol stores a factor with a new secret or passkey. It asks mayEnrol in the transaction of the write, so the answer
-// cannot be stale: an enrolment that was allowed when it began fails if the person has enrolled since.
+// enrol stores a factor with a new secret or passkey. It calls mayEnrol in the same transaction, so the decision cannot be stale.
+// An enrolment that was allowed when it started therefore fails if the user has enrolled in the meantime.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err
 	}
-	p.Tx.MarkEssential() // it may be part of a login
+	p.Tx.MarkEssential() // this may be a login, which is otherwise a routine write
 	return f.save(p.Tx)
 }
 
-// mayBeginEnrolment checks whether a waiting login could enrol in m, provided that it also proves any factor that the person has.
+// mayBeginEnrolment checks whether a pending login could enrol in m, assuming that it also verifies the user's existing factor.
 func (p Person) mayBeginEnrolment(ctx context.Context, m Known, needs ...Need) error {
 	return p.mayEnrol(ctx, m, enroller{login: true, needs: needs, proved: true})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/mfa.md.
+// TestStored checks the stored formats against docs/format/mfa.md.
 func TestStored(t *testing.T) {
 	const id, method = "0f1e2d3c-4b5a-4978-8695-a4b3c2d1e0f0", "4c6b1968-b385-4c46-ac5e-9b74e7b206be"
 	storagetest.Vectors(t, "../../../docs/format/mfa.md",
@@ -26,7 +26,7 @@ func TestStored(t *testing.T) {
 		&keyring{[]passkey.Key{{ID: []byte("key 2"), Public: []byte("COSE"), Flags: 5, Created: 1750000000, Name: "laptop"}}, &addChallenge{passkey.Challenge{Value: "9NbhdFHqd9wyZ8rHnqsGCA", Registration: true}, 1750000300}, false})
 }
 
-// TestMatch has the vectors of RFC 6238, appendix B, of which people's apps show the last digits.
+// TestMatch uses the test vectors of RFC 6238, appendix B.
 func TestMatch(t *testing.T) {
 	s := secret{Key: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 8, Period: 30}
 	for at, code := range map[int64]string{59: "94287082", 1111111109: "07081804", 1111111111: "14050471", 1234567890: "89005924", 2000000000: "69279037", 20000000000: "65353130"} {

@@ -8,7 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Usable returns an error if codes cannot be checked with these settings. It accepts more than Check, because other servers do.
+// Usable returns an error if codes cannot be verified with these settings. It is more lenient than Validate, because imported
+// methods may have settings that other servers allow.
 func (m *Method) Usable() error {
 	_, known := algorithms[m.Algorithm]
 	if !known || m.Period < 1 || m.Digits != 6 && m.Digits != 8 || m.Skew != 0 && m.Skew != 1 ||
@@ -18,8 +19,8 @@ func (m *Method) Usable() error {
 	return nil
 }
 
-// AdoptSecret stores the base32 secret that another server generated for an entity and the TOTP method m.
-// settings are those that the method had at the time.
+// AdoptSecret stores the base32 secret that another server generated for an entity and the TOTP method m. settings are the
+// method's settings from the time when the secret was generated.
 func AdoptSecret(tx *storage.Tx, m Known, entity, encodedKey string, settings *Method) error {
 	if err := settings.Usable(); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 
 // Login is a caller who has passed the first factor.
 type Login struct {
-	Accessor, Type string           // of the auth method
+	Accessor, Type string           // accessor and type of the auth method
 	Who            *identity.Caller // nil if the auth method does not identify callers
 }
 
@@ -26,20 +26,21 @@ func (e *Enforcement) appliesTo(l Login) bool {
 		slices.ContainsFunc(l.Who.Groups, func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }))
 }
 
-// Need is a constraint on a login. Any one of its options meets it.
+// Need is an MFA constraint on a login. Passing any one of its options satisfies it.
 type Need struct {
-	Name, Namespace string   // of the enforcement
-	Options         []Option // those that the person can use come first
+	Name, Namespace string   // name and namespace of the enforcement
+	Options         []Option // options that the user can use come first
 }
 
-// Option is a method that can meet a Need.
+// Option is a method that can satisfy a Need.
 type Option struct {
 	Known
-	Enrolled bool // the person has a factor for it
-	CanEnrol bool // the person can enrol in it during this login
+	Enrolled bool // the user has a factor for the method
+	CanEnrol bool // the user can enrol in the method during this login
 }
 
-// existingFactor names the Need that no enforcement creates. An enforcement's name cannot contain a space.
+// existingFactor is the name of the constraint that asks for an existing factor before an enrolment. It cannot collide with an
+// enforcement's name, which never contains a space.
 const existingFactor = "existing factor"
 
 func (n Need) option(method string) *Option {
@@ -68,8 +69,8 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// Needs returns the constraints on l. line has the IDs of the login's namespace and of those above it, whose enforcements also apply.
-// Constraints that the person can meet with an existing factor come first.
+// Needs returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors, whose enforcements
+// also apply. Constraints that the user can satisfy with an existing factor come first.
 func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Need, error) {
 	var needs []Need
 	for _, ns := range namespaces {
@@ -88,14 +89,15 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, 
 			if err != nil {
 				return nil, err
 			}
-			needs = append(needs, n) // without options, nobody meets it
+			needs = append(needs, n) // a constraint without options can never be satisfied
 		}
 	}
 	slices.SortStableFunc(needs, func(a, b Need) int { return trueFirst(a.enrolled(), b.enrolled()) })
 	if slices.ContainsFunc(needs, Need.enrolled) || !slices.ContainsFunc(needs, Need.canEnrol) {
 		return needs, nil
 	}
-	// The person has to enrol. If they enrolled a factor that no enforcement asks for, clients must learn that mayEnrol will.
+	// The user has to enrol. mayEnrol then requires proof of an existing factor, even if no enforcement uses that factor. Add a
+	// constraint, so that clients prompt for it.
 	enrolled, err := Person{tx, namespaces, l.Who.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return needs, err
@@ -107,7 +109,7 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, 
 	return slices.Insert(needs, 0, existing), nil
 }
 
-// need returns the person's options for an enforcement of namespace ns.
+// need returns the constraint that enforcement e of namespace ns puts on the user.
 func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error) {
 	n := Need{Name: e.Name, Namespace: ns}
 	for _, id := range e.Methods {
@@ -137,8 +139,9 @@ func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error
 	return n, nil
 }
 
-// Check returns nil if codes meet all needs, which come from Needs in the same transaction. It marks accepted codes as used, and completes
-// the enrolments that they prove. waiting is nil if the codes came with the first factor. After an error, the transaction must be discarded.
+// Check returns nil if codes satisfy all needs, which must come from Needs in the same transaction. It marks accepted codes as
+// used, and completes the enrolments that they confirm. pending is nil if the codes were sent with the first factor. After an
+// error, the caller must discard the transaction.
 func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}
@@ -146,7 +149,7 @@ func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, 
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
-		// Needs puts existing factors first, so they are proved before any enrolment is completed.
+		// Needs puts existing factors first, so they are verified before any enrolment completes.
 		requester := enroller{login: true, needs: needs, proved: len(passed) > 0}
 		id, err := satisfy(n, codes, func(m Known, code string) error {
 			if m.Passkeys != nil {
@@ -162,7 +165,8 @@ func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, 
 	return nil
 }
 
-// satisfy returns the ID of the first option of n whose code verify accepts. If there is none, it returns the first denial.
+// satisfy calls verify for each option of n that has a code, and returns the ID of the first accepted option. If no code is
+// accepted, it returns the first denial.
 func satisfy(n Need, codes Codes, verify func(m Known, code string) error) (string, error) {
 	var denial error
 	for _, o := range n.Options {

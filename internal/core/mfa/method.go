@@ -10,17 +10,17 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// The types of methods.
+// These are the supported types of MFA method.
 const (
 	TOTP     = "totp"
 	WebAuthn = "webauthn"
 )
 
-// Known is a method and where it is.
+// Known is a stored MFA method of either type, with its ID and namespace.
 type Known struct {
 	ID, Namespace string
-	Name          string // by which logins may call it
-	SelfEnrol     bool   // people make their secret or passkey while they log in
+	Name          string // logins may use it instead of the ID
+	SelfEnrol     bool   // users may enrol while they log in
 
 	// One of these is set.
 	TOTP     *Method
@@ -34,7 +34,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// Type is TOTP or WebAuthn.
+// Type returns TOTP or WebAuthn.
 func (m *Known) Type() string {
 	if m.Passkeys != nil {
 		return WebAuthn
@@ -42,7 +42,7 @@ func (m *Known) Type() string {
 	return TOTP
 }
 
-// LoadMethod returns the method with that ID in namespace ns; nil if there is none.
+// LoadMethod returns the method with the given ID in namespace ns, or nil if it does not exist.
 func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Known, error) {
 	totpConfig := new(Method)
 	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), totpMethodPrefix+id, totpConfig); err != nil || found {
@@ -55,7 +55,7 @@ func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Known, err
 	return nil, nil
 }
 
-// FindMethod returns the method with that ID in one of these namespaces; nil if there is none.
+// FindMethod looks up a method by ID in each of the namespaces. It returns nil if none has the method.
 func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id string) (*Known, error) {
 	for _, ns := range namespaces {
 		if m, err := LoadMethod(ctx, tx, ns, id); err != nil || m != nil {
@@ -65,7 +65,7 @@ func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id str
 	return nil, nil
 }
 
-// Methods returns the methods of these namespaces.
+// Methods returns all MFA methods in the given namespaces.
 func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Known, error) {
 	var all []Known
 	for _, ns := range namespaces {
@@ -96,14 +96,15 @@ func (m *Known) Put(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, m.Namespace), totpMethodPrefix+m.ID, m.TOTP)
 }
 
-// DeleteMethod deletes the method with that ID. Everybody's secrets for it, which may be many, are due at once. req is one of the mount identity/.
+// DeleteMethod deletes a method. There may be many user secrets for it, so they are deleted in the background, starting
+// immediately. req must be a request to the identity/ mount.
 func DeleteMethod(req *engine.Request, id string) {
 	req.Storage.Delete(totpMethodPrefix + id)
 	req.Storage.Delete(passkeyMethodPrefix + id)
 	req.Due.Add(time.Now().Unix(), factorPrefix+id+"/")
 }
 
-// UsedBy names the enforcements among all that have the method.
+// UsedBy returns the names of the enforcements that use the method.
 func UsedBy(all []Enforcement, method string) []string {
 	var names []string
 	for _, e := range all {

@@ -1,4 +1,5 @@
-// Package mfa owns second factors: which logins need one, and the secrets by which people prove theirs. It issues no token.
+// Package mfa implements login MFA. It decides which logins need a second factor, and stores and verifies users' TOTP secrets and
+// passkeys. It does not issue tokens.
 //
 // https://developer.hashicorp.com/vault/docs/auth/login-mfa
 package mfa
@@ -15,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Enforcement says which logins need a second factor: those that any of its lists names.
+// Enforcement requires a second factor for every login that matches any of its lists.
 type Enforcement struct {
 	ID        string   `json:"id" param:"-"`
 	Name      string   `json:"name" param:"-"`
@@ -26,36 +27,36 @@ type Enforcement struct {
 	Entities  []string `json:"identity_entity_ids" help:"IDs of the entities that need it."`
 }
 
-// enforcements is the stored form of all of a namespace. Every login reads them, so they are one record.
+// enforcements holds all enforcements of a namespace. They are stored as one record, because every login reads them.
 type enforcements struct {
 	All []Enforcement `json:"enforcements"`
 }
 
 const (
 	enforcementsKey     = "mfa/enforcements"
-	totpMethodPrefix    = "mfa/method/"  // of codes
-	passkeyMethodPrefix = "mfa/passkey/" // methods of passkeys
-	factorPrefix        = "mfa/secret/"  // + method + "/" + entity
+	totpMethodPrefix    = "mfa/method/"  // + method ID
+	passkeyMethodPrefix = "mfa/passkey/" // + method ID
+	factorPrefix        = "mfa/secret/"  // + method ID + "/" + entity ID
 )
 
-// Guard decides whether logins have their second factors. Safe for concurrent use.
+// Guard decides which second factors a login needs, and verifies them. It is safe for concurrent use.
 type Guard struct {
 	cache    *storage.Cache[*enforcements]
 	lockouts *lockout.Guard
 }
 
-// maxTrackedEntities is of how many entities wrong codes are remembered.
+// maxTrackedEntities limits the number of entities whose failed attempts are tracked.
 const maxTrackedEntities = 10_000
 
-// NewGuard makes the guard of a Session.
+// NewGuard returns a Guard. Each Session has its own.
 func NewGuard() *Guard {
 	return &Guard{storage.NewCache[*enforcements](512), lockout.New(maxTrackedEntities)}
 }
 
-// namespaceView is the part of tx that belongs to namespace ns, as the functions of this package take it.
+// namespaceView returns the part of tx that belongs to namespace ns.
 func namespaceView(tx *storage.Tx, ns string) storage.View { return tx.View("ns/" + ns + "/") }
 
-// Enforcements are those of namespace ns, in the order of their names. They must not be changed.
+// Enforcements returns the enforcements of namespace ns, sorted by name. The caller must not modify them.
 func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]Enforcement, error) {
 	e, _, err := g.cache.Get(ctx, namespaceView(tx, ns), enforcementsKey, ns, func(b []byte) (*enforcements, error) {
 		e := new(enforcements)
@@ -70,7 +71,7 @@ func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]
 	return e.All, nil
 }
 
-// Any says whether one of these namespaces has enforcements.
+// Any reports whether at least one of the namespaces has an enforcement.
 func (g *Guard) Any(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
 	for _, ns := range namespaces {
 		if all, err := g.Enforcements(ctx, tx, ns); err != nil || len(all) > 0 {
@@ -82,7 +83,7 @@ func (g *Guard) Any(ctx context.Context, tx *storage.Tx, namespaces []string) (b
 
 const maxEnforcements = 1000
 
-// Enforce stores e in the place of the enforcement of its name; nil for e deletes that.
+// Enforce creates or replaces the named enforcement. If e is nil, it deletes the enforcement.
 func (g *Guard) Enforce(ctx context.Context, tx *storage.Tx, ns, name string, e *Enforcement) error {
 	existing, err := g.Enforcements(ctx, tx, ns)
 	if err != nil {

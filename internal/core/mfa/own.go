@@ -12,25 +12,26 @@ import (
 	"github.com/strongroom/strongroom/internal/core/passkey"
 )
 
-// People who are signed in add passkeys and delete them. A token alone, which may be stolen or be of a login without a second factor, must not
-// get anybody a passkey for others: who adds one uses one that they have, and the last one stays, because without any a password makes the next.
+// Signed-in users can add and delete their own passkeys. A token must not be enough to add one, because it may be stolen or come
+// from a login without MFA. So adding a passkey requires using an existing one. The last passkey cannot be deleted, because the
+// password would then be enough to enrol a new one.
 
-// addChallenge is a question to who adds a passkey, and until when it counts.
+// addChallenge is a challenge issued to a user who is adding a passkey, with its expiry time.
 type addChallenge struct {
 	passkey.Challenge
 	Expires int64 `json:"expires"` // Unix
 }
 
-// OwnedPasskey is a passkey of a person.
+// OwnedPasskey is a user's passkey, with the method that it belongs to.
 type OwnedPasskey struct {
 	Method Known
 	passkey.Key
 }
 
-// EncodedID names a passkey in paths.
+// EncodedID returns the passkey's ID as it appears in API paths.
 func (o *OwnedPasskey) EncodedID() string { return base64.RawURLEncoding.EncodeToString(o.ID) }
 
-// ListPasskeys returns the person's passkeys for all methods.
+// ListPasskeys returns the user's passkeys for all methods.
 func (p Person) ListPasskeys(ctx context.Context) ([]OwnedPasskey, error) {
 	factors, err := p.factors(ctx)
 	var all []OwnedPasskey
@@ -44,8 +45,9 @@ func (p Person) ListPasskeys(ctx context.Context) ([]OwnedPasskey, error) {
 	return all, err
 }
 
-// AddPasskey adds a passkey called name for a signed-in person. The browser first uses an existing passkey, then creates the new one.
-// answer is its response to the last challenge, or "" to begin. AddPasskey returns the next challenge, or nil once the passkey is stored.
+// AddPasskey adds a passkey called name for a signed-in user. The browser first uses an existing passkey, then creates the new
+// one. response is the browser's response to the last challenge, or "" in the first call. AddPasskey returns the next challenge,
+// or nil once the passkey is stored.
 func (g *Guard) AddPasskey(ctx context.Context, p Person, m Known, response, name string) (*passkey.Options, error) {
 	if len(name) > 64 || strings.ContainsFunc(name, unicode.IsControl) {
 		return nil, engine.Invalidf("the name of a passkey has at most 64 bytes, and no line breaks")
@@ -71,11 +73,11 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Known, response, nam
 		return p.issueAddChallenge(f, true)
 	}
 	f.ring.Keys[len(f.ring.Keys)-1].Name = name
-	// Only the caller who used an existing passkey has received the challenge for a new one.
+	// The registration challenge was sent only to the caller who used an existing passkey.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }
 
-// issueAddChallenge asks the browser to use a passkey or to create one, and stores the challenge in f.
+// issueAddChallenge returns a challenge to use a passkey or to create one, and stores the challenge in f.
 func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, error) {
 	options, challenge, err := f.newChallenge(p.Entity.Name, create)
 	if err != nil {
@@ -85,7 +87,7 @@ func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, err
 	return options, f.save(p.Tx)
 }
 
-// DeletePasskey deletes one of the person's passkeys, unless it is the only one for its method.
+// DeletePasskey deletes one of the user's passkeys, unless it is the only one for its method.
 func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 	f, err := p.passkeys(ctx, o.Method)
 	if err != nil {
@@ -95,6 +97,6 @@ func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 		return engine.Invalidf("this is your only passkey for this server: add another first, or ask an administrator to delete it with admin-destroy")
 	}
 	f.ring.Keys = slices.DeleteFunc(f.ring.Keys, func(k passkey.Key) bool { return string(k.ID) == string(o.ID) })
-	f.ring.AddChallenge = nil // the deleted passkey may have authorized it
+	f.ring.AddChallenge = nil // the deleted passkey may have authorized the pending addition
 	return f.save(p.Tx)
 }

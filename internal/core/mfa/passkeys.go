@@ -12,14 +12,14 @@ import (
 	"github.com/strongroom/strongroom/internal/core/passkey"
 )
 
-// PasskeyConfig is a method of passkeys as it is stored.
+// PasskeyConfig is the stored configuration of a passkey method.
 type PasskeyConfig struct {
 	passkey.RelyingParty
 	Name      string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
 	SelfEnrol bool   `json:"enable_self_enrollment" default:"true" help:"Let users create their first passkey when they log in."`
 }
 
-// Normalize fills in what was left out, and refuses settings with which browsers have no passkeys.
+// Normalize fills in defaults, and rejects settings that browsers do not support.
 func (p *PasskeyConfig) Normalize() error {
 	if err := checkName(p.Name); err != nil {
 		return err
@@ -30,24 +30,24 @@ func (p *PasskeyConfig) Normalize() error {
 	return nil
 }
 
-// keyring is what is stored of an entity's passkeys for a method.
+// keyring is the stored record of an entity's passkeys for one method.
 type keyring struct {
 	Keys []passkey.Key `json:"passkeys"`
-	// AddChallenge is what the browser of who adds a passkey was asked last.
+	// AddChallenge is the latest challenge issued while the user adds a passkey.
 	AddChallenge *addChallenge `json:"adding,omitempty"`
 	Merged       bool          `json:"merged,omitempty"` // see Person.factor
 }
 
-// maxPasskeys is how many passkeys a person has for a method.
+// maxPasskeys limits the number of passkeys per user and method.
 const maxPasskeys = 20
 
-// passkeys returns the person's factor for the passkey method m. It has no keys if they have not enrolled.
+// passkeys returns the user's factor for the passkey method m. The factor has no keys if the user has not enrolled.
 func (p Person) passkeys(ctx context.Context, m Known) (*factor, error) {
 	f, err := p.factor(ctx, m)
 	return cmp.Or(f, &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}), err
 }
 
-// newChallenge returns a challenge to use one of f's passkeys, or to create one. The device shows a new passkey under name.
+// newChallenge returns a challenge to use one of f's passkeys, or to create one. name is the account name that the device shows.
 func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *passkey.Challenge, error) {
 	user := passkey.User{ID: f.owner, Name: name, Keys: f.ring.Keys}
 	switch {
@@ -61,8 +61,8 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 	return f.method.Passkeys.BeginLogin(user)
 }
 
-// Challenge asks the browser to use a passkey of the method m, or to create one. It replaces the method's
-// previous challenge in the waiting login, which the caller stores.
+// Challenge returns a challenge to use a passkey for method m, or to create one. It replaces the method's previous challenge in
+// the pending login, which the caller must store.
 func (p Person) Challenge(ctx context.Context, m Known, needs []Need, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {
 		if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
@@ -86,7 +86,8 @@ func (p Person) Challenge(ctx context.Context, m Known, needs []Need, pending *P
 	return options, nil
 }
 
-// verifyPasskeyResponse verifies the browser's response to q, and updates f: a passkey was used or created. It counts a wrong response against the person.
+// verifyPasskeyResponse verifies the browser's response to challenge, and updates f with the used or newly created passkey. An
+// invalid response counts towards the user's lockout.
 func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Challenge, response string) error {
 	m := f.method
 	name, limit := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}, lockout.Config{}

@@ -12,29 +12,31 @@ import (
 // PendingLife is how long a login waits for its second factor.
 const PendingLife = 5 * time.Minute
 
-// Pending is a login that has passed its first factor, and gets its token with the second.
+// Pending is a login that has passed its first factor. It gets its token once it passes the second.
 type Pending struct {
 	Mount   string       `json:"mount"` // UUID of the auth method
-	Path    string       `json:"path"`  // of the login
+	Path    string       `json:"path"`  // path of the login request
 	Entity  string       `json:"entity"`
-	Grant   engine.Grant `json:"grant"`   // what the token will be like
+	Grant   engine.Grant `json:"grant"`   // properties of the token to issue
 	Expires int64        `json:"expires"` // Unix
 
-	// Challenges is the last question of each method of passkeys, by its ID. It ends with the login, so each has one answer that counts.
+	// Challenges holds the latest challenge for each passkey method, by method ID. The challenges are deleted with the login, so
+	// each can be used successfully only once.
 	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
-	// Secrets are the TOTP secrets that this login has begun to enrol, by method ID. No other login can use them, and they expire with it.
+	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use them, and
+	// they expire with this login.
 	Secrets map[string]*secret `json:"secrets,omitempty"`
 }
 
 const pendingPrefix = "mfa/login/"
 
-// Put stores p under id, until it is over. req is one of the mount identity/, which ends it.
+// Put stores p under id and schedules its deletion. req must be a request to the identity/ mount, which deletes expired logins.
 func (p *Pending) Put(req *engine.Request, id string) error {
 	req.Due.Add(p.Expires+1, pendingPrefix+id)
 	return storage.PutJSON(req.Storage, pendingPrefix+id, p)
 }
 
-// LoadPending returns the login that waits under id in v; nil if there is none.
+// LoadPending returns the pending login with the given ID, or nil if it does not exist or has expired.
 func LoadPending(ctx context.Context, v storage.View, id string) (*Pending, error) {
 	p := new(Pending)
 	found, err := storage.GetJSON(ctx, v, pendingPrefix+id, p)
@@ -44,5 +46,5 @@ func LoadPending(ctx context.Context, v storage.View, id string) (*Pending, erro
 	return p, nil
 }
 
-// DeletePending ends the waiting of a login.
+// DeletePending deletes a pending login.
 func DeletePending(v storage.View, id string) { v.Delete(pendingPrefix + id) }

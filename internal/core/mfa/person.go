@@ -10,18 +10,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Person is an entity with its second factors, as one transaction sees them. It includes the factors of the entities that were merged into it.
+// Person gives access to a user's second factors within one transaction. It includes the factors of entities that were merged
+// into the user's entity.
 type Person struct {
 	Tx     *storage.Tx
-	Line   []string // IDs of the entity's namespace and of those above it: it can have factors for the methods of all of them
+	Line   []string // IDs of the entity's namespace and its ancestors; the user can enrol in the methods of each
 	Entity *identity.Entity
 }
 
-// factor is a person's TOTP secret or passkeys for one method.
+// factor is a user's TOTP secret or passkeys for one method.
 type factor struct {
 	method Known
-	// owner is the ID of the entity that enrolled, under which the record is stored. A merge does not change it,
-	// because a device stores this ID with a passkey and returns it at each use.
+	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change it, because a
+	// device stores the ID with a passkey and returns it on every use.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -31,7 +32,7 @@ type factor struct {
 
 func factorKey(m Known, owner string) string { return factorPrefix + m.ID + "/" + owner }
 
-// loadFactor returns what owner has enrolled for m, or nil.
+// loadFactor returns owner's factor for m, or nil if owner has not enrolled.
 func loadFactor(ctx context.Context, tx *storage.Tx, m Known, owner string) (*factor, error) {
 	v, key := namespaceView(tx, m.Namespace), factorKey(m, owner)
 	if m.Passkeys != nil {
@@ -57,10 +58,10 @@ func (f *factor) save(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, f.method.Namespace), factorKey(f.method, f.owner), record)
 }
 
-// ids are the entity's own ID and those that were merged into it, in order of precedence.
+// ids returns the entity's ID and the IDs of the entities merged into it, in order of precedence.
 func (p Person) ids() []string { return append([]string{p.Entity.ID}, p.Entity.Merged...) }
 
-// mergedFlag is the record's mark that a merge has kept the factor.
+// mergedFlag returns a pointer to the flag that is set when a merge keeps the factor.
 func (f *factor) mergedFlag() *bool {
 	if f.ring != nil {
 		return &f.ring.Merged
@@ -68,8 +69,8 @@ func (f *factor) mergedFlag() *bool {
 	return &f.secret.Merged
 }
 
-// factor returns the person's factor for m, or nil. A record of a merged entity counts only with its mark:
-// earlier releases left such records behind, also after an administrator had reset the person.
+// factor returns the user's factor for m, or nil. A merged entity's record is valid only if its Merged flag is set. Earlier
+// releases left unflagged records behind, even after an administrator had reset the user.
 func (p Person) factor(ctx context.Context, m Known) (*factor, error) {
 	for _, id := range p.ids() {
 		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
@@ -79,7 +80,7 @@ func (p Person) factor(ctx context.Context, m Known) (*factor, error) {
 	return nil, nil
 }
 
-// factors returns the person's factors for all methods, whether or not an enforcement names them.
+// factors returns the user's factors for all methods, including methods that no enforcement uses.
 func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	methods, err := Methods(ctx, p.Tx, p.Line...)
 	if err != nil {
@@ -98,7 +99,7 @@ func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	return all, nil
 }
 
-// EnrolledMethods returns the methods for which the person has a factor.
+// EnrolledMethods returns the methods for which the user has a factor.
 func (p Person) EnrolledMethods(ctx context.Context) ([]Known, error) {
 	factors, err := p.factors(ctx)
 	var methods []Known
@@ -108,13 +109,13 @@ func (p Person) EnrolledMethods(ctx context.Context) ([]Known, error) {
 	return methods, err
 }
 
-// HasFactor reports whether the person has a factor for m.
+// HasFactor reports whether the user has a factor for m.
 func (p Person) HasFactor(ctx context.Context, m Known) (bool, error) {
 	f, err := p.factor(ctx, m)
 	return f != nil, err
 }
 
-// Reset deletes the person's secret or passkeys for these methods.
+// Reset deletes the user's secrets and passkeys for the given methods.
 func (p Person) Reset(methods ...Known) {
 	for _, m := range methods {
 		for _, id := range p.ids() {
@@ -123,8 +124,9 @@ func (p Person) Reset(methods ...Known) {
 	}
 }
 
-// MergeFactors leaves at most one factor per method among p and the entities that this transaction merges into it.
-// If several have one, it refuses the merge. With force it keeps the first, starting with p's.
+// MergeFactors keeps at most one factor per method among p and the entities that this transaction merges into p. If several
+// entities have a factor for the same method, it rejects the merge. With force, it keeps the first factor instead, starting with
+// p's.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Line...)
 	if err != nil {
@@ -162,7 +164,8 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 	return nil
 }
 
-// CheckAliasMove refuses to move an alias of p to an entity without a second factor if p has one. The alias's password alone could enrol there.
+// CheckAliasMove rejects moving an alias from p to another entity if p has a second factor and the target has none. After such a
+// move, the alias's password would be enough to enrol a new factor.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	sourceMethods, err := p.EnrolledMethods(ctx)
 	if err != nil || len(sourceMethods) == 0 {

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lockout"
 )
 
-// Method is a method of codes as it is stored: how the codes are that people's apps make.
+// Method is the stored configuration of a TOTP method.
 type Method struct {
 	Name        string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
 	Issuer      string `json:"issuer" help:"Name of this server in people's apps."`
@@ -32,7 +32,7 @@ type Method struct {
 	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own app when they log in, and replace it later."`
 }
 
-// Validate refuses settings that make no codes, or weak ones.
+// Validate rejects settings that are invalid or would produce weak codes.
 func (m *Method) Validate() error {
 	if err := checkName(m.Name); err != nil {
 		return err
@@ -60,31 +60,32 @@ func (m *Method) Validate() error {
 
 var algorithms = map[string]otp.Algorithm{"SHA1": otp.AlgorithmSHA1, "SHA256": otp.AlgorithmSHA256, "SHA512": otp.AlgorithmSHA512}
 
-// secret is what an entity and its app share, with the settings of the day that it was made.
+// secret is the TOTP key that an entity shares with its app. It keeps the settings that the method had when the key was
+// generated.
 type secret struct {
 	Key         string `json:"secret"` // base32
 	Algorithm   string `json:"algorithm"`
 	Digits      int64  `json:"digits"`
 	Period      int64  `json:"period"`
 	Skew        int64  `json:"skew"`
-	Unconfirmed bool   `json:"unproved,omitempty"` // only in records of earlier releases: an unfinished enrolment, which is ignored
+	Unconfirmed bool   `json:"unproved,omitempty"` // marks an unfinished enrolment from an earlier release; it is ignored
 	Merged      bool   `json:"merged,omitempty"`   // see Person.factor
-	LastStep    int64  `json:"last,omitempty"`     // the number of the period whose code was used last: neither that nor earlier ones count again
+	LastStep    int64  `json:"last,omitempty"`     // time step of the last accepted code; only later steps are accepted
 }
 
-// Enrolment is what a person's app takes to make their codes.
+// Enrolment is the data that an authenticator app needs to generate a user's codes.
 type Enrolment struct {
 	Barcode string `json:"barcode" help:"A QR code of url: PNG, in base64."`
 	URL     string `json:"url" help:"otpauth://…"`
 }
 
-// AdminGenerate gives the person a secret for the TOTP method m, on behalf of an administrator.
+// AdminGenerate generates the user's secret for the TOTP method m, on behalf of an administrator.
 func (p Person) AdminGenerate(ctx context.Context, m Known) (*Enrolment, error) {
 	return p.generate(ctx, m, enroller{admin: true})
 }
 
-// Generate gives the person a secret for the TOTP method m, at the request of their own token. If they have
-// another factor, codes must prove it: the token may come from a login that no enforcement applied to.
+// Generate generates the user's secret for the TOTP method m, at the user's own request. If the user already has a factor, codes
+// must contain a valid code for it, because the token may come from a login without MFA.
 func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*Enrolment, error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
@@ -112,8 +113,8 @@ func (p Person) generate(ctx context.Context, m Known, requester enroller) (*Enr
 	return out, nil
 }
 
-// BeginTOTP generates a secret for the TOTP method m and adds it to the waiting login, which the caller stores.
-// It becomes the person's factor when that login sends a valid code.
+// BeginTOTP generates a secret for the TOTP method m and adds it to the pending login, which the caller must store. The secret
+// becomes the user's factor when that login sends a valid code.
 func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, pending *Pending) (*Enrolment, error) {
 	if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
 		return nil, err
@@ -150,14 +151,14 @@ func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 	return m.TOTP.secretRecord(key.Secret()), out, nil
 }
 
-// secretRecord returns the record of a base32 secretRecord, with the method's current settings.
+// secretRecord returns the record for a base32 key, with the method's current settings.
 func (m *Method) secretRecord(key string) *secret {
 	return &secret{Key: key, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
 }
 
-// match is the number of the period that code is of; 0: it is of none that counts now.
+// match returns the time step that code belongs to, or 0 if the code is not valid at now.
 func (s *secret) match(code string, now time.Time) int64 {
-	code = strings.Join(strings.Fields(code), "") // apps show them in groups
+	code = strings.Join(strings.Fields(code), "") // apps show the digits in groups
 	matched := int64(0)
 	current := now.Unix() / s.Period
 	for step := current - s.Skew; step <= current+s.Skew; step++ {
@@ -169,7 +170,8 @@ func (s *secret) match(code string, now time.Time) int64 {
 	return matched
 }
 
-// verifyLoginCode checks a code against the person's secret. If they have none, a valid code completes the login's enrolment.
+// verifyLoginCode checks a code against the user's secret. If the user has no secret, a valid code completes the enrolment that
+// this login started.
 func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code string, pending *Pending, requester enroller) error {
 	f, err := p.factor(ctx, m)
 	switch {
@@ -189,7 +191,7 @@ func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code str
 	return engine.Errorf(engine.Denied, "login MFA: this person has no secret for the method %s yet: an administrator makes one with identity/mfa/method/totp/admin-generate", m.ID)
 }
 
-// useCode checks a code of an existing factor, and stores that it was used.
+// useCode checks a code for an existing factor, and records in storage that the code was used.
 func (g *Guard) useCode(p Person, f *factor, code string) error {
 	if err := g.checkCode(p, f, code); err != nil {
 		return err
@@ -197,7 +199,7 @@ func (g *Guard) useCode(p Person, f *factor, code string) error {
 	return f.save(p.Tx)
 }
 
-// checkCode marks a valid code as used in f, and counts a wrong one against the person.
+// checkCode marks a valid code as used in f. A wrong code counts towards the user's lockout.
 func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	m, s := f.method, f.secret
 	name := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/oidc.md.
+// TestStored checks the stored formats against docs/format/oidc.md.
 func TestStored(t *testing.T) {
 	pair := func(id string) Pair {
 		return Pair{ID: id, Algorithm: "ES256", Private: []byte("private"), Public: []byte("public")}

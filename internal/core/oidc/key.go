@@ -1,5 +1,5 @@
-// Package oidc owns what is said of callers to others in signed tokens: the named keys that sign them, and the templates of their
-// claims. It knows no request, and who may have a token is not its affair.
+// Package oidc implements the named keys that sign identity tokens, and the templates for their claims. It does not handle
+// requests or decide who may get a token.
 package oidc
 
 import (
@@ -24,22 +24,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// DefaultKey is the key that every namespace has. It is stored once something uses it.
+// DefaultKey is the name of the key that every namespace has. The key is stored on first use.
 const DefaultKey = "default"
 
 const (
 	minRotationPeriod = time.Minute
-	// maxVerificationPeriods is how many rotation periods a key verifies at most, and maxOld how many former pairs it has.
+	// maxVerificationPeriods limits the verification TTL, in rotation periods. maxRetiredPairs limits a key's retired pairs.
 	maxVerificationPeriods = 10
 	maxRetiredPairs        = 100
 )
 
-// Algorithms are those by which keys sign.
+// Algorithms returns the supported signing algorithms.
 func Algorithms() []string {
 	return []string{"RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "EdDSA"}
 }
 
-// Key is a named key as it is stored. A read Key is shared, and never changed. Times are Unix seconds.
+// Key is the stored form of a named key. A loaded Key is shared and must not be modified. Times are Unix seconds.
 type Key struct {
 	Algorithm       string   `json:"algorithm" default:"RS256" enum:"RS256,RS384,RS512,ES256,ES384,ES512,EdDSA" help:"Algorithm of the signatures."`
 	RotationPeriod  int64    `json:"rotation_period" param:",seconds" default:"24h" help:"Time after which another key pair signs." answer:"Seconds."`
@@ -47,31 +47,32 @@ type Key struct {
 	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key; \"*\": all."`
 
 	Signs   Pair   `json:"signs" param:"-"`
-	Next    Pair   `json:"next" param:"-"` // signs after the next rotation; published already, so that nobody meets an unknown key
+	Next    Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already know it
 	Old     []Pair `json:"old,omitempty" param:"-"`
-	Rotates int64  `json:"rotates" param:"-"` // when Next takes the place of Signs
+	Rotates int64  `json:"rotates" param:"-"` // time of the next rotation
 
-	signer crypto.Signer // of Signs
+	signer crypto.Signer // private key of the current pair
 }
 
-// Pair is a key pair, or only its public half once it signs no more.
+// Pair is a key pair. A retired pair keeps only its public key.
 type Pair struct {
 	ID        string `json:"id"`
 	Algorithm string `json:"algorithm"`
 	Private   []byte `json:"private,omitempty"` // PKCS #8
 	Public    []byte `json:"public"`            // PKIX
-	Until     int64  `json:"until,omitempty"`   // when it verifies no more; 0: not known yet
+	Until     int64  `json:"until,omitempty"`   // when the public key expires; 0 until the pair is retired
 }
 
-// KeyCache reads the named keys of all namespaces. Safe for concurrent use.
+// KeyCache loads and caches the named keys of all namespaces. It is safe for concurrent use.
 type KeyCache struct{ cache *storage.Cache[*Key] }
 
-// NewKeyCache keeps some hundred keys ready to sign.
+// NewKeyCache returns a cache that holds up to 256 parsed keys.
 func NewKeyCache() *KeyCache { return &KeyCache{storage.NewCache[*Key](256)} }
 
 const keyPrefix = "oidc/key/"
 
-// Load returns the key of that name in namespace ns, whose storage is v; nil if there is none. The default key has no pairs until Put.
+// Load returns the named key of namespace ns, or nil if it does not exist. v is the namespace's storage. The default key has no
+// pairs until it is stored.
 func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
 	key, _, err := k.cache.Get(ctx, v, keyPrefix+name, ns+"/"+name, decodeKey)
 	if err == nil && key == nil && name == DefaultKey {
@@ -81,7 +82,7 @@ func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*
 	return key, err
 }
 
-// ListKeys lists the keys in v.
+// ListKeys returns the names of the keys in v, including the default key.
 func ListKeys(ctx context.Context, v storage.View) ([]string, error) {
 	names, err := v.List(ctx, keyPrefix, "", 0)
 	if err == nil && !slices.Contains(names, DefaultKey) {
@@ -100,14 +101,14 @@ func decodeKey(b []byte) (*Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("oidc: decode the private key of %s: %w", k.Signs.ID, err)
 	}
-	k.signer = private.(crypto.Signer) // as all are that a Pair is made of
+	k.signer = private.(crypto.Signer) // every supported key type is a Signer
 	return k, nil
 }
 
-// HasPairs says whether k has its pairs.
+// HasPairs reports whether k's key pairs have been generated.
 func (k *Key) HasPairs() bool { return k.Signs.ID != "" }
 
-// Validate refuses settings that contradict each other.
+// Validate returns an error if k's settings are invalid or inconsistent.
 func (k *Key) Validate() error {
 	period, verificationTTL := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
 	switch {
@@ -121,7 +122,7 @@ func (k *Key) Validate() error {
 	return nil
 }
 
-// NewPair makes a pair for an algorithm that Check has let pass. An RSA key takes some tenths of a second.
+// NewPair generates a key pair for an algorithm that Validate accepts. An RSA key takes a few hundred milliseconds.
 func NewPair(algorithm string) (Pair, error) {
 	private, err := generatePrivateKey(algorithm)
 	if err != nil {
@@ -149,7 +150,8 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated is k with Next in the place of Signs, whose public half verifies for that long, and next in the place of Next.
+// Rotated returns a copy of k in which k.Next is the signing pair and next is its successor. The public key of the retired pair
+// stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k
 	r.Old = slices.DeleteFunc(slices.Clone(k.Old), func(p Pair) bool { return p.Until <= now.Unix() })
@@ -165,18 +167,18 @@ func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (
 	return &r, nil
 }
 
-// Put stores k, in namespace storage v, as the key of that name.
+// Put stores k under name in the namespace storage v.
 func (k *Key) Put(v storage.View, name string) error { return storage.PutJSON(v, keyPrefix+name, k) }
 
-// DeleteKey deletes the key of that name.
+// DeleteKey deletes the named key.
 func DeleteKey(v storage.View, name string) { v.Delete(keyPrefix + name) }
 
-// Allows says whether the client with that ID may use k.
+// Allows reports whether the client may use k.
 func (k *Key) Allows(clientID string) bool {
 	return slices.Contains(k.AllowedClients, "*") || slices.Contains(k.AllowedClients, clientID)
 }
 
-// Sign is a JWT of claims.
+// Sign returns a signed JWT with the given claims.
 func (k *Key) Sign(claims map[string]any) (string, error) {
 	if k.signer == nil {
 		return "", engine.Errorf(engine.Internal, "the key has no key pair")
@@ -197,7 +199,7 @@ func (k *Key) Sign(claims map[string]any) (string, error) {
 	return signed.CompactSerialize()
 }
 
-// PublicKeys are the keys that verify what k has signed, and will sign next.
+// PublicKeys returns the public keys of the current pair, the next pair and all retired pairs that have not expired.
 func (k *Key) PublicKeys(now time.Time) ([]jose.JSONWebKey, error) {
 	if !k.HasPairs() {
 		return nil, nil

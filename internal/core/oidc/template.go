@@ -13,23 +13,23 @@ import (
 
 const maxTemplateSize = 32 << 10 // bytes
 
-// Template says which claims a token has besides those of every token
-// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). It is decoded once, as JSON with a mark for each parameter:
-// what a caller is called never becomes part of the text, and can make no claim of its own.
+// Template defines the claims that a token has in addition to the standard ones
+// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). It is parsed once, as JSON with a marker for each
+// parameter. Values are filled in after parsing, so a caller cannot inject claims through a crafted name.
 type Template struct{ claims map[string]any }
 
-// paramFunc computes a parameter.
+// paramFunc computes the value of a template parameter.
 type paramFunc func(c *identity.Caller, now time.Time) any
 
-// paramMarker begins the JSON strings that stand for a parameter.
+// paramMarker is the prefix of the JSON strings that represent parameters.
 const paramMarker = "\x00"
 
-// ReservedClaims are the claims that no template may have.
+// ReservedClaims returns the claims that a template may not set.
 func ReservedClaims() []string {
 	return []string{"iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "at_hash", "c_hash", "azp", "namespace"}
 }
 
-// DecodeTemplate decodes a template that is in base64, and returns any other as it is.
+// DecodeTemplate decodes a base64-encoded template. It returns any other template unchanged.
 func DecodeTemplate(text string) string {
 	if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
 		return string(plain)
@@ -37,7 +37,7 @@ func DecodeTemplate(text string) string {
 	return text
 }
 
-// ParseTemplate reads a template, which may be in base64. An empty one has no claims.
+// ParseTemplate parses a template, which may be base64-encoded. An empty template has no claims.
 func ParseTemplate(text string) (*Template, error) {
 	text = DecodeTemplate(text)
 	if strings.TrimSpace(text) == "" {
@@ -67,7 +67,7 @@ func ParseTemplate(text string) (*Template, error) {
 	return t, nil
 }
 
-// markParameters puts a marked JSON string in the place of each parameter.
+// markParameters replaces each parameter with a JSON string that starts with paramMarker.
 func markParameters(text string) (string, error) {
 	var b strings.Builder
 	for {
@@ -89,7 +89,7 @@ func markParameters(text string) (string, error) {
 	}
 }
 
-// compile has a value in the place of each marked string.
+// compile replaces each marked string in node with its paramFunc.
 func compile(node any) (any, error) {
 	switch n := node.(type) {
 	case string:
@@ -123,7 +123,7 @@ func compile(node any) (any, error) {
 	return node, nil
 }
 
-// ClaimNames are the claims at the top.
+// ClaimNames returns the sorted names of the top-level claims.
 func (t *Template) ClaimNames() []string {
 	var names []string
 	for name := range t.claims {
@@ -133,7 +133,7 @@ func (t *Template) ClaimNames() []string {
 	return names
 }
 
-// Fill adds the claims about c to claims. A value that c does not have is empty, as in Vault.
+// Fill adds the template's claims about c to claims. A value that c lacks is empty, as in Vault.
 func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) {
 	for name, node := range t.claims {
 		claims[name] = fill(node, c, now)
@@ -160,7 +160,8 @@ func fill(node any, c *identity.Caller, now time.Time) any {
 	return node
 }
 
-// parseParam is what the parseParam of that name stands for; nil if there is none such. Keys of metadata may hold dots.
+// parseParam returns the function that computes the named parameter, or nil if the name is unknown. Metadata keys may contain
+// dots.
 func parseParam(name string) paramFunc {
 	if rest, ok := strings.CutPrefix(name, "identity.entity."); ok {
 		return entityParam(rest)
@@ -229,7 +230,8 @@ func groupsParam(get func(*identity.Group) string) paramFunc {
 	}
 }
 
-// metadataParam is the map called field, or one of its values; nil if name is neither.
+// metadataParam handles the name "<field>", which yields the whole map, and "<field>.<key>", which yields one value. It returns
+// nil for any other name.
 func metadataParam(name, field string, get func(*identity.Caller) map[string]string) paramFunc {
 	if name == field {
 		return func(c *identity.Caller, _ time.Time) any {

@@ -1,4 +1,5 @@
-// Package passkey owns WebAuthn: what a browser is asked so that it makes or uses a passkey, and whether its answer is good. It stores nothing.
+// Package passkey implements WebAuthn. It creates the challenges to register or use a passkey, and verifies the browser's
+// responses. It stores nothing.
 //
 // https://www.w3.org/TR/webauthn-3/
 package passkey
@@ -17,14 +18,15 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 )
 
-// RelyingParty is the web site that passkeys are for. A browser offers them on its pages alone, so nobody can be led to use them elsewhere.
+// RelyingParty is the website that passkeys are bound to. A browser offers them only on that site's pages, which prevents
+// phishing.
 type RelyingParty struct {
 	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are for: that of the origins, or one above it. It cannot be changed later."`
 	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name of this server in people's lists of passkeys."`
 	Origins []string `json:"origins" help:"Where people open the web UI, such as https://vault.example.com:8200."`
 }
 
-// Normalize fills in an ID that was left out, and says what is wrong with s.
+// Normalize validates s. If the ID is empty, it is set to the host of the first origin.
 func (s *RelyingParty) Normalize() error {
 	if len(s.Origins) == 0 {
 		return errors.New("origins is required: the addresses at which people open the web UI, such as https://vault.example.com:8200")
@@ -50,7 +52,7 @@ func (s *RelyingParty) Normalize() error {
 	return nil
 }
 
-// originHost is the host of an origin at which browsers have passkeys.
+// originHost returns the host of origin, or an error if browsers do not support passkeys there.
 func originHost(origin string) (string, error) {
 	u, err := url.Parse(origin)
 	switch {
@@ -64,39 +66,39 @@ func originHost(origin string) (string, error) {
 	return u.Hostname(), nil
 }
 
-// Key is a passkey as it is stored: the person's device has the private key.
+// Key is the stored form of a passkey. The private key stays on the user's device.
 type Key struct {
 	ID         []byte   `json:"id"`
 	Public     []byte   `json:"public_key"`           // COSE
-	Flags      byte     `json:"flags"`                // of the authenticator data: whether the key may be copied to other devices never changes
-	Count      uint32   `json:"sign_count,omitempty"` // of signatures; many devices do not count
+	Flags      byte     `json:"flags"`                // authenticator data flags; the backup eligibility flag never changes
+	Count      uint32   `json:"sign_count,omitempty"` // signature counter; many devices leave it at 0
 	Transports []string `json:"transports,omitempty"` // how browsers reach the device
 	Created    int64    `json:"created"`              // Unix
-	Name       string   `json:"name,omitempty"`       // by which its owner knows it
+	Name       string   `json:"name,omitempty"`       // chosen by the owner
 }
 
-// User is whose passkeys these are.
+// User is the owner of a set of passkeys.
 type User struct {
 	ID, Name string
 	Keys     []Key
 }
 
-// Challenge is what the browser was asked last. Each has an answer that counts once: who stores a question deletes it then.
+// Challenge is a challenge that was sent to the browser. It is single-use, so the caller must delete it after a valid response.
 type Challenge struct {
 	Value        string `json:"challenge"`
-	Registration bool   `json:"new,omitempty"` // to make a passkey, not to use one
+	Registration bool   `json:"new,omitempty"` // create a passkey instead of using one
 }
 
-// Options are a question as the browser takes it: navigator.credentials has functions that parse them.
+// Options holds a challenge in the JSON format that the browser's WebAuthn API parses.
 type Options struct {
 	PublicKey map[string]any `json:"publicKey" help:"For PublicKeyCredential.parseCreationOptionsFromJSON, or parseRequestOptionsFromJSON."`
 	Origins   []string       `json:"origins" help:"Where a page may ask it."`
 }
 
-// ErrCloned says that a device has made fewer signatures than it had before.
+// ErrCloned is returned if a device's signature counter did not increase.
 var ErrCloned = errors.New("the passkey may have been copied: its device counts fewer uses than the server has seen")
 
-// BeginRegistration asks p's browser to make a passkey.
+// BeginRegistration returns a challenge for p to create a passkey.
 func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
@@ -110,7 +112,7 @@ func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	return s.buildOptions(creation.Response, session.Challenge, true)
 }
 
-// BeginLogin asks p's browser to use one of their passkeys.
+// BeginLogin returns a challenge for p to use an existing passkey.
 func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
@@ -132,7 +134,7 @@ func (s RelyingParty) buildOptions(options any, challenge string, registration b
 	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
 }
 
-// Verify returns the passkeys that p has after this answer to q, or what is wrong with it.
+// Verify checks the browser's response to challenge, and returns p's updated passkeys.
 func (s RelyingParty) Verify(p User, challenge Challenge, response string) ([]Key, error) {
 	server, err := s.server()
 	if err != nil {
@@ -187,12 +189,12 @@ func (s RelyingParty) server() (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID: s.ID, RPDisplayName: s.Name, RPOrigins: s.Origins, AttestationPreference: protocol.PreferNoAttestation,
 		AuthenticatorSelection: protocol.AuthenticatorSelection{ResidentKey: protocol.ResidentKeyRequirementPreferred, UserVerification: protocol.VerificationPreferred},
-		// Some password managers answer more than they were asked for.
+		// Some password managers return extension outputs that were not requested.
 		ExtensionsUnsolicitedOutputPolicy: protocol.UnsolicitedOutputPolicyIgnore,
 	})
 }
 
-// webauthnUser is a Person as the library takes it.
+// webauthnUser adapts a User to the webauthn.User interface.
 type webauthnUser User
 
 func (u webauthnUser) WebAuthnID() []byte          { return []byte(u.ID) }

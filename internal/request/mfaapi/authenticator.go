@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// ownAuthenticator is a TOTP method as the calling person sees it.
+// ownAuthenticator is a TOTP method as the caller sees it.
 type ownAuthenticator struct {
 	Issuer    string `json:"issuer"`
 	Name      string `json:"name"`
@@ -37,7 +37,8 @@ func (a *API) authenticatorRoutes() []engine.Route {
 
 var errNoEntityHere = engine.Invalidf("no entity of this namespace is associated with the request's token: log in here with an auth method")
 
-// hasEntityHere is false in a namespace below the token's own. The caller's factors are not those of that namespace.
+// hasEntityHere reports whether the caller has an entity in the request's namespace. It is false in a descendant of the token's
+// namespace, because the caller's factors do not belong there.
 func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
 
 func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

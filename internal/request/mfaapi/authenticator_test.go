@@ -12,7 +12,7 @@ import (
 
 const authenticators = "identity/mfa/authenticators/"
 
-// signIn returns a token of ada, and waits until her app shows an unused code.
+// signIn logs ada in and returns her token. It then waits until her app shows an unused code.
 func (p *person) signIn() string {
 	p.t.Helper()
 	resp, err := p.validate(p.beginLogin(), p.method, p.code(0))
@@ -23,7 +23,7 @@ func (p *person) signIn() string {
 	return resp.Auth.ClientToken
 }
 
-// newApp returns ada with a proposed secret for method.
+// newApp returns a copy of p whose app has a newly proposed secret for method.
 func (p *person) newApp(token, method string) *person {
 	p.t.Helper()
 	u, err := url.Parse(activetest.Data(p.t, p.s.Must(token, engine.Update, authenticators+method, `{}`))["url"].(string))
@@ -115,7 +115,7 @@ func TestFirstAuthenticator(t *testing.T) {
 	})
 }
 
-// A job's token, or one that leaked later, must not choose the person's second factor.
+// A job's child token, or a token that leaks long after the login, must not be able to set up the user's second factor.
 func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		s, token := p.s, p.signIn()

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// enforcementInfo is an enforcement as it is read.
+// enforcementInfo is the response to reading an enforcement.
 type enforcementInfo struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
@@ -35,7 +35,7 @@ func (a *API) enforcementRoutes() []engine.Route {
 	}
 }
 
-// findEnforcement returns the enforcement of that name; nil if there is none.
+// findEnforcement returns the named enforcement, or nil if it does not exist.
 func (a *API) findEnforcement(ctx context.Context, c *call.Call, name string) (*mfa.Enforcement, error) {
 	all, err := a.guard.Enforcements(ctx, c.Tx, c.Namespace)
 	i := slices.IndexFunc(all, func(e mfa.Enforcement) bool { return e.Name == name })
@@ -102,7 +102,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, name, e)
 }
 
-// validateEnforcement refuses an enforcement that holds for nobody, or that nobody could pass.
+// validateEnforcement rejects an enforcement that applies to no login, or that no login could pass.
 func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) error {
 	if len(e.Methods) == 0 {
 		return engine.Invalidf("missing mfa_method_ids: the IDs of the MFA methods, one of which is to be passed")

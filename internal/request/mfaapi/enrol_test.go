@@ -28,7 +28,7 @@ func (p *person) reset() {
 	p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
 }
 
-// storeSecret writes a TOTP record as an earlier release left it, and sets up the app with its secret.
+// storeSecret writes a TOTP record in the format of an earlier release, and gives the secret to p's app.
 func (p *person) storeSecret(entity, secret, more string) {
 	p.t.Helper()
 	tx := storage.Begin(p.s.Store)
@@ -39,7 +39,7 @@ func (p *person) storeSecret(entity, secret, more string) {
 	p.secret = secret
 }
 
-// Earlier releases stored an unfinished enrolment with the person. It is not a factor, and does not block enrolment.
+// Earlier releases stored unfinished enrolments with the user. Such a record is not a factor, and does not block enrolment.
 func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.storeSecret(p.entity, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", `,"unproved":true`)
@@ -51,7 +51,8 @@ func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	})
 }
 
-// Earlier releases left the factor of a merged entity in storage, and let the person enrol again. The newer one takes precedence, and a reset deletes both.
+// Earlier releases left a merged entity's factor in storage, and let the user enrol again. The newer factor takes precedence, and
+// a reset deletes both.
 func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		old := p.code(0)
@@ -82,7 +83,7 @@ func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 	})
 }
 
-// A person who has a factor generates another secret only with a code of it.
+// A user who has a factor must send its code to generate another secret.
 func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/mfa/method/totp/generate" { capabilities = ["update"] }`)+`}`)
@@ -109,7 +110,7 @@ func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 	})
 }
 
-// Of several logins that complete a first enrolment at the same time, one succeeds.
+// If several logins complete a first enrolment concurrently, exactly one succeeds.
 func TestConcurrentFirstEnrolments(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.reset()
@@ -135,7 +136,7 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 	})
 }
 
-// Every route below a method's type that takes a method ID refuses one of the other type, and leaves the method alone.
+// Every route for one method type rejects the ID of a method of the other type, and leaves that method unchanged.
 func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/*" { capabilities = ["create", "read", "update", "delete"] }`)+`}`)

@@ -1,4 +1,4 @@
-// Package mfaapi owns the API of second factors: identity/mfa/, where they are set up, and sys/mfa/validate, where a login proves its own
+// Package mfaapi serves the login MFA API. Second factors are configured under identity/mfa/, and verified at sys/mfa/validate
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/mfa).
 package mfaapi
 
@@ -17,20 +17,20 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// API serves second factors in all namespaces. Safe for concurrent use.
+// API serves login MFA in all namespaces. It is safe for concurrent use.
 type API struct{ guard *mfa.Guard }
 
-// New makes the API of what guard enforces.
+// New returns an API that uses guard.
 func New(guard *mfa.Guard) *API { return &API{guard} }
 
-// Routes are relative to identity/.
+// Routes returns the API's routes, relative to identity/.
 func (a *API) Routes() []engine.Route {
 	return slices.Concat(a.methodRoutes(), unsupportedRoutes(), a.secretRoutes(), a.passkeyRoutes(), a.ownPasskeyRoutes(), a.authenticatorRoutes(), a.enforcementRoutes())
 }
 
 func methodField() engine.Field { return engine.Field{Name: "method_id", Help: "ID of the method."} }
 
-// methodInfo is a method as it is read. What follows Name depends on the type.
+// methodInfo is the response to reading a method. Only the embedded struct for the method's type is set.
 type methodInfo struct {
 	ID          string `json:"id"`
 	Type        string `json:"type" enum:"totp,webauthn"`
@@ -42,7 +42,7 @@ type methodInfo struct {
 	*passkey.RelyingParty
 }
 
-// totpInfo is what a method of type totp has besides.
+// totpInfo holds the fields that only TOTP methods have.
 type totpInfo struct {
 	Issuer      string `json:"issuer"`
 	Period      int64  `json:"period" help:"Seconds."`
@@ -58,7 +58,7 @@ type methodMade struct {
 	ID string `json:"method_id"`
 }
 
-// unsupportedRoutes are the documented ones of types that are refused.
+// unsupportedRoutes returns routes that reject the method types that Vault documents and Strongroom does not support.
 func unsupportedRoutes() (all []engine.Route) {
 	collectionResponses := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
 	itemResponses := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
@@ -99,7 +99,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if err := param.Update(req.Data, m.TOTP); err != nil {
 		return nil, err
 	}
-	m.TOTP.MaxAttempts = cmp.Or(m.TOTP.MaxAttempts, param.New[mfa.Method]().MaxAttempts) // 0 asks for the default
+	m.TOTP.MaxAttempts = cmp.Or(m.TOTP.MaxAttempts, param.New[mfa.Method]().MaxAttempts) // 0 selects the default
 	if err := m.TOTP.Validate(); err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	return saveMethod(ctx, c, req, m)
 }
 
-// loadOrNewMethod is the method of that type which the request names, or a new one.
+// loadOrNewMethod returns the method with the request's method_id, or a new method if the request has no ID.
 func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Known, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
@@ -123,7 +123,7 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 	return m, checkType(m, methodType)
 }
 
-// saveMethod stores m, unless another method has its name: codes are sent by it. It answers the ID of a new method.
+// saveMethod stores m, and responds with the ID if the method is new. Names must be unique, because clients send codes by name.
 func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Known) (*engine.Response, error) {
 	if m.Name != "" {
 		all, err := mfa.Methods(ctx, c.Tx, c.Namespace)
@@ -142,10 +142,11 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.K
 	return &engine.Response{Data: methodMade{m.ID}}, nil
 }
 
-// anyType is the type of the routes that accept every method.
+// anyType is the method type for routes that accept every method.
 const anyType = ""
 
-// checkType refuses a method of another type than its route. Handlers rely on the type, and so do policies, which match the path.
+// checkType rejects a method whose type does not match the route. Handlers rely on the type, and so do policies, which match the
+// path.
 func checkType(m *mfa.Known, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths below identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
@@ -153,7 +154,8 @@ func checkType(m *mfa.Known, methodType string) error {
 	return nil
 }
 
-// requireMethod returns the method with that ID and type in c's namespace, or in one above it.
+// requireMethod returns the method with the given ID and type from c's namespace or an ancestor. It fails if there is no such
+// method.
 func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*mfa.Known, error) {
 	if id == "" {
 		return nil, engine.Invalidf("the method_id parameter is required")
@@ -198,7 +200,7 @@ func readMethod(methodType string) call.Handler {
 	}
 }
 
-// listMethods lists the methods of a type, that the namespace and those above it have.
+// listMethods returns a handler that lists the methods of one type in the namespace and its ancestors.
 func listMethods(methodType string) func(context.Context, *call.Call, *engine.Request) (*engine.Response, error) {
 	return func(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 		out := engine.Named[methodInfo]{Keys: []string{}, Info: map[string]methodInfo{}}
@@ -229,7 +231,7 @@ func (a *API) deleteMethod(methodType string) call.Handler {
 		if err := checkType(m, methodType); err != nil {
 			return nil, err
 		}
-		for _, n := range append(c.Tree.Below(c.Here, false), c.Here) { // enforcements below may name it too
+		for _, n := range append(c.Tree.Below(c.Here, false), c.Here) { // enforcements in descendant namespaces may use it too
 			all, err := a.guard.Enforcements(ctx, c.Tx, n.ID)
 			if err != nil {
 				return nil, err

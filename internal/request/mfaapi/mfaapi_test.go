@@ -22,17 +22,17 @@ import (
 
 const login = "auth/userpass/login/ada"
 
-// person is ada, her app, and the method that logins at userpass need.
+// person is the test user ada, with her authenticator app and the MFA method that userpass logins require.
 type person struct {
 	t      testing.TB
 	s      *activetest.Server
 	store  *activetest.Counting
 	entity string
 	method string
-	secret string // of her app
+	secret string // secret in her app
 }
 
-// inBubble runs f in a bubble of synctest, in which ada has an app and every login at userpass needs its code.
+// inBubble runs f in a synctest bubble. ada has an authenticator app, and every userpass login requires its code.
 func inBubble(t *testing.T, f func(t *testing.T, p *person)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -68,7 +68,7 @@ func (p *person) enrol() {
 	}
 }
 
-// code is what her app shows after that time.
+// code returns the code that her app shows after the given delay.
 func (p *person) code(after time.Duration) string {
 	p.t.Helper()
 	code, err := totp.GenerateCodeCustom(p.secret, time.Now().Add(after), totp.ValidateOpts{Period: 30, Digits: otp.DigitsSix})
@@ -78,7 +78,7 @@ func (p *person) code(after time.Duration) string {
 	return code
 }
 
-// beginLogin logs in with the password alone, which gives no token, and returns the ID of the request.
+// beginLogin logs in with only the password, checks that no token is issued, and returns the MFA request ID.
 func (p *person) beginLogin() string {
 	p.t.Helper()
 	resp := p.s.Must("", engine.Update, login, `{"password":"right"}`)
@@ -100,7 +100,7 @@ func (p *person) wantDenied(want, id, method, code string) {
 	}
 }
 
-// loginWithHeader logs in at once, with these values of X-Vault-MFA.
+// loginWithHeader logs in with a single request that has the given X-Vault-MFA values.
 func (p *person) loginWithHeader(values ...string) (*gateway.Response, error) {
 	return p.s.Serve(p.t.Context(), &gateway.Request{ID: "id", Operation: engine.Update, Path: login, Body: []byte(`{"password":"right"}`), Header: http.Header{"X-Vault-Mfa": values}, Remote: netip.MustParseAddrPort("10.0.0.1:1")})
 }
@@ -118,9 +118,9 @@ func TestTwoPhases(t *testing.T) {
 		if own["path"] != login || own["display_name"] != "userpass-ada" || own["entity_id"] != p.entity {
 			t.Errorf("the token: %v", own)
 		}
-		p.wantDenied("mfa_request_id", id, p.method, p.code(30*time.Second)) // the login is over
+		p.wantDenied("mfa_request_id", id, p.method, p.code(30*time.Second)) // the login has completed
 		p.wantDenied("used already", p.beginLogin(), p.method, code)
-		p.wantDenied("used already", p.beginLogin(), p.method, p.code(-30*time.Second)) // an older one than that
+		p.wantDenied("used already", p.beginLogin(), p.method, p.code(-30*time.Second)) // a code older than the used one
 		time.Sleep(30 * time.Second)
 		if _, err := p.validate(p.beginLogin(), "app", "passcode="+p.code(0)); err != nil { // by the method's name
 			t.Error(err)
@@ -149,7 +149,7 @@ func TestOnePhase(t *testing.T) {
 	})
 }
 
-// CVE-2025-6014: blanks make no other code of one that was used.
+// CVE-2025-6014: adding whitespace does not make a used code valid again.
 func TestLessonCodesWorkOnceHoweverTheyAreWritten(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		code := p.code(0)
@@ -162,7 +162,8 @@ func TestLessonCodesWorkOnceHoweverTheyAreWritten(t *testing.T) {
 	})
 }
 
-// CVE-2025-6015: whoever has the password may not try code after code, in whichever way; then not even the right one counts.
+// CVE-2025-6015: an attacker with the password has a limited number of guesses, across logins and the header. During the lockout,
+// even the correct code is rejected.
 func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		id := p.beginLogin()
@@ -181,7 +182,7 @@ func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 	})
 }
 
-// An enforcement that cannot be carried out refuses the login.
+// A login is denied if its enforcement cannot be satisfied.
 func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		id := p.beginLogin()
@@ -195,12 +196,12 @@ func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/id/"+p.entity, `{"disabled":false}`)
 		p.s.Fails(engine.Invalid, "enforcements all have it", p.s.Root, engine.Delete, "identity/mfa/method/totp/"+p.method, "")
 
-		// A method that does not say who logs in.
+		// This auth method does not identify the user.
 		p.s.Must(p.s.Root, engine.Update, "sys/auth/login", `{"type":"login"}`)
 		p.enforce(`"auth_method_types":"login"`)
 		p.s.Fails(engine.Denied, "does not say who logs in", "", engine.Update, "auth/login/login", `{"policies":"p"}`)
 
-		// The method is disabled while a login waits.
+		// The auth method is disabled while a login is pending.
 		p.enforce(`"auth_method_types":"userpass"`)
 		id = p.beginLogin()
 		p.s.Must(p.s.Root, engine.Delete, "sys/auth/userpass", "")
@@ -225,7 +226,7 @@ func TestEnforcementsNameLogins(t *testing.T) {
 		if p.s.Must("", engine.Update, login, `{"password":"right"}`).Auth == nil {
 			t.Error("an enforcement for others holds")
 		}
-		// Two enforcements with one method take one code.
+		// One code satisfies two enforcements that use the same method.
 		p.enforce(`"auth_method_types":"userpass"`)
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/login-enforcement/more", `{"mfa_method_ids":"`+p.method+`","identity_entity_ids":"`+p.entity+`"}`)
 		if _, err := p.validate(p.s.Must("", engine.Update, login, `{"password":"right"}`).MFA.RequestID, p.method, p.code(0)); err != nil {
@@ -234,7 +235,7 @@ func TestEnforcementsNameLogins(t *testing.T) {
 	})
 }
 
-// An enforcement holds in the namespaces below its own.
+// An enforcement also applies in descendant namespaces.
 func TestEnforcementHoldsBelow(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		in := func(token string, path, body string) *gateway.Response {
@@ -253,13 +254,13 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 			t.Fatalf("a login in a namespace below: %+v", resp)
 		}
 		_, err := p.s.In("team", "", engine.Update, "sys/mfa/validate", `{"mfa_request_id":"`+resp.MFA.RequestID+`","mfa_payload":{"`+p.method+`":"`+p.code(0)+`"}}`)
-		if err == nil || !strings.Contains(err.Error(), "no secret") { // the ada there is somebody else
+		if err == nil || !strings.Contains(err.Error(), "no secret") { // ada in that namespace is a different entity
 			t.Errorf("with the code of another: %v", err)
 		}
 	})
 }
 
-// People make their own secret; one that is there stays.
+// Users can generate their own secret, but this does not replace an existing one.
 func TestGenerateOwn(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		resp, err := p.loginWithHeader(p.method + ":" + p.code(0))
@@ -286,7 +287,8 @@ func TestGenerateOwn(t *testing.T) {
 	})
 }
 
-// People make their secret while they log in, where the method allows it. Only a code of it ends the login, and makes it stay.
+// Users can enrol during login if the method allows it. A valid code for the new secret completes the login and stores the
+// secret.
 func TestSelfEnrolment(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		const path = "identity/mfa/method/totp/self-enroll"
@@ -297,7 +299,7 @@ func TestSelfEnrolment(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
 		p.s.Fails(engine.Denied, "mfa_request_id", "", engine.Update, path, body("none"))
 		id := p.beginLogin()
-		for range 2 { // whoever did not scan the first one
+		for range 2 { // as for a user who did not scan the first QR code
 			generated := activetest.Data(t, p.s.Must("", engine.Update, path, body(id)))
 			u, err := url.Parse(generated["url"].(string))
 			if err != nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// The administrator's actions in TestModel. Resets are admin-destroy and the deletion of a method, an entity or an alias.
+// This file has the administrator's actions in TestModel. A user is reset by admin-destroy, or by deleting a method, an entity or
+// an alias.
 
 const modelPeriod = 10 // seconds
 
@@ -101,7 +102,7 @@ func (w *world) adminDestroy() {
 	}
 }
 
-// revoke takes a factor from a person. The thief finds the lost phone.
+// revoke removes a user's factor from the model. The thief gets the revoked TOTP secret, as if from a lost phone.
 func (w *world) revoke(e *entity, m *method) {
 	if c := e.factors[m]; c != nil && m.kind == "totp" {
 		w.thief.apps = append(w.thief.apps, c)

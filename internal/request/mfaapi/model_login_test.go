@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/openapi"
 )
 
-// The owners' and the thief's actions in TestModel.
+// This file has the actions of the account owners and the thief in TestModel.
 
 // credential is an authenticator app, or the devices with the passkeys for one method.
 type credential struct {
@@ -25,7 +25,7 @@ type credential struct {
 	merged  bool   // it was enrolled for an entity that has been merged since
 }
 
-// app scans the QR code of a response.
+// app returns an authenticator app with the secret from an enrolment response.
 func (w *world) app(m *method, data object) *credential {
 	key, err := otp.NewKeyFromURL(data["url"].(string))
 	if err != nil {
@@ -34,7 +34,7 @@ func (w *world) app(m *method, data object) *credential {
 	return &credential{method: m, secret: key.Secret()}
 }
 
-// firstProof is what completes the enrolment of c. For an app, it is the current code.
+// firstProof returns the proof that completes the enrolment of c. For an app, it is the current code.
 func (w *world) firstProof(c *credential) string {
 	if c.secret == "" {
 		return c.created
@@ -46,7 +46,7 @@ func (w *world) firstProof(c *credential) string {
 	return code
 }
 
-// prove uses an enrolled credential for a waiting login.
+// prove returns an enrolled credential's proof for a pending login.
 func (w *world) prove(request string, c *credential) string {
 	if c.secret != "" {
 		return w.firstProof(c)
@@ -79,7 +79,7 @@ func (w *world) validate(request string, payload object) (*gateway.Response, err
 	return w.do(w.namespace, "", engine.Update, "sys/mfa/validate", object{"mfa_request_id": request, "mfa_payload": payload})
 }
 
-// ownerLogsIn logs in with all of the person's factors, as a client does that knows only the server's response.
+// ownerLogsIn logs in with all of the user's factors. Like a real client, it relies only on the server's response.
 func (w *world) ownerLogsIn(a *account) {
 	resp := w.login(a)
 	if resp.Auth != nil {
@@ -118,7 +118,8 @@ func (w *world) ownerLogsIn(a *account) {
 	}
 }
 
-// chooseMethods takes the first method of each constraint, as the web UI does. It leaves out enrolments that the others make unnecessary.
+// chooseMethods picks the first method of each constraint, as the web UI does. It skips enrolments that the other chosen methods
+// make unnecessary.
 func (w *world) chooseMethods(required *openapi.MFARequirement, factors map[*method]*credential) []*method {
 	constraints := slices.Collect(maps.Values(required.Constraints))
 	var chosen []*method
@@ -158,11 +159,11 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 	w.reached["owner adds a passkey"]++
 }
 
-// thief knows all passwords and keeps all that they yield, but never uses a person's current factor.
+// thief knows all passwords and keeps everything obtained with them, but never uses a user's current factor.
 type thief struct {
 	logins []*stolenLogin
 	tokens []stolenToken
-	apps   []*credential // of unfinished enrolments, and revoked ones
+	apps   []*credential // from unfinished enrolments and revoked factors
 }
 
 type stolenLogin struct {
@@ -193,7 +194,8 @@ func (w *world) thiefBegins() {
 	w.thief.logins = append(w.thief.logins, l)
 }
 
-// thiefFinishes tries to finish the recent logins. It gives up on a first enrolment most of the time, so that these stay unfinished.
+// thiefFinishes tries to finish the recent logins. It usually abandons a first enrolment, so that some enrolments stay
+// unfinished.
 func (w *world) thiefFinishes() {
 	w.thief.logins = last(w.thief.logins, 5)
 	for _, l := range w.thief.logins {
@@ -215,7 +217,8 @@ func (w *world) thiefFinishes() {
 	}
 }
 
-// thiefAttacks sends all that the thief has for a person who has a factor: each proof alone, and those of the login together.
+// thiefAttacks tries the thief's proofs against a user who has a factor. It sends each proof separately, and this login's proofs
+// together.
 func (w *world) thiefAttacks(l *stolenLogin) {
 	together := object{}
 	payloads := []object{together}

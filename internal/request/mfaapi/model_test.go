@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// TestModel runs random sequences of an administrator, the owners of some accounts and a thief who knows all passwords. It checks:
+// TestModel runs random actions by an administrator, several account owners and a thief who knows all passwords. It checks:
 //   - Once a person has a factor, the thief gets no token from an enforced login and adds no factor, until an administrator resets the person.
 //   - An owner gets a token whenever each enforcement has a method that they have enrolled in, or that allows self-enrolment.
 //
@@ -52,7 +52,7 @@ type method struct {
 	selfEnrol           bool
 }
 
-// entity is a person. ids has the entity's ID, followed by those merged into it.
+// entity models a user. ids holds the entity's ID, followed by the IDs of the entities merged into it.
 type entity struct {
 	ids     []string
 	factors map[*method]*credential
@@ -61,7 +61,7 @@ type entity struct {
 // account is a login name. Its password is an AppRole role ID, which is much cheaper to check than a bcrypt hash.
 type account struct {
 	mount, accessor, name string
-	entity                *entity // nil: the next login creates one
+	entity                *entity // if nil, the next login creates one
 	alias                 string  // ID
 }
 
@@ -72,12 +72,12 @@ type enforcement struct {
 	entity, accessor string
 }
 
-// world is a server and the model of it.
+// world holds a server and the model of its expected state.
 type world struct {
 	t         *testing.T
 	s         *activetest.Server
 	rand      *rand.Rand
-	namespace string // of the accounts; methods and enforcements are there or in the root
+	namespace string // namespace of the accounts; methods and enforcements are in it or in the root
 	reached   map[string]int
 
 	accounts     []*account
@@ -152,7 +152,7 @@ func (w *world) checkStored() {
 
 type object = map[string]any
 
-// do sends a request, and logs it for the case that the test fails. Only an error that blames the client is returned.
+// do sends a request and logs it, to help debug a failure. It returns client errors, and fails the test on any other error.
 func (w *world) do(namespace, token string, op engine.Operation, path string, body object) (*gateway.Response, error) {
 	w.t.Helper()
 	var text []byte
@@ -222,7 +222,7 @@ func (w *world) newEntity(id string) *entity {
 	return e
 }
 
-// login sends the password of a. It checks that this gives a token exactly if no enforcement applies.
+// login sends a's password. It checks that a token is issued if and only if no enforcement applies.
 func (w *world) login(a *account) *gateway.Response {
 	w.t.Helper()
 	resp, err := w.do(w.namespace, "", engine.Update, "auth/"+a.mount+"/login", object{"role_id": a.name})

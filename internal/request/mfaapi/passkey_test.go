@@ -13,21 +13,22 @@ import (
 
 const site = "https://vault.example.com:8200"
 
-// usePasskeys makes logins at userpass need a passkey in the place of a code.
+// usePasskeys makes userpass logins require a passkey instead of a code.
 func (p *person) usePasskeys(settings string) {
 	p.t.Helper()
 	p.method = activetest.Data(p.t, p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/webauthn", `{"origins":"`+site+`"`+settings+`}`))["method_id"].(string)
 	p.enforce(`"auth_method_types":"userpass"`)
 }
 
-// requestChallenge is what the browser is requestChallenge at a login: "self-enroll" to make a passkey, "challenge" to use one.
+// requestChallenge returns the WebAuthn options for a login. endpoint is "self-enroll" to create a passkey, or "challenge" to use
+// one.
 func (p *person) requestChallenge(endpoint, id string) map[string]any {
 	p.t.Helper()
 	resp := p.s.Must("", engine.Update, "identity/mfa/method/webauthn/"+endpoint, `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
 	return activetest.Data(p.t, resp)["publicKey"].(map[string]any)
 }
 
-// finishLogin ends a login with the browser's answer.
+// finishLogin completes a login with the browser's response.
 func (p *person) finishLogin(id, response string) {
 	p.t.Helper()
 	if resp, err := p.validate(id, p.method, escapeJSON(response)); err != nil || resp.Auth == nil || resp.Auth.EntityID != p.entity {
@@ -35,7 +36,7 @@ func (p *person) finishLogin(id, response string) {
 	}
 }
 
-// escapeJSON is JSON as it stands inside a text of JSON.
+// escapeJSON escapes response for use inside a JSON string.
 func escapeJSON(response string) string {
 	quoted := strconv.Quote(response)
 	return quoted[1 : len(quoted)-1]
@@ -53,23 +54,23 @@ func TestPasskey(t *testing.T) {
 		}
 		registration := device.Make(t, options)
 		p.finishLogin(id, registration)
-		p.wantDenied("mfa_request_id", id, p.method, escapeJSON(registration)) // the login is over
+		p.wantDenied("mfa_request_id", id, p.method, escapeJSON(registration)) // the login has completed
 
 		id = p.beginLogin()
 		p.s.Fails(engine.Denied, "has a second factor for this login already", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
 		response := device.Use(t, p.requestChallenge("challenge", id))
 		p.finishLogin(id, response)
 		other := p.beginLogin()
-		p.wantDenied("needs a passkey", other, p.method, escapeJSON(response)) // nothing was asked yet
+		p.wantDenied("needs a passkey", other, p.method, escapeJSON(response)) // no challenge was issued yet
 		p.requestChallenge("challenge", other)
-		p.wantDenied("not accepted", other, p.method, escapeJSON(response)) // the answer to another question
+		p.wantDenied("not accepted", other, p.method, escapeJSON(response)) // a response to a different challenge
 		if _, err := p.loginWithHeader(p.method + ":123456"); err == nil || !strings.Contains(err.Error(), "needs a passkey, not a code") {
 			t.Errorf("by the header: %v", err)
 		}
 	})
 }
 
-// A passkey that another page had the browser use, or that another device made, counts nothing; programs may not try for long.
+// A response from another origin or another device is rejected, and repeated failures lock the user out.
 func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.reset()
@@ -98,7 +99,7 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 	})
 }
 
-// Whoever has one second factor of an enforcement cannot get another by the password alone.
+// A user who has one of an enforcement's factors cannot enrol another with only the password.
 func TestLessonNoEnrolmentBesideAFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		codes := p.method
@@ -152,7 +153,7 @@ func TestPasskeyMethod(t *testing.T) {
 	})
 }
 
-// A signed-in person uses a passkey to add another, and can delete all but the last.
+// A signed-in user uses a passkey to add another, and can delete all but the last.
 func TestOwnPasskeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.reset()
@@ -175,7 +176,7 @@ func TestOwnPasskeys(t *testing.T) {
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add("{}"))
 		proof := first.Use(t, ask(""))
 		registration := second.Make(t, ask(proof))
-		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add(proof)) // it counted once
+		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add(proof)) // a response is single-use
 		if resp := p.s.Must(token, engine.Update, own, add(registration)); resp != nil && resp.Data != nil {
 			t.Errorf("after the last answer: %+v", resp)
 		}

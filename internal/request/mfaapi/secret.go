@@ -40,7 +40,7 @@ func adminGenerate(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	return generate(ctx, c, req, p, p.AdminGenerate)
 }
 
-// requireEntity is the entity that the request names.
+// requireEntity returns the entity with the request's entity_id, or an error if it does not exist.
 func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
 	id := req.Data.String("entity_id")
 	e, err := c.Identities.Entity(ctx, c.Tx, id)
@@ -50,7 +50,7 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 	return e, err
 }
 
-// generate responds with the secret that enrol generates for the request's method, unless p has one already.
+// generate calls enrol for the request's method and responds with the new secret. If p already has a secret, it only warns.
 func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Known) (*mfa.Enrolment, error)) (*engine.Response, error) {
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
@@ -70,14 +70,14 @@ func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Pers
 	return &engine.Response{Data: enrolment}, nil
 }
 
-// enrolAtLogin begins a TOTP enrolment for a waiting login.
+// enrolAtLogin starts a TOTP enrolment for a pending login.
 func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(w *loginState, m mfa.Known) (any, error) {
 		return w.person.BeginTOTP(ctx, m, w.needs, w.Pending)
 	})
 }
 
-// destroy resets an entity's factor for a method of that type.
+// destroy returns a handler that deletes an entity's factor for a method of the given type.
 func destroy(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		m, err := requireMethod(ctx, c, req.Data.String("method_id"), methodType)

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// checkTargets refuses a type, group or entity that does not exist: after such a typo, logins would need no second factor.
-// Targets that the enforcement already had may stay, so that deleting an entity does not block later updates.
+// checkTargets rejects an auth type, group or entity that does not exist, because a typo would leave logins without MFA. Targets
+// that the enforcement already had are not checked, so that deleting an entity does not block later updates.
 func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
 	for _, list := range []struct {
 		name, advice      string
@@ -45,7 +45,7 @@ func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement)
 	return nil
 }
 
-// existsHereOrBelow calls exists for the request's namespace and those below it, until it reports true.
+// existsHereOrBelow reports whether exists returns true for the request's namespace or one of its descendants.
 func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Place) (bool, error)) (bool, error) {
 	if found, err := exists(&c.Place); found || err != nil {
 		return found, err

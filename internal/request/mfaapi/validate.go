@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// LoginRoutes are relative to sys/.
+// LoginRoutes returns the routes that complete a login, relative to sys/.
 func (a *API) LoginRoutes() []engine.Route {
 	return []engine.Route{{Path: "mfa/validate", Help: "Prove the second factor of a login, and get its token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
 		Fields: []engine.Field{
@@ -21,7 +21,7 @@ func (a *API) LoginRoutes() []engine.Route {
 
 var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, used already, or older than 5 minutes: log in again")
 
-// validate judges by the rules of now: what has changed since the login's first factor counts.
+// validate completes a pending login. It applies the current configuration, including changes since the first factor was passed.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	codes, err := parsePayload(req.Data.Raw("mfa_payload"))
 	if err != nil {
@@ -43,7 +43,7 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 	return &engine.Response{Warnings: warnings}, nil
 }
 
-// loginState is a stored login, with the person and the needs as they are now.
+// loginState is a pending login, with its user and its MFA constraints as they are now.
 type loginState struct {
 	*mfa.Pending
 	id     string
@@ -51,7 +51,7 @@ type loginState struct {
 	needs  []mfa.Need
 }
 
-// loadPendingLogin returns the login that mfa_request_id names. req is a request to sys/ or identity/, which share their storage.
+// loadPendingLogin returns the login that mfa_request_id identifies. req is a request to sys/ or identity/, which share storage.
 func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Request) (*loginState, error) {
 	id := req.Data.String("mfa_request_id")
 	if id == "" {
@@ -65,7 +65,7 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 		return nil, errInvalidRequestID
 	}
 	mount := c.Routing.ByUUID(p.Mount).Entry
-	// If the alias has moved, the factors of its former entity must not decide this login.
+	// If the alias has moved, the factors of its former entity must not complete this login.
 	e, err := c.Identities.EntityByLogin(ctx, c.Tx, mount.Accessor, p.Grant.Alias)
 	if err != nil {
 		return nil, err
@@ -81,7 +81,8 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	return &loginState{p, id, c.Person(caller.Entity), needs}, err
 }
 
-// updatePendingLogin calls update with the request's waiting login and its method, which must be of that type. It stores the login and responds with update's result.
+// updatePendingLogin calls update with the request's pending login and MFA method, which must be of methodType. It then stores
+// the login and responds with the result of update.
 func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Known) (any, error)) (*engine.Response, error) {
 	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
@@ -102,7 +103,7 @@ func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.
 	return &engine.Response{Data: data}, w.Put(req, w.id)
 }
 
-// parsePayload are the codes by their method. A code is a text, or a list with one.
+// parsePayload parses mfa_payload. Each method's code is a string, or a list of one string.
 func parsePayload(raw json.RawMessage) (mfa.Codes, error) {
 	var values map[string]json.RawMessage
 	if len(raw) > 0 {

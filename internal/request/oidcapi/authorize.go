@@ -36,14 +36,14 @@ type authRequest struct {
 	RequestURI      string `param:"request_uri" help:"Not supported."`
 }
 
-// authorized is where the browser goes on to.
+// authorized is the successful response of the authorize endpoint.
 type authorized struct {
 	Code     string `json:"code"`
 	State    string `json:"state"`
 	Location string `json:"location" help:"The client's address, with all that it gets."`
 }
 
-// refusal is an error in the words of OAuth.
+// refusal is an OAuth error response.
 type refusal struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description"`
@@ -58,28 +58,28 @@ func (a *API) flowRoutes() []engine.Route {
 		Answers: engine.Answers{engine.Read: response, engine.Update: response}, Read: call.Handle(a.authorize), Write: call.Handle(a.authorize)}}
 }
 
-// oauthError says why a request failed; the client is told if the browser may go to it.
+// oauthError is an OAuth error code with its description. It is passed to the client only if the redirect URI is valid.
 type oauthError struct{ code, description string }
 
-// authCode is what a client gets an ID token for, as it is stored until it ends. It is found by its hash.
+// authCode is the stored record of an authorization code. It is keyed by the code's hash, and deleted when it expires.
 type authCode struct {
 	grant
 	Redirect        string `json:"redirect_uri"`
 	Nonce           string `json:"nonce,omitempty"`
-	Challenge       string `json:"challenge,omitempty"` // in the form of S256
+	Challenge       string `json:"challenge,omitempty"` // PKCE challenge, always in S256 form
 	AuthTime        int64  `json:"signed_in"`           // Unix
 	Expires         int64  `json:"expires"`             // Unix
-	AccessTokenHash string `json:"access,omitempty"`    // the hash of the access token that it was exchanged for
+	AccessTokenHash string `json:"access,omitempty"`    // set once the code has been exchanged
 	Used            bool   `json:"used,omitempty"`
 }
 
 const (
 	codePrefix   = "oidc/code/"
 	codeTTL      = time.Minute
-	maxParamSize = 4096 // bytes of each parameter that clients choose
+	maxParamSize = 4096 // limit in bytes for each parameter that the client chooses
 )
 
-// hashSecret is how a random text is stored that opens something.
+// hashSecret returns the base64url-encoded SHA-256 hash of a random secret. Only this hash is stored.
 func hashSecret(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
@@ -98,7 +98,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	if err != nil {
 		return nil, err
 	}
-	switch { // the browser stays here: nobody has said where it might go
+	switch { // these errors do not redirect, because the redirect URI is not yet validated
 	case app == nil:
 		return in.reject("", oauthError{"invalid_client", "no client has this client_id"})
 	case !p.allows(app.ID):
@@ -138,7 +138,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	return okResponse(authorized{code, in.State, redirectWith(url.Values{"code": {code}})})
 }
 
-// reject responds to an authentication request with an error. location is where the browser goes next, if anywhere.
+// reject responds to an authentication request with an error. location is the redirect target, or "" for no redirect.
 func (in *authRequest) reject(location string, r oauthError) (*engine.Response, error) {
 	out := refusal{Error: r.code, Description: r.description, Location: location}
 	if len(in.State) <= maxParamSize {
@@ -151,9 +151,9 @@ func errorResponse(status int, r oauthError) (*engine.Response, error) {
 	return jsonResponse(status, refusal{Error: r.code, Description: r.description})
 }
 
-// redirectURL is the client's address with what it gets. What it had in its query stays.
+// redirectURL returns the client's redirect URI with the response parameters appended. Existing query parameters are kept.
 func (in *authRequest) redirectURL(issuer string, params url.Values) string {
-	if in.State != "" && len(in.State) <= maxParamSize { // a longer one is refused, and must not grow the response
+	if in.State != "" && len(in.State) <= maxParamSize { // a longer state is rejected, and must not inflate the response
 		params.Set("state", in.State)
 	}
 	params.Set("iss", issuer) // RFC 9207
@@ -166,12 +166,12 @@ func (in *authRequest) redirectURL(issuer string, params url.Values) string {
 
 var pkceCharset = regexp.MustCompile(`^[A-Za-z0-9._~-]*$`)
 
-// isPKCEValue tells whether text can be a challenge or a verifier of PKCE (RFC 7636, 4.1).
+// isPKCEValue reports whether value is a well-formed PKCE challenge or verifier (RFC 7636, 4.1).
 func isPKCEValue(value string) bool {
 	return len(value) >= 43 && len(value) <= 128 && pkceCharset.MatchString(value)
 }
 
-// validate says what is wrong with a request of the client by; nil: nothing.
+// validate returns the error in a request from the client app, or nil if the request is valid.
 func (in *authRequest) validate(app *client) *oauthError {
 	age, err := strconv.ParseInt(in.MaxAge, 10, 64)
 	switch {
@@ -203,7 +203,7 @@ func (in *authRequest) validate(app *client) *oauthError {
 	return nil
 }
 
-// s256Challenge is that of PKCE, in the form of S256; "": none.
+// s256Challenge returns the PKCE challenge in S256 form, or "" if the request has none.
 func (in *authRequest) s256Challenge() string {
 	if in.Challenge == "" || in.ChallengeMethod == "S256" {
 		return in.Challenge
@@ -211,7 +211,7 @@ func (in *authRequest) s256Challenge() string {
 	return hashSecret(in.Challenge)
 }
 
-// grantedScopes are the scopes of the provider among those that were asked for. Others are ignored, as the standard has it.
+// grantedScopes returns the requested scopes that the provider supports. Other scopes are ignored, as the standard specifies.
 func (p *provider) grantedScopes(scope string) []string {
 	var out []string
 	for _, s := range strings.Fields(scope) {
@@ -222,7 +222,8 @@ func (p *provider) grantedScopes(scope string) []string {
 	return out
 }
 
-// checkAccess returns who asks, if they may use the client by: their policies must allow the path, and an assignment of the client name them.
+// checkAccess returns the caller's identity if the caller may use the client app. The caller's policies must allow the path, and
+// one of the client's assignments must include the caller.
 func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *client) (*identity.Caller, *oauthError, error) {
 	if c.Token == nil {
 		return nil, &oauthError{"login_required", "nobody is signed in"}, nil
@@ -241,7 +242,8 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	return user, nil, err
 }
 
-// loginTime is when the caller signed in: a token that was made with another counts from that one's login. 0: nobody did.
+// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. A child token inherits the time of its
+// oldest ancestor with the same entity.
 func loginTime(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil

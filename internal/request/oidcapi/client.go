@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// client is an application that has people sign in here.
+// client is an application whose users sign in through this server.
 type client struct {
 	Key            string   `json:"key" default:"default" help:"Key that signs the ID tokens; set at creation only."`
 	Redirects      []string `json:"redirect_uris" help:"Addresses of the application to which people may be sent back."`
@@ -29,7 +29,7 @@ type client struct {
 	Secret         string   `json:"client_secret,omitempty" param:",readonly,omitempty"`
 }
 
-// listedClient is a client without its secret, as lists show it.
+// listedClient is a client in a list response, which omits the secret.
 type listedClient struct {
 	Key            string   `json:"key"`
 	Redirects      []string `json:"redirect_uris"`
@@ -40,7 +40,7 @@ type listedClient struct {
 	ID             string   `json:"client_id"`
 }
 
-// assignment says which people may use a client.
+// assignment lists the entities and groups that may use a client.
 type assignment struct {
 	Entities []string `json:"entity_ids" help:"IDs of entities."`
 	Groups   []string `json:"group_ids" help:"IDs of groups."`
@@ -52,8 +52,8 @@ var (
 )
 
 const (
-	clientIDPrefix = "oidc/client-id/" // + a client's ID: its name
-	allowAll       = "allow_all"       // the assignment of everybody, which is not stored
+	clientIDPrefix = "oidc/client-id/" // maps a client ID to the client's name
+	allowAll       = "allow_all"       // built-in assignment that includes everyone; not stored
 	public         = "public"
 	confidential   = "confidential"
 	maxRedirects   = 100
@@ -135,7 +135,7 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 	return checkTokenTTL("id_token_ttl", c.IDTokenTTL, k)
 }
 
-// checkRedirect refuses an address to which no browser may be sent: one that it would run, or open on its own machine.
+// checkRedirect rejects malformed redirect URIs, and those that a browser would execute or open as local content.
 func checkRedirect(uri string) error {
 	u, err := url.Parse(uri)
 	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")
@@ -149,8 +149,8 @@ func checkRedirect(uri string) error {
 	return nil
 }
 
-// allowsRedirect says whether people may be sent back to uri. It must be registered, to the letter; only the port of an address on the person's own
-// machine may be another (RFC 8252, 7.3).
+// allowsRedirect reports whether users may be redirected to uri. It must match a registered URI exactly, except that the port of
+// a loopback address may differ (RFC 8252, 7.3).
 func (c *client) allowsRedirect(uri string) bool {
 	if slices.Contains(c.Redirects, uri) {
 		return true
@@ -162,7 +162,7 @@ func (c *client) allowsRedirect(uri string) bool {
 	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
 }
 
-// stripLoopbackPort returns uri without its port. It reports false unless uri is http at localhost or a stripLoopbackPort address.
+// stripLoopbackPort returns uri without its port. It reports false unless uri is an http URL for localhost or a loopback address.
 func stripLoopbackPort(uri string) (string, bool) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {
@@ -210,10 +210,10 @@ func listClients(ctx context.Context, req *engine.Request) (*engine.Response, er
 	return &engine.Response{Data: engine.Named[listedClient]{Keys: names, Info: infos}}, nil
 }
 
-// nonNil is list, which is never null in JSON.
+// nonNil returns a copy of list that never encodes as null in JSON.
 func nonNil(list []string) []string { return append([]string{}, list...) }
 
-// clientByID returns the client with that ID; nil if there is none.
+// clientByID returns the client with the given ID, or nil if it does not exist.
 func clientByID(ctx context.Context, v storage.View, id string) (*client, error) {
 	if !call.ValidName(id) {
 		return nil, nil
@@ -225,7 +225,7 @@ func clientByID(ctx context.Context, v storage.View, id string) (*client, error)
 	return clients.load(ctx, v, string(name.Value))
 }
 
-// isAssigned says whether who may use c.
+// isAssigned reports whether one of c's assignments includes the caller.
 func (c *client) isAssigned(ctx context.Context, v storage.View, caller *identity.Caller) (bool, error) {
 	for _, name := range c.Assignments {
 		if name == allowAll {
@@ -300,5 +300,5 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 	return nil, nil
 }
 
-// canUseKey says whether c's key may sign for it.
+// canUseKey reports whether k exists and allows c.
 func (c *client) canUseKey(k *oidc.Key) bool { return k != nil && k.Allows(c.ID) }

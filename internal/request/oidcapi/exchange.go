@@ -30,7 +30,7 @@ type tokenRequest struct {
 	Secret   string `param:"client_secret" help:"Its secret, if no header has it."`
 }
 
-// tokens are what a client gets for a code.
+// tokens is the successful response of the token endpoint.
 type tokens struct {
 	Access  string `json:"access_token" help:"Opens userinfo, and nothing else."`
 	Type    string `json:"token_type"`
@@ -38,7 +38,7 @@ type tokens struct {
 	ID      string `json:"id_token"`
 }
 
-// accessToken is what an accessToken token opens, as it is stored until it ends. It is found by its hash.
+// accessToken is the stored record of an access token. It is keyed by the token's hash, and deleted when it expires.
 type accessToken struct {
 	grant
 	Expires int64 `json:"expires"` // Unix
@@ -91,7 +91,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	if stored.ClientID != app.ID || stored.Provider != req.Data.String("name") {
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
-	if stored.Used { // somebody else has it too: what it was exchanged for ends (RFC 6749, 4.1.2)
+	if stored.Used { // the code may be stolen, so revoke its access token (RFC 6749, 4.1.2)
 		req.Storage.Delete(accessTokenPrefix + stored.AccessTokenHash)
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
@@ -117,7 +117,8 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	return okResponse(out)
 }
 
-// matches reports whether the code has not expired, and came with its verifier and with a redirect_uri that the client still has.
+// matches reports whether the code has not expired and the request has the right verifier and redirect_uri. The redirect URI must
+// also still be registered for the client.
 func (stored *authCode) matches(app *client, in *tokenRequest) bool {
 	proof := ""
 	if in.Verifier != "" {
@@ -127,7 +128,8 @@ func (stored *authCode) matches(app *client, in *tokenRequest) bool {
 		subtle.ConstantTimeCompare([]byte(stored.Challenge), []byte(proof)) == 1
 }
 
-// authenticateClient returns the client that asks, if it proves to be that; basic: it tried to by a header.
+// authenticateClient returns the requesting client, or nil if its credentials are invalid. basic reports whether the request used
+// HTTP Basic authentication.
 func authenticateClient(ctx context.Context, req *engine.Request, in *tokenRequest) (app *client, basic bool, err error) {
 	id, secret := in.ClientID, in.Secret
 	if user, password, ok := (&http.Request{Header: req.Header}).BasicAuth(); ok {
@@ -146,7 +148,7 @@ func authenticateClient(ctx context.Context, req *engine.Request, in *tokenReque
 	return app, basic, nil
 }
 
-// issueTokens issues the tokens for a code, whose value is text.
+// issueTokens issues the ID token and the access token for a code.
 func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request, allowed *validGrant, stored *authCode, code string) (*tokens, error) {
 	app, user := allowed.client, allowed.user
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, app.Key)
@@ -181,7 +183,8 @@ func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request
 	return out, storage.PutJSON(req.Storage, accessTokenPrefix+hashSecret(out.Access), rec)
 }
 
-// halfHash is how a token is bound to an ID token (https://openid.net/specs/openid-connect-core-1_0.html#CodeIDToken).
+// halfHash computes the at_hash and c_hash claims, which bind an access token and a code to an ID token
+// (https://openid.net/specs/openid-connect-core-1_0.html#CodeIDToken).
 func halfHash(algorithm, value string) string {
 	var sum []byte
 	switch {
@@ -198,7 +201,7 @@ func halfHash(algorithm, value string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:len(sum)/2])
 }
 
-// scopeClaims are the claims about who that the scopes name.
+// scopeClaims returns the claims about user that the named scopes define.
 func scopeClaims(ctx context.Context, req *engine.Request, names []string, user *identity.Caller, now time.Time) (map[string]any, error) {
 	claims := map[string]any{}
 	for _, name := range names {
@@ -240,7 +243,7 @@ func (a *API) userinfo(ctx context.Context, c *call.Call, req *engine.Request) (
 	return okResponse(claims)
 }
 
-// validateAccessToken returns what an access token allows now, or nil.
+// validateAccessToken returns what an access token currently allows, or nil if the token is not valid.
 func (a *API) validateAccessToken(ctx context.Context, c *call.Call, req *engine.Request, token string) (*validGrant, error) {
 	rec := new(accessToken)
 	if _, err := storage.GetJSON(ctx, req.Storage, accessTokenPrefix+hashSecret(token), rec); err != nil || time.Now().Unix() >= rec.Expires {

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/oidc.md.
+// TestStored checks the stored formats against docs/format/oidc.md.
 func TestStored(t *testing.T) {
 	const entity = "8d6a45e5-572f-8f13-d226-cd0d1ec57297"
 	granted := grant{Provider: "staff", ProviderID: "PROVIDER", ClientID: "CLIENT", Entity: entity, Scopes: []string{"profile"}}

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// grant is what authorize allowed a client to learn about a person. Codes and access tokens store it.
-// It is only an upper limit: current decides what it allows now.
+// grant records what the authorize endpoint allowed a client to learn about a user. Codes and access tokens store it. It is only
+// an upper limit: revalidate decides what is allowed at the time of use.
 type grant struct {
 	Provider   string   `json:"provider"`
 	ProviderID string   `json:"provider_id,omitempty"`
@@ -27,8 +27,8 @@ type validGrant struct {
 	scopes   []string
 }
 
-// revalidate checks the grant against the revalidate provider, client, assignments and entity. It returns nil if the grant
-// was withdrawn, or belongs to another provider than the one in the request's path.
+// revalidate checks the grant against the current provider, client, assignments and entity. It returns nil if access was revoked,
+// or if the grant does not belong to the provider in the request's path.
 func (g *grant) revalidate(ctx context.Context, c *call.Call, req *engine.Request) (*validGrant, error) {
 	if g.Provider != req.Data.String("name") {
 		return nil, nil

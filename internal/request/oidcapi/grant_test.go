@@ -46,7 +46,7 @@ func (p *relyingParty) redeem(code string) map[string]any {
 	return p.claims(out)
 }
 
-// Every way to withdraw access applies to the codes and access tokens that were issued before it.
+// Every way of revoking access also applies to codes and access tokens that were issued earlier.
 func TestWithdrawalAppliesToIssuedCodesAndTokens(t *testing.T) {
 	t.Parallel()
 	const provider = `oidc/provider/p {"allowed_client_ids":"*","scopes_supported":"profile"}`
@@ -104,7 +104,7 @@ func TestWithdrawalAppliesToIssuedCodesAndTokens(t *testing.T) {
 	}
 }
 
-// No parameter of a request without a token grows the response, or is stored.
+// Long parameters in an unauthenticated request are neither echoed in the response nor stored.
 func TestLongParametersAreNotEchoed(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)

@@ -9,11 +9,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Adopted is what another server has stored of one thing, under the API's names, with durations in seconds. The fields say what it can be.
+// Adopted is a record imported from another server. It has the fields of all record types, under their API names. Durations are
+// in seconds.
 type Adopted struct {
-	Issuer string `json:"issuer"` // of the configuration, and of a provider
+	Issuer string `json:"issuer"` // for the configuration and for providers
 
-	Key            string   `json:"key"` // of a role or a client
+	Key            string   `json:"key"` // for roles and clients
 	Template       string   `json:"template"`
 	Description    string   `json:"description"`
 	TTL            int64    `json:"ttl"`
@@ -30,8 +31,8 @@ type Adopted struct {
 	Groups         []string `json:"group_ids"`
 }
 
-// Adopt stores a as the thing of that kind ("role", "client", "assignment", "scope", "provider" or "config") and name. It asks for none of what a names:
-// that comes along too.
+// Adopt stores the imported record a under name. kind is "role", "client", "assignment", "scope", "provider" or "config".
+// References to other records are not checked, because those records are imported too.
 func Adopt(v storage.View, kind, name string, a Adopted) error {
 	if kind != "config" {
 		if err := checkName(kind, name); err != nil {
@@ -60,7 +61,7 @@ func Adopt(v storage.View, kind, name string, a Adopted) error {
 	return engine.Invalidf("unknown kind %q", kind)
 }
 
-// AdoptKey stores k, which has its pairs, as the key of that name, and schedules its rotation.
+// AdoptKey stores the imported key k under name and schedules its rotation. k must already have its pairs.
 func AdoptKey(_ context.Context, req *engine.Request, name string, k *oidc.Key) error {
 	if err := checkName("key", name); err != nil {
 		return err

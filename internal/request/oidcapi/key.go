@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// keyring serves the keys that sign tokens.
+// keyring handles the requests that manage and use signing keys.
 type keyring struct{ keys *oidc.KeyCache }
 
-// keyInfo names a key's answer in the OpenAPI document.
+// keyInfo is the type that describes a key in the OpenAPI document.
 type keyInfo = oidc.Key
 
 func (a keyring) keyRoutes() []engine.Route {
@@ -32,7 +32,7 @@ func (a keyring) keyRoutes() []engine.Route {
 	}
 }
 
-// requireKey returns the key of that name.
+// requireKey returns the named key, or an error if it does not exist.
 func (a keyring) requireKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 	if err == nil && k == nil {
@@ -79,14 +79,14 @@ func (a keyring) writeKey(ctx context.Context, req *engine.Request) (*engine.Res
 	return nil, a.saveKey(req, name, old, k)
 }
 
-// saveKey stores k, with new pairs if it has none of its algorithm, and schedules its rotation. old is nil for a new key.
+// saveKey stores k and schedules its rotation. It generates new pairs if k has none for its algorithm. old is nil for a new key.
 func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) error {
 	if !k.HasPairs() || k.Next.Algorithm != k.Algorithm {
 		pairs, err := generateTwoPairs(req, k.Algorithm)
 		if err != nil {
 			return err
 		}
-		if k.HasPairs() { // the pair that was to sign next never does
+		if k.HasPairs() { // the algorithm changed, so the next pair is discarded unused
 			k.Next = pairs[0]
 			rotated, err := k.Rotated(pairs[1], time.Duration(k.VerificationTTL)*time.Second, time.Now())
 			if err != nil {
@@ -107,7 +107,7 @@ func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) err
 	return k.Put(req.Storage, name)
 }
 
-// generateTwoPairs are made at the first attempt at the request alone.
+// generateTwoPairs generates two key pairs. A retry of the request reuses them.
 func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair, err error) {
 	return engine.Once(req, "key pairs", func() ([2]oidc.Pair, error) {
 		var generated [2]oidc.Pair
@@ -120,7 +120,7 @@ func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair
 	})
 }
 
-// ensureKey is needKey for what is about to depend on the key: the default one gets its pairs.
+// ensureKey is like requireKey, but also generates and stores the default key's pairs on first use.
 func (a keyring) ensureKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.requireKey(ctx, req, name)
 	if err != nil || k.HasPairs() {
@@ -168,7 +168,7 @@ func (a keyring) rotateKey(ctx context.Context, req *engine.Request) (*engine.Re
 	return nil, rotate(req, name, k, next, verificationTTL)
 }
 
-// rotate has the next pair of k sign, and schedules the rotation after this one.
+// rotate makes k's next pair the signing pair, and schedules the following rotation.
 func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verificationTTL time.Duration) error {
 	rotated, err := k.Rotated(next, verificationTTL, time.Now())
 	if err != nil {
@@ -179,10 +179,10 @@ func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verif
 	return rotated.Put(req.Storage, name)
 }
 
-// rotationPrefix begins the names of rotations in the queue of work.
+// rotationPrefix is the ID prefix of key rotations in the work queue.
 const rotationPrefix = "oidc/key/"
 
-// Work does the rotation that was scheduled as id. Implements engine.Worker.
+// Work runs the rotation that was scheduled as id. It implements engine.Worker.
 func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
 	name, ok := strings.CutPrefix(id, rotationPrefix)
 	if !ok {
@@ -192,7 +192,7 @@ func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, 
 	if err != nil || algorithm == "" {
 		return err
 	}
-	next, err := oidc.NewPair(algorithm) // outside of the transaction: it takes time
+	next, err := oidc.NewPair(algorithm) // slow, so it runs outside the transaction
 	if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, 
 	})
 }
 
-// algorithmIfDue is the algorithm of the key of that name if it is to be rotated now; else "".
+// algorithmIfDue returns the named key's algorithm if the key is due for rotation, and "" otherwise.
 func (a keyring) algorithmIfDue(ctx context.Context, committer engine.Committer, name string) (algorithm string, err error) {
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		algorithm = ""
@@ -218,7 +218,7 @@ func (a keyring) algorithmIfDue(ctx context.Context, committer engine.Committer,
 	return algorithm, err
 }
 
-// checkTokenTTL refuses tokens that would live on when the key verifies them no more.
+// checkTokenTTL returns an error if tokens with this TTL could outlive the public key that verifies them.
 func checkTokenTTL(field string, ttl int64, k *oidc.Key) error {
 	if ttl > k.VerificationTTL {
 		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten it, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
@@ -226,7 +226,7 @@ func checkTokenTTL(field string, ttl int64, k *oidc.Key) error {
 	return nil
 }
 
-// keyUsers are the roles and clients that the key of that name signs for.
+// keyUsers returns the roles and clients that use the named key.
 func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error) {
 	var users []string
 	err := roles.forEach(ctx, v, func(name string, r *role) error {
@@ -247,7 +247,7 @@ func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error)
 	return users, err
 }
 
-// checkVerificationTTL refuses k, the key of that name, if tokens that it signs live longer than it verifies them.
+// checkVerificationTTL returns an error if a role or client that uses the named key has a TTL above k's verification TTL.
 func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oidc.Key) error {
 	err := roles.forEach(ctx, v, func(name string, r *role) error {
 		if r.Key != key {

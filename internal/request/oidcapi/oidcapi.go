@@ -1,4 +1,4 @@
-// Package oidcapi owns the API at identity/oidc/, which tells other systems who the callers of this one are
+// Package oidcapi serves identity/oidc/, which issues tokens that identify this server's users to other systems
 // (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token).
 package oidcapi
 
@@ -18,32 +18,32 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// API serves identity/oidc/ in all namespaces. Safe for concurrent use.
+// API serves identity/oidc/ in all namespaces. It is safe for concurrent use.
 type API struct {
 	keyring
 	serverAddress
 }
 
-// serverAddress is the URL at which clients reach this node: the issuer, unless one is configured.
+// serverAddress is the URL at which clients reach this node. It is the default issuer.
 type serverAddress struct{ addr string }
 
-// New makes the API of a node that clients reach at addr, a URL; "": nobody knows.
+// New returns the API for a node that clients reach at the URL addr. addr is empty if the URL is unknown.
 func New(addr string) *API {
 	return &API{keyring{oidc.NewKeyCache()}, serverAddress{strings.TrimSuffix(addr, "/")}}
 }
 
-// Routes are relative to identity/.
+// Routes returns the API's routes, relative to identity/.
 func (a *API) Routes() []engine.Route {
 	return slices.Concat(a.configRoutes(), a.keyRoutes(), a.roleRoutes(), a.tokenRoutes(), a.providerRoutes(), a.clientRoutes(), a.flowRoutes(), a.exchangeRoutes())
 }
 
-// collection are the stored records of one kind, by their names.
+// collection is a set of stored records of one type, keyed by name.
 type collection[T any] struct {
-	prefix string // in the storage of a namespace, with a slash at the end
-	kind   string // in errors
+	prefix string // key prefix in the namespace's storage, with a trailing slash
+	kind   string // name of the record type, for error messages
 }
 
-// load returns the document of that name; nil if there is none.
+// load returns the named record, or nil if it does not exist.
 func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
 	t := new(T)
 	if found, err := storage.GetJSON(ctx, v, d.prefix+name, t); err != nil || !found {
@@ -52,7 +52,7 @@ func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*
 	return t, nil
 }
 
-// require is load for a document that something else names.
+// require is like load, but returns an error if the record does not exist.
 func (d collection[T]) require(ctx context.Context, v storage.View, name string) (*T, error) {
 	t, err := d.load(ctx, v, name)
 	if err == nil && t == nil {
@@ -65,7 +65,7 @@ func (d collection[T]) put(v storage.View, name string, t *T) error {
 	return storage.PutJSON(v, d.prefix+name, t)
 }
 
-// forEach yields every document until f returns an error.
+// forEach calls f for every record, and stops at the first error.
 func (d collection[T]) forEach(ctx context.Context, v storage.View, f func(name string, t *T) error) error {
 	names, err := v.List(ctx, d.prefix, "", 0)
 	if err != nil {
@@ -128,7 +128,7 @@ func withNameField(help string, more ...engine.Field) []engine.Field {
 	return append([]engine.Field{{Name: "name", Help: help}}, more...)
 }
 
-// config is what is configured of the issuer of identity tokens.
+// config is the issuer configuration for identity tokens.
 type config struct {
 	Issuer string `json:"issuer" help:"URL at which others reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node."`
 }
@@ -163,7 +163,7 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	return &engine.Response{Warnings: []string{"Verifiers must now expect this issuer, and fetch the keys from it. Tokens with another issuer no longer pass introspection."}}, nil
 }
 
-// cleanIssuer is issuer without a slash at its end, or says what is wrong with it.
+// cleanIssuer validates issuer and removes its trailing slash.
 func cleanIssuer(issuer string) (string, error) {
 	if issuer == "" {
 		return "", nil
@@ -175,7 +175,8 @@ func cleanIssuer(issuer string) (string, error) {
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// baseURL is the URL of the API of c's namespace, at configured, or where clients reach this node.
+// baseURL returns the URL of identity/oidc in c's namespace. It starts with configured, or with this node's address if configured
+// is empty.
 func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr
@@ -186,7 +187,7 @@ func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) 
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }
 
-// issuer is that of identity tokens.
+// issuer returns the issuer of identity tokens.
 func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
 	conf := new(config)
 	if _, err := storage.GetJSON(ctx, req.Storage, configKey, conf); err != nil {
@@ -195,7 +196,7 @@ func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Req
 	return a.baseURL(c, conf.Issuer)
 }
 
-// callerIdentity is who asks, as an entity of the request's own namespace.
+// callerIdentity returns the caller's identity. The entity must belong to the request's namespace.
 func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	switch {
 	case c.Identity == nil:
@@ -206,7 +207,7 @@ func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	return c.Identity, nil
 }
 
-// jsonResponse is a JSON document without the usual envelope.
+// jsonResponse returns v as a JSON response without the usual envelope.
 func jsonResponse(status int, v any) (*engine.Response, error) {
 	body, err := json.Marshal(v)
 	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Body: body}}, err

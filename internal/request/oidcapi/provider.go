@@ -15,18 +15,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// provider is an OpenID provider: an issuer to which applications send people
+// provider is an OpenID provider, which signs users in to applications
 // (https://developer.hashicorp.com/vault/docs/concepts/oidc-provider).
 type provider struct {
 	Issuer         string   `json:"issuer" help:"URL at which applications and browsers reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node."`
 	AllowedClients []string `json:"allowed_client_ids" help:"Client IDs of the applications that may use it; \"*\": all."`
 	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may ask for, besides openid."`
 
-	// ID tells the provider from a deleted one of the same name. It is empty for the built-in provider, and for those of earlier releases.
+	// ID distinguishes the provider from a deleted one with the same name. It is empty for the built-in provider and for
+	// providers that earlier releases created.
 	ID string `json:"id,omitempty" param:"-"`
 }
 
-// scope is a set of claims that applications ask for by its name.
+// scope is a set of claims that applications request by name.
 type scope struct {
 	Template    string `json:"template" help:"Its claims: a JSON object with parameters, or that in base64."`
 	Description string `json:"description" help:"What it tells of people."`
@@ -38,7 +39,7 @@ var (
 )
 
 const (
-	defaultProvider = "default" // every namespace has it; it is stored once it is changed
+	defaultProvider = "default" // exists in every namespace; stored on its first update
 	openid          = "openid"  // the scope that every provider has
 )
 
@@ -61,7 +62,7 @@ func (a *API) providerRoutes() []engine.Route {
 	}
 }
 
-// loadProvider returns the provider of that name; nil if there is none.
+// loadProvider returns the named provider, or nil if it does not exist.
 func loadProvider(ctx context.Context, v storage.View, name string) (*provider, error) {
 	p, err := providers.load(ctx, v, name)
 	if err == nil && p == nil && name == defaultProvider {
@@ -70,7 +71,7 @@ func loadProvider(ctx context.Context, v storage.View, name string) (*provider, 
 	return p, err
 }
 
-// requireProvider is loadProvider for what cannot do without.
+// requireProvider returns the provider in the request's path, or an error if it does not exist.
 func requireProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
 	if err == nil && p == nil {
@@ -90,7 +91,7 @@ func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Reques
 	return &engine.Response{Data: a.showProvider(c, p, req.Data.String("name"))}, nil
 }
 
-// showProvider shows p with the issuer that its tokens have, as Vault does.
+// showProvider returns p's API fields. As in Vault, issuer is the full issuer URL that appears in tokens.
 func (a *API) showProvider(c *call.Call, p *provider, name string) map[string]any {
 	info := param.Show(p)
 	if issuer, err := a.providerIssuer(c, p, name); err == nil {
@@ -188,7 +189,7 @@ func (a serverAddress) providerIssuer(c *call.Call, p *provider, name string) (s
 	return base + "/provider/" + name, err
 }
 
-// metadata is what applications read of a provider (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
+// metadata is a provider's discovery document (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
 type metadata struct {
 	Issuer         string   `json:"issuer"`
 	KeysURI        string   `json:"jwks_uri"`
@@ -230,7 +231,7 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 		Challenges: []string{"plain", "S256"}})
 }
 
-// providerKeys are those of the clients that may use the provider.
+// providerKeys returns the public keys for all clients that may use the provider.
 func (a keyring) providerKeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	p, err := requireProvider(ctx, req)
 	if err != nil {

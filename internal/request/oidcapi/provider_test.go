@@ -24,19 +24,19 @@ import (
 
 const (
 	callback = "https://app.example.com/callback?tenant=1"
-	verifier = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk" // of RFC 7636, appendix B
+	verifier = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk" // from RFC 7636, appendix B
 )
 
-// relyingParty is an application of a provider, as the conformance suite has one.
+// relyingParty is a client application, like the one that the conformance suite simulates.
 type relyingParty struct {
 	t          testing.TB
 	s          *activetest.Server
 	id, secret string
 	provider   string
-	user       string // the token of the person who is signed in; "": nobody
+	user       string // token of the signed-in user; empty if nobody is signed in
 }
 
-// register makes a client of that name, with more JSON members, which begin with a comma.
+// register creates a client with the given name. more holds additional JSON members, starting with a comma.
 func register(t testing.TB, s *activetest.Server, user, name, more string) *relyingParty {
 	t.Helper()
 	s.Must(s.Root, engine.Update, "identity/oidc/client/"+name, `{"key":"k","assignments":"allow_all","redirect_uris":["`+callback+`","http://127.0.0.1/cb","com.example.app:/cb"]`+more+`}`)
@@ -53,7 +53,7 @@ func startProvider(t testing.TB) *relyingParty {
 	return register(t, s, user, "app", "")
 }
 
-// authorize sends the request of the code flow with changes: "name=value" sets a parameter, "name=" leaves it out.
+// authorize sends an authorization request. In changes, "name=value" sets a parameter and "name=" omits it.
 func (p *relyingParty) authorize(changes ...string) (code string, response map[string]string, location url.Values) {
 	p.t.Helper()
 	in := map[string]string{"scope": "openid profile", "response_type": "code", "client_id": p.id, "redirect_uri": callback, "state": "a&b=c", "nonce": "n"}
@@ -78,7 +78,7 @@ func (p *relyingParty) authorize(changes ...string) (code string, response map[s
 	return response["code"], response, location
 }
 
-// send sends a request with a header to the provider, and returns the status and the answer.
+// send sends a request to the provider, and returns the raw response and its decoded body.
 func (p *relyingParty) send(op engine.Operation, path, token string, header http.Header, in map[string]string) (*engine.Raw, map[string]any) {
 	p.t.Helper()
 	body, err := json.Marshal(in)
@@ -96,7 +96,7 @@ func (p *relyingParty) send(op engine.Operation, path, token string, header http
 	return resp.Raw, out
 }
 
-// exchange sends a code with the client's secret in the body, and changes as authorize has them.
+// exchange redeems a code, with the client secret in the body. In changes, "name=value" sets a parameter.
 func (p *relyingParty) exchange(code string, changes ...string) (status int, out map[string]any) {
 	p.t.Helper()
 	in := map[string]string{"grant_type": "authorization_code", "code": code, "redirect_uri": callback, "client_id": p.id, "client_secret": p.secret}
@@ -108,7 +108,7 @@ func (p *relyingParty) exchange(code string, changes ...string) (status int, out
 	return resp.Status, out
 }
 
-// claims are those of an ID token, which the provider's published keys verify.
+// claims verifies the ID token in out against the provider's published keys, and returns its claims.
 func (p *relyingParty) claims(out map[string]any) map[string]any {
 	p.t.Helper()
 	text, _ := out["id_token"].(string)
@@ -129,8 +129,8 @@ func halfHash(text any) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:16])
 }
 
-// TestBasicProvider has the rules of the OpenID Foundation's conformance profile "Basic OP" (https://openid.net/certification/), by the names
-// that its suite gives them.
+// TestBasicProvider checks the rules of the OpenID Foundation's "Basic OP" conformance profile
+// (https://openid.net/certification/). The subtests have the names that the conformance suite uses.
 func TestBasicProvider(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
@@ -158,7 +158,7 @@ func TestBasicProvider(t *testing.T) {
 		if _, info := p.send(engine.Update, "userinfo", "", nil, map[string]string{"access_token": out["access_token"].(string)}); info["sub"] != claims["sub"] { // oidcc-userinfo-post-body
 			t.Errorf("userinfo: %v", info)
 		}
-		p.s.Fails(engine.Denied, "invalid token", out["access_token"].(string), engine.Read, "auth/token/lookup-self", "") // it is no token of this server
+		p.s.Fails(engine.Denied, "invalid token", out["access_token"].(string), engine.Read, "auth/token/lookup-self", "") // an access token is not a server token
 	})
 	t.Run("oidcc-codereuse", func(t *testing.T) {
 		code, _, _ := p.authorize()
@@ -216,7 +216,7 @@ func TestBasicProvider(t *testing.T) {
 	})
 }
 
-// What is wrong with a request is told to the client only if the browser may go there.
+// An error is redirected to the client only if the redirect URI is valid.
 func TestRefusedRequests(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
@@ -262,13 +262,13 @@ func TestRefusedRequests(t *testing.T) {
 		"invalid_client":         {"client_secret=wrong"},
 		"unsupported_grant_type": {"grant_type=password"},
 		"invalid_request":        {"grant_type="},
-		"invalid_grant":          {"client_id=" + other.id, "client_secret=" + other.secret}, // somebody else's client
+		"invalid_grant":          {"client_id=" + other.id, "client_secret=" + other.secret}, // a different client
 	} {
 		if _, out := p.exchange(code, changes...); out["error"] != want {
 			t.Errorf("%q: %v, want %s", changes, out, want)
 		}
 	}
-	if status, out := p.exchange(code); status != 200 { // none of these has spent it
+	if status, out := p.exchange(code); status != 200 { // the failed attempts did not consume the code
 		t.Errorf("%d %v", status, out)
 	}
 	code, _, _ = p.authorize()
@@ -294,7 +294,7 @@ func TestPublicClient(t *testing.T) {
 	}
 }
 
-// Who may use a client is asked at each step.
+// Assignments are checked at every step of the flow.
 func TestAssignments(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
@@ -339,7 +339,7 @@ func TestAssignments(t *testing.T) {
 	p.s.Fails(engine.Invalid, "the clients app have it", p.s.Root, engine.Delete, "identity/oidc/assignment/staff", "")
 }
 
-// Codes and access tokens end with their time, and leave nothing behind. A person who signed in long ago has to do so again.
+// Codes and access tokens expire and are removed from storage. A user whose login is older than max_age must sign in again.
 func TestTimesOfTheProvider(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startProvider(t)

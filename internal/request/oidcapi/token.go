@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// role says what the tokens are like that callers get for themselves.
+// role configures the identity tokens that callers request for themselves.
 type role struct {
 	Key      string `json:"key" help:"Key that signs the tokens."`
 	Template string `json:"template" help:"Claims besides the usual ones: a JSON object with parameters, or that in base64."`
@@ -70,12 +70,12 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	return nil, roles.put(req.Storage, name, r)
 }
 
-// Recoveries lists what can be read in a loaded snapshot: roles, and no keys or clients.
+// Recoveries lists the paths that can be read from a loaded snapshot. Roles can be read, but keys and clients cannot.
 func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole recovers a role whose key still exists and fits it, as a write demands.
+// recoverRole recovers a role. As for a write, the role's key must exist and its verification TTL must cover the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
@@ -98,20 +98,21 @@ func deleteRole(_ context.Context, req *engine.Request) (*engine.Response, error
 	return nil, nil
 }
 
-// issued is an identity token.
+// issued is the response that carries an identity token.
 type issued struct {
 	ClientID string `json:"client_id"`
 	Token    string `json:"token"`
 	TTL      int64  `json:"ttl" help:"Seconds."`
 }
 
-// activity is what introspection says of a token.
+// activity is the introspection response.
 type activity struct {
 	Active bool   `json:"active"`
 	Error  string `json:"error,omitempty" help:"Why it is not."`
 }
 
-// discovery is what verifiers read of the issuer (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
+// discovery is the discovery document for identity tokens
+// (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
 type discovery struct {
 	Issuer       string   `json:"issuer"`
 	KeysURI      string   `json:"jwks_uri"`
@@ -173,7 +174,8 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: issued{r.ClientID, token, r.TTL}}, nil
 }
 
-// setStandardClaims sets the claims of every token, last, so that no template has its way with them.
+// setStandardClaims sets the claims that every token has. Call it after filling templates, so that they cannot override these
+// claims.
 func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
 	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+ttl
@@ -213,7 +215,8 @@ func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request)
 	return okResponse(activity{reason == "", reason})
 }
 
-// verify returns the claims of a token that one of the namespace's keys has signed, or what is wrong with it.
+// verify checks the token's signature against the namespace's keys. It returns the claims, or the reason why the token is
+// invalid.
 func (a keyring) verify(ctx context.Context, req *engine.Request, rawToken string) (claims jwt.Claims, reason string, err error) {
 	var algorithms []jose.SignatureAlgorithm
 	for _, name := range oidc.Algorithms() {
@@ -251,7 +254,7 @@ func (a *API) publicKeys(ctx context.Context, _ *call.Call, req *engine.Request)
 	return okResponse(keys)
 }
 
-// publishedKeys are the public halves of the keys that which names.
+// publishedKeys returns the public keys of the named keys for which include returns true.
 func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
 	names, err := oidc.ListKeys(ctx, req.Storage)
@@ -266,7 +269,7 @@ func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include
 		if err != nil {
 			return nil, err
 		}
-		if k == nil { // deleted just now
+		if k == nil { // deleted concurrently
 			return nil, storage.ErrConflict
 		}
 		public, err := k.PublicKeys(time.Now())

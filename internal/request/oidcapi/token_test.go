@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 )
 
-// start is a server with a user ada, who may ask for tokens of all roles, and the key "k".
+// start starts a server with the key "k" and the user ada, who may request tokens for all roles.
 func start(t testing.TB) (s *activetest.Server, ada, entity string) {
 	t.Helper()
 	s, _ = activetest.StartMethods(t)
@@ -26,7 +26,7 @@ func start(t testing.TB) (s *activetest.Server, ada, entity string) {
 	return s, login.Auth.ClientToken, login.Auth.EntityID
 }
 
-// rawResponse decodes an answer without an envelope.
+// rawResponse sends a request and decodes a response that has no envelope.
 func rawResponse[T any](t testing.TB, s *activetest.Server, token string, op engine.Operation, path, body string) T {
 	t.Helper()
 	var v T
@@ -36,7 +36,7 @@ func rawResponse[T any](t testing.TB, s *activetest.Server, token string, op eng
 	return v
 }
 
-// issueToken asks for one of role, and returns it with its claims, which the published keys verify.
+// issueToken requests a token for role, verifies it against the published keys, and returns it with its claims.
 func issueToken(t testing.TB, s *activetest.Server, callerToken, role string) (string, map[string]any) {
 	t.Helper()
 	got := activetest.Data(t, s.Must(callerToken, engine.Read, "identity/oidc/token/"+role, ""))["token"].(string)
@@ -95,7 +95,7 @@ func TestIdentityTokens(t *testing.T) {
 	}
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+entity, `{"disabled":false}`)
 
-	// Another issuer, as a load balancer has it.
+	// Change the issuer, as for a load balancer.
 	s.Must(s.Root, engine.Update, "identity/oidc/config", `{"issuer":"https://lb.example.com/"}`)
 	if _, claims := issueToken(t, s, ada, "app"); claims["iss"] != "https://lb.example.com/v1/identity/oidc" {
 		t.Errorf("issuer: %v", claims["iss"])
@@ -109,7 +109,7 @@ func TestIdentityTokens(t *testing.T) {
 	}
 }
 
-// Tokens outlive the rotation of their key, unless that says otherwise.
+// Tokens stay valid after their key is rotated, unless the rotation sets verification_ttl=0.
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	s, ada, _ := start(t)
@@ -139,7 +139,7 @@ func TestRotate(t *testing.T) {
 	t.Error("a key has more than a hundred former pairs")
 }
 
-// The active node rotates keys by itself, and forgets public ones that verify no more.
+// The active node rotates keys automatically, and removes expired public keys.
 func TestKeysRotateByThemselves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
@@ -155,7 +155,7 @@ func TestKeysRotateByThemselves(t *testing.T) {
 		for hour := 1; hour <= 4; hour++ {
 			time.Sleep(time.Hour + 5*time.Second)
 			synctest.Wait()
-			now := ids() // the pair that signs, the next one, and former ones
+			now := ids() // the current pair, the next pair, then the retired pairs
 			if now[0] != last[1] || slices.Contains(last, now[1]) || now[len(now)-1] != last[0] || len(now) != min(2+hour, 4) {
 				t.Fatalf("after %d hours there are %v, before %v", hour, now, last)
 			}

@@ -1,4 +1,4 @@
-// Package passkeytest is a person's device in software: it makes and uses passkeys for tests, as a browser hands them on.
+// Package passkeytest provides a software authenticator for tests. Its responses have the format that a browser sends.
 package passkeytest
 
 import (
@@ -16,10 +16,10 @@ import (
 	"github.com/go-webauthn/webauthn/protocol/webauthncose"
 )
 
-// Device has one passkey, once it was asked to make it.
+// Device is an authenticator that holds one passkey, which Make creates.
 type Device struct {
-	Origin string // of the page that the browser shows
-	Count  uint32 // of uses; 0: the device does not count
+	Origin string // origin of the page that the browser shows
+	Count  uint32 // signature counter; 0 disables it
 
 	id   []byte
 	key  *ecdsa.PrivateKey
@@ -28,7 +28,7 @@ type Device struct {
 
 var encode = base64.RawURLEncoding.EncodeToString
 
-// Make answers options that ask for a new passkey.
+// Make creates a passkey, and returns the response to the registration options.
 func (d *Device) Make(t testing.TB, options map[string]any) string {
 	t.Helper()
 	var err error
@@ -51,7 +51,7 @@ func (d *Device) Make(t testing.TB, options map[string]any) string {
 		t.Fatal(err)
 	}
 	data := d.authenticatorData(options["rp"].(map[string]any)["id"].(string), protocol.FlagAttestedCredentialData)
-	data = append(data, make([]byte, 16)...) // the model of the device, which it does not tell
+	data = append(data, make([]byte, 16)...) // AAGUID; zero hides the device model
 	data = binary.BigEndian.AppendUint16(data, uint16(len(d.id)))
 	data = append(append(data, d.id...), public...)
 	object, err := webauthncbor.Marshal(map[string]any{"fmt": "none", "attStmt": map[string]any{}, "authData": data})
@@ -61,7 +61,7 @@ func (d *Device) Make(t testing.TB, options map[string]any) string {
 	return d.credentialJSON(t, map[string]any{"clientDataJSON": encode(d.clientData(t, "webauthn.create", options)), "attestationObject": encode(object), "transports": []string{"internal"}})
 }
 
-// Use answers options that ask for a passkey.
+// Use signs the challenge in the login options, and returns the response.
 func (d *Device) Use(t testing.TB, options map[string]any) string {
 	t.Helper()
 	if d.Count > 0 {
