@@ -28,18 +28,18 @@ var errNoCA = engine.Invalidf("keys haven't been configured yet: write to config
 
 // caRequest holds the parameters of a write to config/ca.
 type caRequest struct {
-	Generate  *bool  `json:"generate_signing_key" help:"Make the key here, rather than take private_key. True unless a key is given."`
-	Private   string `json:"private_key" help:"Private key of the authority, as ssh-keygen writes it, without a passphrase."`
-	Public    string `json:"public_key" help:"Its public key, which may have a comment. It can be left out."`
-	KeyType   string `json:"key_type" default:"ssh-rsa" help:"Type of the key that is made: rsa, ec or ed25519, or OpenSSH's name for it."`
-	KeyBits   int64  `json:"key_bits" help:"Its size. RSA: 2048, 3072 or 4096 (default); EC: 256 (default), 384 or 521."`
+	Generate  *bool  `json:"generate_signing_key" help:"Generate the CA key instead of importing private_key. Defaults to true unless a key is given."`
+	Private   string `json:"private_key" help:"Private key of the CA, in ssh-keygen's format and without a passphrase."`
+	Public    string `json:"public_key" help:"Public key of the CA, which may include a comment. Optional."`
+	KeyType   string `json:"key_type" default:"ssh-rsa" help:"Type of key to generate: rsa, ec or ed25519. OpenSSH's names are also accepted."`
+	KeyBits   int64  `json:"key_bits" help:"Key size in bits. RSA: 2048, 3072 or 4096 (default); EC: 256 (default), 384 or 521."`
 	ManagedID string `json:"managed_key_id" help:"Not supported."`
 	Managed   string `json:"managed_key_name" help:"Not supported."`
 }
 
 // authorityInfo is the public part of the CA.
 type authorityInfo struct {
-	Public string `json:"public_key" help:"For TrustedUserCAKeys of hosts, or @cert-authority in known_hosts."`
+	Public string `json:"public_key" help:"Public key of the CA, for TrustedUserCAKeys on hosts or @cert-authority in known_hosts."`
 }
 
 // caRecord is the stored form of the CA.
@@ -78,7 +78,7 @@ func decodeCA(b []byte) (*certAuthority, error) {
 func (b *backend) loadCA(ctx context.Context, v storage.View) (*certAuthority, error) {
 	a, _, err := b.caCache.Get(ctx, v, caStorageKey, caStorageKey, decodeCA)
 	if err != nil {
-		return nil, fmt.Errorf("ssh: read the authority: %w", err)
+		return nil, fmt.Errorf("ssh: read the CA: %w", err)
 	}
 	if a == nil {
 		return nil, errNoCA
@@ -96,7 +96,7 @@ func (a *certAuthority) publicLine() []byte {
 
 func (b *backend) caRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "config/ca", Help: "The key that signs certificates. It never leaves.", Fields: param.Fields[caRequest](),
+		{Path: "config/ca", Help: "The CA key that signs certificates. The private key cannot be read back.", Fields: param.Fields[caRequest](),
 			Answers: engine.Answers{engine.Read: authorityInfo{}, engine.Update: engine.Maybe{Data: authorityInfo{}}, engine.Delete: engine.Nothing{}},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				a, err := b.loadCA(ctx, req.Storage)
@@ -110,7 +110,7 @@ func (b *backend) caRoutes() []engine.Route {
 				req.Storage.Delete(caStorageKey)
 				return nil, nil
 			}},
-		{Path: "public_key", Help: "The public key of the authority, as text, without a token.", Public: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
+		{Path: "public_key", Help: "The CA's public key, as plain text. No token is required.", Public: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				a, err := b.loadCA(ctx, req.Storage)
 				if errors.Is(err, errNoCA) {
@@ -141,13 +141,13 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	}
 	switch {
 	case version != 0:
-		return nil, engine.Invalidf("keys are already configured: to replace the CA, have the hosts trust the new key, then delete config/ca")
+		return nil, engine.Invalidf("keys are already configured: to replace the CA, make the hosts trust the new key, then delete config/ca")
 	case in.ManagedID != "" || in.Managed != "":
-		return nil, engine.Invalidf("managed keys are not supported: leave out managed_key_name and managed_key_id")
+		return nil, engine.Invalidf("managed keys are not supported: omit managed_key_name and managed_key_id")
 	case generate && hasKey:
-		return nil, engine.Invalidf("generate_signing_key makes a key, so private_key and public_key cannot be given: set it to false, or leave them out")
+		return nil, engine.Invalidf("generate_signing_key=true cannot be combined with private_key or public_key: set it to false, or omit the keys")
 	case !generate && in.Private == "":
-		return nil, engine.Invalidf("private_key is missing: give it, or set generate_signing_key=true")
+		return nil, engine.Invalidf("private_key is missing: provide it, or set generate_signing_key=true")
 	}
 	record := &caRecord{}
 	if generate {
@@ -183,14 +183,14 @@ func (r *caRecord) importKey(in *caRequest) error {
 	key, pemErr := usertext.PlainPEM(in.Private)
 	parsed, err := ssh.ParseRawPrivateKey(key)
 	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted || errors.Is(pemErr, usertext.ErrEncrypted) {
-		return engine.Invalidf("private_key has a passphrase: take it off a copy of the key first (ssh-keygen -p -N '' -f FILE)")
+		return engine.Invalidf("private_key has a passphrase: remove it from a copy of the key first (ssh-keygen -p -N '' -f FILE)")
 	}
 	if k, ok := parsed.(*ed25519.PrivateKey); ok {
 		parsed = *k
 	}
 	signer, ok := parsed.(crypto.Signer)
 	if err != nil || !ok {
-		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key as ssh-keygen writes it")
+		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key in ssh-keygen's format")
 	}
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }
@@ -207,7 +207,7 @@ func unescapeNewlines(text string) string {
 func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	derived, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {
-		return engine.Invalidf("private_key is of a type that SSH has not: it must be RSA, ECDSA (P-256, P-384, P-521) or Ed25519")
+		return engine.Invalidf("private_key has a type that SSH does not support: it must be RSA, ECDSA (P-256, P-384, P-521) or Ed25519")
 	}
 	r.Public = string(ssh.MarshalAuthorizedKey(derived))
 	if strings.TrimSpace(public) != "" {
@@ -216,13 +216,13 @@ func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 			return err
 		}
 		if string(supplied.Marshal()) != string(derived.Marshal()) {
-			return engine.Invalidf("public_key is not that of private_key: leave it out, or give the one of the same pair")
+			return engine.Invalidf("public_key does not match private_key: omit it, or provide the matching public key")
 		}
 		r.Public = public // unchanged, or Terraform would replace the CA
 	}
 	r.Private, err = x509.MarshalPKCS8PrivateKey(signer)
 	if err != nil {
-		return engine.Invalidf("private_key is of a type that is not supported: it must be RSA, ECDSA or Ed25519")
+		return engine.Invalidf("private_key has an unsupported type: it must be RSA, ECDSA or Ed25519")
 	}
 	return nil
 }

@@ -37,8 +37,8 @@ func TestGivenAuthority(t *testing.T) {
 		if strings.HasSuffix(args, "PEM") {
 			public = strings.TrimSpace(public) // it reads back as it was written
 		}
-		m.wantInvalid("config/ca", body{"private_key": private, "public_key": other}, "public_key is not that of private_key")
-		m.wantInvalid("config/ca", body{"private_key": private, "generate_signing_key": true}, "cannot be given")
+		m.wantInvalid("config/ca", body{"private_key": private, "public_key": other}, "public_key does not match private_key")
+		m.wantInvalid("config/ca", body{"private_key": private, "generate_signing_key": true}, "cannot be combined")
 		m.write("config/ca", body{"private_key": strings.ReplaceAll(private, "\n", `\n`), "public_key": public})
 		if got := m.read("config/ca"); got["public_key"] != public || len(got) != 1 {
 			t.Errorf("%s: the authority is %v, not %s", args, got, public)
@@ -78,7 +78,7 @@ func TestAuthorityRefuses(t *testing.T) {
 		{body{"private_key": locked}, "private_key has a passphrase"},
 		{body{"managed_key_name": "hsm"}, "managed keys are not supported"},
 		{body{"key_type": "dsa"}, "unknown key_type"},
-		{body{"key_type": "ecdsa-sha2-nistp256", "key_bits": 384}, "leave key_bits out"},
+		{body{"key_type": "ecdsa-sha2-nistp256", "key_bits": 384}, "omit key_bits"},
 	} {
 		m.wantInvalid("config/ca", c.in, c.want)
 	}
@@ -109,7 +109,7 @@ func TestRoles(t *testing.T) {
 	} {
 		m.wantInvalid("roles/web", c.in, c.want)
 	}
-	m.wantInvalid("roles/-web", body{"key_type": "otp", "default_user": "u"}, "the name of a role")
+	m.wantInvalid("roles/-web", body{"key_type": "otp", "default_user": "u"}, "the role name may contain only")
 	resp, err := m.Do(engine.Update, "roles/web", body{"key_type": "ca", "allow_user_certificates": true, "ttl": "4h", "cidr_list": "10.0.0.0/8", "port": 22})
 	if err != nil || len(resp.Warnings) != 1 || resp.Warnings[0] != "ignored for key_type=ca: cidr_list" {
 		t.Errorf("a parameter without effect: %v, %v", resp, err)

@@ -32,7 +32,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	var passwordRoles []string
 	if err := takeover.Each(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		if issuerRef := r.Text("issuer_ref"); issuerRef != "" && issuerRef != "default" && issuerRef != defaultCA.id && issuerRef != defaultCA.name {
-			into.Lost("roles/"+name, fmt.Sprintf("it signs by the issuer %q, and a mount has one authority here", issuerRef))
+			into.Lost("roles/"+name, fmt.Sprintf("the role uses the issuer %q, but Strongroom supports only one CA per mount", issuerRef))
 			return nil
 		}
 		if r.Text("key_type") == typeOTP {
@@ -68,7 +68,7 @@ func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.T
 	}
 	if err := takeover.Each(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
 		if id != defaultID {
-			into.Lost("issuer/"+id, "a mount has one authority here, and another is the default")
+			into.Lost("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
 			return nil
 		}
 		defaultCA = foreignIssuer{id, r.Text("name"), r.Text("private_key"), r.Text("public_key")}

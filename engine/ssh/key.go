@@ -33,7 +33,7 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
 		if err != nil || bits != 0 && bits != size {
-			return keySpec{}, engine.Invalidf("key_type %s does not go with key_bits %d: leave key_bits out", name, bits)
+			return keySpec{}, engine.Invalidf("key_type %s does not match key_bits %d: omit key_bits", name, bits)
 		}
 		name, bits = "ec", size
 	}
@@ -48,7 +48,7 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	case bits == 0:
 		k.bits = sizes[0]
 	case !slices.Contains(sizes, bits):
-		return k, engine.Invalidf("key_bits %d: an %s key has %s", bits, k.name, map[string]string{"rsa": "2048, 3072 or 4096", "ec": "256, 384 or 521"}[k.name])
+		return k, engine.Invalidf("key_bits %d is not supported: an %s key must have %s bits", bits, k.name, map[string]string{"rsa": "2048, 3072 or 4096", "ec": "256, 384 or 521"}[k.name])
 	}
 	return k, nil
 }
@@ -100,13 +100,13 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 	}
 	public, _, options, rest, err := ssh.ParseAuthorizedKey([]byte(text))
 	if err != nil {
-		return nil, engine.Invalidf("public_key could not be parsed: it must be a line such as \"ssh-ed25519 AAAA…\", as a .pub file has it, and RSA keys have at most 8192 bits")
+		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 8192 bits")
 	}
 	if _, signed := public.(*ssh.Certificate); signed {
-		return nil, engine.Invalidf("public_key is a certificate: give the key itself, from the .pub file without \"-cert\"")
+		return nil, engine.Invalidf("public_key is a certificate: provide the key itself, from the .pub file that has no \"-cert\" in its name")
 	}
 	if len(options) > 0 || strings.TrimSpace(string(rest)) != "" {
-		return nil, engine.Invalidf("public_key must be one key, without options before it")
+		return nil, engine.Invalidf("public_key must be a single key, without authorized_keys options")
 	}
 	return public, nil
 }
@@ -125,7 +125,7 @@ func (l *keyLengths) Take(input any) error {
 	raw, _ := input.(json.RawMessage)
 	var lengths map[string]any
 	if err := json.Unmarshal(raw, &lengths); err != nil {
-		return fmt.Errorf("an object is needed")
+		return fmt.Errorf("expected an object")
 	}
 	out := keyLengths{}
 	for name, value := range lengths {
@@ -143,7 +143,7 @@ func (l *keyLengths) Take(input any) error {
 		for _, item := range list {
 			n, err := strconv.ParseInt(fmt.Sprint(item), 10, 64)
 			if err != nil || n < 0 {
-				return fmt.Errorf("%s: a length is a number of bits, such as 3072", name)
+				return fmt.Errorf("%s: a length must be a number of bits, such as 3072", name)
 			}
 			sizes = append(sizes, n)
 		}
@@ -163,10 +163,10 @@ func checkLengths(name string, sizes []int64) error {
 		known = known || name == short || slices.Contains(types, name)
 	}
 	if !known {
-		return fmt.Errorf("unknown type of key %q: it must be rsa, ec, ed25519 or dsa, or OpenSSH's name such as ecdsa-sha2-nistp256", name)
+		return fmt.Errorf("unknown key type %q: it must be rsa, ec, ed25519, dsa, or an OpenSSH name such as ecdsa-sha2-nistp256", name)
 	}
 	if !slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 }) && slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name) {
-		return fmt.Errorf("%s needs at least one length, since its keys differ in it", name)
+		return fmt.Errorf("%s needs at least one length, because keys of this type come in several sizes", name)
 	}
 	return nil
 }
@@ -192,9 +192,9 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 		}
 	}
 	if bits == 0 {
-		return engine.Invalidf("the role does not sign keys of type %s (allowed_user_key_lengths)", public.Type())
+		return engine.Invalidf("the role does not allow keys of type %s (see allowed_user_key_lengths)", public.Type())
 	}
-	return engine.Invalidf("the role does not sign keys of type %s with %d bits (allowed_user_key_lengths)", public.Type(), bits)
+	return engine.Invalidf("the role does not allow keys of type %s with %d bits (see allowed_user_key_lengths)", public.Type(), bits)
 }
 
 // keyBits returns the size of a key in bits, or 0 if its type has a fixed size.

@@ -40,7 +40,7 @@ type otpRecord struct {
 
 // credential is the response that carries a one-time password.
 type credential struct {
-	Key  string `json:"key" help:"The password."`
+	Key  string `json:"key" help:"The one-time password."`
 	Type string `json:"key_type"`
 	User string `json:"username"`
 	IP   string `json:"ip"`
@@ -59,12 +59,12 @@ type rolesOf struct {
 func (b *backend) passwordRoutes() []engine.Route {
 	ip := engine.Field{Name: "ip", Required: true, Help: "IP address of the host."}
 	return []engine.Route{
-		{Path: "creds/{role}", Help: "Lend a password that lets a user into a host once.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.issueOTP,
-			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "User of the host; the role's default user if it is left out."}}},
-		{Path: "verify", Help: "Ask, as a host, whether a one-time password is good. It is used up by that.", Public: true,
+		{Path: "creds/{role}", Help: "Issue a one-time password for a user on a host.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.issueOTP,
+			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "Username on the host. Defaults to the role's default_user."}}},
+		{Path: "verify", Help: "Verify and consume a one-time password. Hosts call this endpoint.", Public: true,
 			Answers: engine.Answers{engine.Update: engine.Either{login{}, echo{}}}, Write: verify,
-			Fields: []engine.Field{{Name: "otp", Required: true, Help: "The password."}}},
-		{Path: "lookup", Help: "The roles of type otp that are for a host.", Answers: engine.Answers{engine.Update: rolesOf{}}, Write: b.lookup, Fields: []engine.Field{ip}},
+			Fields: []engine.Field{{Name: "otp", Required: true, Help: "One-time password to verify."}}},
+		{Path: "lookup", Help: "List the OTP roles that apply to a host.", Answers: engine.Answers{engine.Update: rolesOf{}}, Write: b.lookup, Fields: []engine.Field{ip}},
 	}
 }
 
@@ -78,7 +78,7 @@ func otpStorageKey(password string) string {
 func parseIP(d engine.Data) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.TrimSpace(d.String("ip")))
 	if err != nil || ip.Zone() != "" {
-		return ip, engine.Invalidf("invalid IP %q: it must be an address such as 10.0.0.1, not a name", d.String("ip"))
+		return ip, engine.Invalidf("invalid IP %q: it must be an address such as 10.0.0.1, not a host name", d.String("ip"))
 	}
 	return ip.Unmap(), nil
 }
@@ -107,7 +107,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	}
 	if requested := req.Data.String("username"); requested != "" && requested != user {
 		if r.Users != wildcard && !slices.Contains(expandList(r.Users, r.UsersTemplate, req.Caller), requested) {
-			return nil, engine.Invalidf("username %s is not present in allowed users list of the role", requested)
+			return nil, engine.Invalidf("username %s is not in the role's allowed_users", requested)
 		}
 		user = requested
 	}
@@ -117,7 +117,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	}
 	password, err := engine.Once(req, "password", func() (uuid.UUID, error) { return uuid.NewRandom() })
 	if err != nil {
-		return nil, fmt.Errorf("ssh: make password: %w", err)
+		return nil, fmt.Errorf("ssh: generate password: %w", err)
 	}
 	storageKey := otpStorageKey(password.String())
 	if err := storage.PutJSON(req.Storage, storageKey, otpRecord{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
@@ -148,7 +148,7 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 		return nil, err
 	}
 	if !found || time.Now().Unix() >= record.Expires {
-		return nil, engine.Invalidf("OTP not found: it was used, is over, or never was")
+		return nil, engine.Invalidf("OTP not found: it was already used, has expired, or never existed")
 	}
 	req.Storage.Delete(storageKey)
 	return &engine.Response{Data: record.login}, nil

@@ -44,10 +44,10 @@ func TestPassword(t *testing.T) {
 		t.Errorf("a host that asks whether it reaches the server hears %v", got)
 	}
 
-	m.wantInvalid("creds/web", body{"ip": "10.0.0.1", "username": "root"}, "username root is not present in allowed users list")
+	m.wantInvalid("creds/web", body{"ip": "10.0.0.1", "username": "root"}, "username root is not in the role's allowed_users")
 	m.wantInvalid("creds/web", body{"ip": "10.1.0.1"}, "IP 10.1.0.1 does not belong to role web")
 	m.wantInvalid("creds/web", body{"ip": "192.168.0.1"}, "does not belong")
-	m.wantInvalid("creds/web", body{"ip": "example.com"}, "not a name")
+	m.wantInvalid("creds/web", body{"ip": "example.com"}, "not a host name")
 	m.wantInvalid("creds/none", body{"ip": "10.0.0.1"}, "unknown role")
 }
 

@@ -31,41 +31,41 @@ type role struct {
 
 // commonParams holds the parameters that both role types have.
 type commonParams struct {
-	Type                string `json:"key_type" enum:"ca,otp" help:"ca: keys are signed; otp: one-time passwords are lent."`
-	DefaultUser         string `json:"default_user" help:"User of the host where a request names none. Type otp needs one."`
-	DefaultUserTemplate bool   `json:"default_user_template" help:"The default user may have templates of the caller's identity, such as {{identity.entity.name}}."`
-	Users               string `json:"allowed_users" help:"Users that a request may name, separated by commas; * alone for any. Type otp always allows the default user."`
-	UsersTemplate       bool   `json:"allowed_users_template" help:"Allowed users may have templates of the caller's identity."`
-	TTL                 int64  `json:"ttl" param:",seconds" help:"How long a certificate or password lives; 0: the mount's default."`
-	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"How long it lives at the most; 0: the mount's maximum."`
+	Type                string `json:"key_type" enum:"ca,otp" help:"Type of the role: ca signs keys, and otp issues one-time passwords."`
+	DefaultUser         string `json:"default_user" help:"Username to use if a request specifies none. Required for OTP roles."`
+	DefaultUserTemplate bool   `json:"default_user_template" help:"Allow identity templates in default_user, such as {{identity.entity.name}}."`
+	Users               string `json:"allowed_users" help:"Comma-separated usernames that a request may specify. A single * allows any user. OTP roles always allow the default user."`
+	UsersTemplate       bool   `json:"allowed_users_template" help:"Allow identity templates in allowed_users."`
+	TTL                 int64  `json:"ttl" param:",seconds" help:"Default lifetime of a certificate or password. 0 uses the mount's default."`
+	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"Maximum lifetime of a certificate or password. 0 uses the mount's maximum."`
 }
 
 // caParams holds the parameters of a CA role.
 type caParams struct {
-	UserCertificates   bool              `json:"allow_user_certificates" help:"Keys of users are signed."`
-	HostCertificates   bool              `json:"allow_host_certificates" help:"Keys of hosts are signed."`
-	Domains            string            `json:"allowed_domains" help:"Domains of hosts, separated by commas; * alone for any host. See allow_bare_domains and allow_subdomains."`
-	DomainsTemplate    bool              `json:"allowed_domains_template" help:"Allowed domains may have templates of the caller's identity."`
-	BareDomains        bool              `json:"allow_bare_domains" help:"A host may be an allowed domain itself."`
-	Subdomains         bool              `json:"allow_subdomains" help:"A host may be below an allowed domain."`
-	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Certificates may name nobody, and so be good for every user or host. Dangerous."`
-	CriticalOptions    string            `json:"allowed_critical_options" help:"Critical options that a request may have, separated by commas; empty: any."`
-	Extensions         string            `json:"allowed_extensions" help:"Extensions that a request may have, separated by commas; * for any; empty: none."`
-	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options where a request has none."`
-	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions where a request has none, such as permit-pty."`
-	ExtensionsTemplate bool              `json:"default_extensions_template" help:"Values of default extensions may have templates of the caller's identity."`
-	KeyIDs             bool              `json:"allow_user_key_ids" help:"A request may choose the key ID, which the host's log shows."`
-	KeyIDFormat        string            `json:"key_id_format" help:"Key ID, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
-	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Types of keys that are signed, each with its lengths: {\"rsa\": [3072, 4096], \"ed25519\": 0}. Empty: all."`
-	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Algorithm that an RSA authority signs by; default: rsa-sha2-256."`
-	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are signed, for clocks that are late."`
+	UserCertificates   bool              `json:"allow_user_certificates" help:"Allow signing user certificates."`
+	HostCertificates   bool              `json:"allow_host_certificates" help:"Allow signing host certificates."`
+	Domains            string            `json:"allowed_domains" help:"Comma-separated domains for host certificates. A single * allows any host. See allow_bare_domains and allow_subdomains."`
+	DomainsTemplate    bool              `json:"allowed_domains_template" help:"Allow identity templates in allowed_domains."`
+	BareDomains        bool              `json:"allow_bare_domains" help:"Allow host names that exactly match an allowed domain."`
+	Subdomains         bool              `json:"allow_subdomains" help:"Allow host names that are subdomains of an allowed domain."`
+	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Allow certificates without principals. This is dangerous, because they are valid for every user or host."`
+	CriticalOptions    string            `json:"allowed_critical_options" help:"Comma-separated critical options that a request may set. If empty, all are allowed."`
+	Extensions         string            `json:"allowed_extensions" help:"Comma-separated extensions that a request may set. A single * allows all. If empty, none are allowed."`
+	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options to use if a request sets none."`
+	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions to use if a request sets none, such as permit-pty."`
+	ExtensionsTemplate bool              `json:"default_extensions_template" help:"Allow identity templates in the values of default_extensions."`
+	KeyIDs             bool              `json:"allow_user_key_ids" help:"Allow requests to choose the key ID, which appears in the host's log."`
+	KeyIDFormat        string            `json:"key_id_format" help:"Format of the key ID. It may contain {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
+	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Allowed key types and their lengths, such as {\"rsa\": [3072, 4096], \"ed25519\": 0}. If empty, all keys are allowed."`
+	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Signature algorithm for an RSA CA key. The default is rsa-sha2-256."`
+	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
 }
 
 // otpParams holds the parameters of an OTP role.
 type otpParams struct {
-	CIDRs         string `json:"cidr_list" help:"Blocks of addresses whose hosts the role is for, separated by commas."`
-	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Blocks of addresses that it is not for."`
-	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. Clients are told it."`
+	CIDRs         string `json:"cidr_list" help:"Comma-separated CIDR blocks of the hosts that the role applies to."`
+	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Comma-separated CIDR blocks to exclude from cidr_list."`
+	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. It is returned to clients with the password."`
 }
 
 // These are the responses to reading a role of each type.
@@ -126,7 +126,7 @@ func (r *role) check() error {
 		}
 		return r.otpParams.check()
 	case "dynamic":
-		return engine.Invalidf("key_type dynamic is not supported: use ca, or otp")
+		return engine.Invalidf("key_type dynamic is not supported: use ca or otp")
 	}
 	return engine.Invalidf("unknown key_type %q: it must be ca or otp", r.Type)
 }
@@ -143,12 +143,12 @@ func (c *caParams) check() error {
 
 func (p *otpParams) check() error {
 	if p.Port < 1 || p.Port > 65535 {
-		return engine.Invalidf("port %d: it must be 1 to 65535", p.Port)
+		return engine.Invalidf("port %d is invalid: it must be between 1 and 65535", p.Port)
 	}
 	for name, list := range map[string]string{"cidr_list": p.CIDRs, "exclude_cidr_list": p.ExcludedCIDRs} {
 		for _, s := range splitList(list) {
 			if _, err := netip.ParsePrefix(s); err != nil {
-				return engine.Invalidf("%s: %q is no block of addresses such as 10.0.0.0/8; a single host is 10.0.0.1/32", name, s)
+				return engine.Invalidf("%s: %q is not a CIDR block such as 10.0.0.0/8; for a single host, use the form 10.0.0.1/32", name, s)
 			}
 		}
 	}
@@ -235,7 +235,7 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 	}
 	name, ok := expandTemplates(entry, caller)
 	if !ok {
-		return "", engine.Invalidf("default_user %q: a template stands for nothing in your identity, or for text with *, + or /", u.DefaultUser)
+		return "", engine.Invalidf("default_user %q: a template has no value for your identity, or its value contains *, + or /", u.DefaultUser)
 	}
 	return name, nil
 }
@@ -256,7 +256,7 @@ func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Durat
 		}
 	}
 	if maxTTL > 0 && ttl > maxTTL {
-		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: ask for less, or raise the role's max_ttl and the mount's (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
+		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
 	}
 	return ttl, nil
 }

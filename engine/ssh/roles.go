@@ -25,10 +25,10 @@ type roleListed struct {
 func roleRoutes() []engine.Route {
 	roleResponse := engine.Either{param.Answer[signingRole]{}, param.Answer[passwordRole]{}}
 	return []engine.Route{
-		{Path: "roles", Help: "The names of all roles.",
-			Fields:  []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}},
+		{Path: "roles", Help: "List the roles.",
+			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Named[roleListed]{}}, List: listRoles},
-		{Path: "roles/{role}", Help: "A role: whom credentials may be for, and what they may allow.", Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
+		{Path: "roles/{role}", Help: "A role, which limits the users, hosts and permissions of the credentials that it issues.", Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
 			Answers: engine.Answers{engine.Read: roleResponse, engine.Update: engine.Maybe{}, engine.Delete: engine.Nothing{}},
 			Read:    readRole, Write: writeRole, Delete: deleteRole},
 	}
@@ -67,7 +67,7 @@ func readRole(ctx context.Context, req *engine.Request) (*engine.Response, error
 func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("role")
 	if !validName(name) {
-		return nil, engine.Invalidf("the name of a role is letters, digits and underscores, with dashes, dots and @ inside")
+		return nil, engine.Invalidf("the role name may contain only letters, digits, '_', '-', '.' and '@', and must not start or end with '-', '.' or '@'")
 	}
 	r, err := param.Decode[role](req.Data)
 	if err != nil {
@@ -112,9 +112,9 @@ func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType st
 	case r == nil:
 		return nil, engine.Invalidf("unknown role: %s", name)
 	case r.Type != keyType && keyType == typeOTP:
-		return nil, engine.Invalidf("role %s signs keys and lends no passwords: write to sign/%[1]s, or use a role with key_type=otp", name)
+		return nil, engine.Invalidf("role %s signs keys and does not issue one-time passwords: write to sign/%[1]s, or use a role with key_type=otp", name)
 	case r.Type != keyType:
-		return nil, engine.Invalidf("role %s lends passwords and signs no keys: write to creds/%[1]s, or use a role with key_type=ca", name)
+		return nil, engine.Invalidf("role %s issues one-time passwords and does not sign keys: write to creds/%[1]s, or use a role with key_type=ca", name)
 	}
 	return r, nil
 }

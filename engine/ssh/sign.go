@@ -21,9 +21,9 @@ import (
 
 // certificateRequest holds the parameters that sign and issue share.
 type certificateRequest struct {
-	TTL        time.Duration     `json:"ttl" help:"How long the certificate lives; the role's if it is left out."`
-	Principals string            `json:"valid_principals" help:"Users or hosts that the certificate is for, separated by commas; the role's default user if it is left out."`
-	Type       string            `json:"cert_type" default:"user" enum:"user,host" help:"What is signed: the key of a user or of a host."`
+	TTL        time.Duration     `json:"ttl" help:"Lifetime of the certificate. Defaults to the role's ttl."`
+	Principals string            `json:"valid_principals" help:"Comma-separated users or hosts that the certificate is valid for. A user certificate defaults to the role's default_user."`
+	Type       string            `json:"cert_type" default:"user" enum:"user,host" help:"Type of certificate: user or host."`
 	KeyID      string            `json:"key_id" help:"Key ID, if the role lets callers choose it."`
 	Options    map[string]string `json:"critical_options" help:"Critical options, such as force-command or source-address."`
 	Extensions map[string]string `json:"extensions" help:"Extensions, such as permit-pty."`
@@ -31,8 +31,8 @@ type certificateRequest struct {
 
 // signed is the response that carries a certificate. Certificates are not stored.
 type signed struct {
-	Serial string `json:"serial_number" help:"In hexadecimal."`
-	Key    string `json:"signed_key" help:"The certificate, for a file next to the private key whose name ends in -cert.pub."`
+	Serial string `json:"serial_number" help:"Serial number, in hexadecimal."`
+	Key    string `json:"signed_key" help:"The certificate. Save it next to the private key, in a file whose name ends in -cert.pub."`
 }
 
 // issued is the response that carries a certificate and its generated private key.
@@ -45,11 +45,11 @@ type issued struct {
 func (b *backend) signRoutes() []engine.Route {
 	fields := append([]engine.Field{roleField()}, param.Fields[certificateRequest]()...)
 	return []engine.Route{
-		{Path: "sign/{role}", Help: "Sign a public key, within what the role allows.", Answers: engine.Answers{engine.Update: signed{}}, Write: b.sign,
-			Fields: append(slices.Clip(fields), engine.Field{Name: "public_key", Required: true, Help: "The key to sign: the line of a .pub file."})},
-		{Path: "issue/{role}", Help: "Make a key and sign it, within what the role allows.", Answers: engine.Answers{engine.Update: issued{}}, Write: b.issue,
+		{Path: "sign/{role}", Help: "Sign a public key, within the role's limits.", Answers: engine.Answers{engine.Update: signed{}}, Write: b.sign,
+			Fields: append(slices.Clip(fields), engine.Field{Name: "public_key", Required: true, Help: "Public key to sign, as it appears in a .pub file."})},
+		{Path: "issue/{role}", Help: "Generate a key pair and sign its public key, within the role's limits.", Answers: engine.Answers{engine.Update: issued{}}, Write: b.issue,
 			Fields: append(slices.Clip(fields), engine.Field{Name: "key_type", Default: "rsa", Help: "Type of the key: rsa, ec or ed25519."},
-				engine.Field{Name: "key_bits", Type: engine.Int, Help: "Its size. RSA: 2048 (default), 3072 or 4096; EC: 256 (default), 384 or 521."})},
+				engine.Field{Name: "key_bits", Type: engine.Int, Help: "Key size in bits. RSA: 2048 (default), 3072 or 4096; EC: 256 (default), 384 or 521."})},
 	}
 }
 
@@ -128,14 +128,14 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 	var signer ssh.Signer = a.AlgorithmSigner
 	explicit := algorithm != "" && algorithm != "default"
 	if rsa := a.PublicKey().Type() == ssh.KeyAlgoRSA; explicit && !rsa {
-		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, and the authority's key is %s: set it to default", algorithm, a.PublicKey().Type())
+		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, but the CA key is %s: set algorithm_signer to default", algorithm, a.PublicKey().Type())
 	} else if rsa {
 		if !explicit {
 			algorithm = ssh.KeyAlgoRSASHA256
 		}
 		var err error
 		if signer, err = ssh.NewSignerWithAlgorithms(a.AlgorithmSigner, []string{algorithm}); err != nil {
-			return signed{}, fmt.Errorf("ssh: sign by %s: %w", algorithm, err)
+			return signed{}, fmt.Errorf("ssh: sign with %s: %w", algorithm, err)
 		}
 	}
 	var serial [8]byte
@@ -153,7 +153,7 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller engine.Caller) (string, error) {
 	if requested != "" {
 		if !c.KeyIDs {
-			return "", engine.Invalidf("the role does not let callers choose the key_id: leave it out, or set allow_user_key_ids=true")
+			return "", engine.Invalidf("the role does not let callers choose the key_id: omit it, or set allow_user_key_ids=true")
 		}
 		return requested, nil
 	}
@@ -189,7 +189,7 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 	}
 	c.ValidPrincipals = slices.Compact(slices.Sorted(slices.Values(c.ValidPrincipals)))
 	if len(c.ValidPrincipals) == 0 && !r.EmptyPrincipals {
-		return engine.Invalidf("valid_principals is missing: say which users or hosts the certificate is for")
+		return engine.Invalidf("valid_principals is missing: specify the users or hosts that the certificate is for")
 	}
 	if c.CriticalOptions, err = r.criticalOptions(in.Options); err != nil {
 		return err
@@ -215,7 +215,7 @@ func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string,
 	allowed := expandList(r.Users, r.UsersTemplate, caller)
 	for _, name := range names {
 		if !slices.Contains(allowed, name) && r.Users != wildcard {
-			return nil, engine.Invalidf("%s is not a valid value for valid_principals: the role's allowed_users has no such user", name)
+			return nil, engine.Invalidf("%s is not a valid value for valid_principals: it is not in the role's allowed_users", name)
 		}
 	}
 	return names, nil
@@ -248,7 +248,7 @@ func (c *caParams) criticalOptions(requested map[string]string) (map[string]stri
 		return c.DefaultOptions, nil
 	}
 	if disallowed := notInList(requested, c.CriticalOptions); c.CriticalOptions != "" && len(disallowed) > 0 {
-		return nil, engine.Invalidf("critical options not on allowed list: %s (allowed_critical_options of the role)", strings.Join(disallowed, ", "))
+		return nil, engine.Invalidf("critical options not on allowed list: %s (see the role's allowed_critical_options)", strings.Join(disallowed, ", "))
 	}
 	return requested, nil
 }
@@ -257,7 +257,7 @@ func (c *caParams) criticalOptions(requested map[string]string) (map[string]stri
 func (c *caParams) extensions(requested map[string]string, caller engine.Caller) (map[string]string, error) {
 	if len(requested) > 0 {
 		if disallowed := notInList(requested, c.Extensions); c.Extensions != wildcard && len(disallowed) > 0 {
-			return nil, engine.Invalidf("extensions not on allowed list: %s (allowed_extensions of the role)", strings.Join(disallowed, ", "))
+			return nil, engine.Invalidf("extensions not on allowed list: %s (see the role's allowed_extensions)", strings.Join(disallowed, ", "))
 		}
 		return requested, nil
 	}
@@ -268,7 +268,7 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 	for name, text := range c.DefaultExtensions {
 		value, ok := expandTemplates(text, caller)
 		if !ok {
-			return nil, engine.Invalidf("default_extensions: a template of %s stands for nothing in your identity, or for text with *, + or /", name)
+			return nil, engine.Invalidf("default_extensions: a template in %s has no value for your identity, or its value contains *, + or /", name)
 		}
 		out[name] = value
 	}

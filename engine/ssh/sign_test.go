@@ -67,7 +67,7 @@ func TestSignRefuses(t *testing.T) {
 		{"web", body{"valid_principals": "ubuntu", "critical_options": body{"verify-required": ""}}, "critical options not on allowed list: verify-required"},
 		{"web", body{"valid_principals": "ubuntu", "public_key": "secret"}, "public_key could not be parsed"},
 		{"web", body{"valid_principals": "ubuntu", "public_key": certificate}, "public_key is a certificate"},
-		{"web", body{"valid_principals": "ubuntu", "public_key": edKey + "\n" + edKey}, "must be one key"},
+		{"web", body{"valid_principals": "ubuntu", "public_key": edKey + "\n" + edKey}, "must be a single key"},
 		{"nobody", body{}, "ubuntu is not a valid value"},
 		{"long", body{"valid_principals": "ubuntu"}, "vault secrets tune -max-lease-ttl"},
 		{"none", body{}, "unknown role: none"},
@@ -97,7 +97,7 @@ func TestTemplates(t *testing.T) {
 	m.wantInvalid("sign/own", body{"public_key": edKey, "valid_principals": "a.eve.example.com", "cert_type": "host"}, "a.eve.example.com is not")
 	ca["default_user"] = "{{nobody}}"
 	m.write("roles/own", ca)
-	m.wantInvalid("sign/own", body{"public_key": edKey}, "a template stands for nothing")
+	m.wantInvalid("sign/own", body{"public_key": edKey}, "a template has no value")
 }
 
 // A comma separates principals only in metadata that administrators write, not in values that a login supplies.
@@ -199,7 +199,7 @@ func TestKeyLengths(t *testing.T) {
 			t.Errorf("%v: %v", value, err)
 		}
 	}
-	for name, want := range map[string]string{"rsa": "needs at least one length", "aes": "unknown type of key"} {
+	for name, want := range map[string]string{"rsa": "needs at least one length", "aes": "unknown key type"} {
 		if err := set(body{name: 0}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -242,7 +242,7 @@ func TestAlgorithms(t *testing.T) {
 	m.write("config/ca", body{"key_type": "ecdsa-sha2-nistp384"})
 	role["algorithm_signer"] = "ssh-rsa"
 	m.write("roles/web", role)
-	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set it to default")
+	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set algorithm_signer to default")
 }
 
 // The TTL comes from the request, the role or the mount, and must not exceed the role's or the mount's maximum.

@@ -20,8 +20,8 @@ func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) 
 
 func (b *backend) zeroAddressRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "config/zeroaddress", Help: "Roles of type otp that are for any host.",
-		Fields:  []engine.Field{{Name: "roles", Type: engine.StringList, Help: "Names of roles, whose cidr_list and exclude_cidr_list then do not count."}},
+		Path: "config/zeroaddress", Help: "OTP roles that apply to any host.",
+		Fields:  []engine.Field{{Name: "roles", Type: engine.StringList, Help: "Names of the roles. Their cidr_list and exclude_cidr_list are ignored."}},
 		Answers: engine.Answers{engine.Read: rolesOf{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 			config, err := loadZeroAddressRoles(ctx, req.Storage)

@@ -35,7 +35,7 @@ type usage struct {
 // read the key.
 type current struct {
 	Code    string `json:"code"`
-	Period  int64  `json:"period" help:"Seconds between two codes."`
+	Period  int64  `json:"period" help:"How long each code is valid, in seconds."`
 	Expires int64  `json:"expire_time" help:"Unix time at which the next code replaces this one."`
 }
 
@@ -47,7 +47,7 @@ type checked struct {
 func (k *key) code(step int64) (string, error) {
 	code, err := hotp.GenerateCodeCustom(k.Secret, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(k.Digits), Algorithm: parseAlgorithm(k.Algorithm)})
 	if err != nil {
-		return "", fmt.Errorf("totp: make code: %w", err)
+		return "", fmt.Errorf("totp: generate code: %w", err)
 	}
 	return code, nil
 }
@@ -91,7 +91,7 @@ func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	}
 	now := time.Now()
 	if u.Failures >= maxFailures && now.Before(time.Unix(u.LastFailure, 0).Add(lockoutDuration)) {
-		return nil, engine.Errorf(engine.TooMany, "too many wrong codes: none is checked until %s", time.Unix(u.LastFailure, 0).Add(lockoutDuration).UTC().Format(time.RFC3339))
+		return nil, engine.Errorf(engine.TooMany, "too many wrong codes: validation is blocked until %s", time.Unix(u.LastFailure, 0).Add(lockoutDuration).UTC().Format(time.RFC3339))
 	}
 	valid, err := u.validate(k, code, now)
 	if err != nil {

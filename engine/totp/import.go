@@ -16,7 +16,7 @@ func (backend) Import(ctx context.Context, from takeover.Foreign, into takeover.
 	return takeover.Each(ctx, from, "key/", func(name string, r takeover.Record) error {
 		var algorithm, period int
 		if json.Unmarshal(r["algorithm"], &algorithm) != nil || algorithm < 0 || algorithm >= len(algorithms) || json.Unmarshal(r["period"], &period) != nil {
-			into.Lost("keys/"+name, "its codes are made in a way that is not supported")
+			into.Lost("keys/"+name, "the key's algorithm or period is not supported")
 			return nil
 		}
 		return into.Write(ctx, "keys/"+name, r.Set("algorithm", algorithms[algorithm]).Set("period", fmt.Sprint(period, "s")))

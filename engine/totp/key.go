@@ -28,18 +28,18 @@ const (
 
 // keyRequest holds the parameters for writing a key.
 type keyRequest struct {
-	Generate  bool          `json:"generate" help:"Make the key here, rather than take one."`
-	Exported  bool          `json:"exported" default:"true" help:"Answer the new key as a URL and a barcode. It is never shown again."`
-	KeySize   int64         `json:"key_size" default:"20" help:"Bytes of the new key, 16 to 512."`
-	URL       string        `json:"url" help:"Key of another service, as otpauth:// URL. What it says counts before other parameters."`
-	Key       string        `json:"key" help:"Key of another service, as Base32 text."`
+	Generate  bool          `json:"generate" help:"Generate a new key instead of importing one."`
+	Exported  bool          `json:"exported" default:"true" help:"Return the generated key as a URL and a QR code. The key is never shown again."`
+	KeySize   int64         `json:"key_size" default:"20" help:"Size of the generated key in bytes, from 16 to 512."`
+	URL       string        `json:"url" help:"Key to import, as an otpauth:// URL. Its values override the other fields."`
+	Key       string        `json:"key" help:"Key to import, as a Base32 string."`
 	Issuer    string        `json:"issuer" help:"Service that the codes are for."`
 	Account   string        `json:"account_name" help:"Account that the codes are for."`
-	Period    time.Duration `json:"period" default:"30" help:"How long a code counts."`
-	Algorithm string        `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash function of the codes. Many apps know SHA1 alone."`
-	Digits    int64         `json:"digits" default:"6" help:"Digits of a code: 6 or 8."`
-	Skew      int64         `json:"skew" default:"1" help:"How many periods before and after now a code may be of: 0 or 1."`
-	QRSize    int64         `json:"qr_size" default:"200" help:"Width of the barcode in pixels, at most 2000; 0: none."`
+	Period    time.Duration `json:"period" default:"30" help:"How long a code is valid."`
+	Algorithm string        `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash algorithm. Many apps support only SHA1."`
+	Digits    int64         `json:"digits" default:"6" help:"Number of digits in a code: 6 or 8."`
+	Skew      int64         `json:"skew" default:"1" help:"Allowed clock skew, in periods: 0 or 1."`
+	QRSize    int64         `json:"qr_size" default:"200" help:"Width of the QR code in pixels, at most 2000. 0 omits the QR code."`
 }
 
 // info holds the settings of a key that a read returns.
@@ -63,8 +63,8 @@ func (k *key) Format(f fmt.State, _ rune) { fmt.Fprint(f, "[key]") }
 
 // made is the response that exports a generated key to an authenticator app.
 type made struct {
-	Barcode string `json:"barcode,omitempty" help:"PNG of a QR code, in base64."`
-	URL     string `json:"url" help:"The same as text: otpauth://…"`
+	Barcode string `json:"barcode,omitempty" help:"QR code of the URL, as a base64-encoded PNG."`
+	URL     string `json:"url" help:"The otpauth:// URL that contains the key."`
 }
 
 // buildKey generates or imports the requested key. The second result is nil unless a generated key is exported.
@@ -73,12 +73,12 @@ func (r *keyRequest) buildKey() (*key, *made, error) {
 		return r.generate()
 	}
 	if r.URL == "" && r.Key == "" {
-		return nil, nil, engine.Invalidf("a key is missing: give url or key, or set generate=true")
+		return nil, nil, engine.Invalidf("a key is missing: provide url or key, or set generate=true")
 	}
 	secret := r.Key
 	if r.URL != "" {
 		if r.Key != "" {
-			return nil, nil, engine.Invalidf("url has the key in it: give url or key, not both")
+			return nil, nil, engine.Invalidf("url already contains the key: provide url or key, not both")
 		}
 		var err error
 		if secret, err = r.parseURL(); err != nil {
@@ -87,7 +87,7 @@ func (r *keyRequest) buildKey() (*key, *made, error) {
 	}
 	secret = strings.ToUpper(strings.NewReplacer(" ", "", "-", "", "=", "").Replace(strings.TrimSpace(secret)))
 	if b, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(secret); err != nil || len(b) == 0 {
-		return nil, nil, engine.Invalidf("the key is no Base32 text, which has the letters A to Z and the digits 2 to 7")
+		return nil, nil, engine.Invalidf("the key is not valid Base32: it may contain only the letters A to Z and the digits 2 to 7")
 	}
 	k, err := r.newKey(secret)
 	return k, nil, err
@@ -101,7 +101,7 @@ func (r *keyRequest) parseURL() (string, error) {
 		return "", engine.Invalidf("url must be of the form otpauth://totp/ISSUER:ACCOUNT?secret=KEY&issuer=ISSUER")
 	}
 	if k.Type() != "totp" {
-		return "", engine.Invalidf("url: codes of type %q are not supported, totp alone", k.Type())
+		return "", engine.Invalidf("url: codes of type %q are not supported: the type must be totp", k.Type())
 	}
 	u, err := url.Parse(strings.TrimSpace(r.URL))
 	if err != nil {
@@ -141,7 +141,7 @@ func (r *keyRequest) newKey(secret string) (*key, error) {
 	case r.Skew != 0 && r.Skew != 1:
 		return nil, engine.Invalidf("skew must be 0 or 1")
 	case len(r.Issuer) > maxNameSize || len(r.Account) > maxNameSize:
-		return nil, engine.Invalidf("issuer and account_name have at most %d bytes", maxNameSize)
+		return nil, engine.Invalidf("issuer and account_name must each be at most %d bytes", maxNameSize)
 	}
 	return &key{info{r.Account, r.Algorithm, r.Digits, r.Issuer, int64(r.Period / time.Second)}, r.Skew, secret}, nil
 }
@@ -163,7 +163,7 @@ func parseAlgorithm(name string) otp.Algorithm {
 func (r *keyRequest) generate() (*key, *made, error) {
 	switch {
 	case r.URL != "" || r.Key != "":
-		return nil, nil, engine.Invalidf("generate=true makes a key, so url and key cannot be given")
+		return nil, nil, engine.Invalidf("generate=true cannot be combined with url or key")
 	case r.Issuer == "" || r.Account == "":
 		return nil, nil, engine.Invalidf("a new key needs issuer and account_name: apps show them beside the code")
 	case r.KeySize < minKeySize || r.KeySize > maxKeySize:
@@ -188,7 +188,7 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	if r.QRSize > 0 {
 		image, err := generated.Image(int(r.QRSize), int(r.QRSize))
 		if err != nil {
-			return nil, nil, engine.Invalidf("qr_size: the barcode does not fit in %d pixels: use more, or 0 for none", r.QRSize)
+			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: increase the size, or set it to 0 to omit the QR code", r.QRSize)
 		}
 		var out bytes.Buffer
 		if err := png.Encode(&out, image); err != nil {

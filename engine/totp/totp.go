@@ -30,13 +30,13 @@ func nameField() engine.Field {
 // Routes serves Vault's TOTP API.
 func (backend) Routes() []engine.Route {
 	return []engine.Route{
-		{Path: "keys", Help: "The names of all keys.",
-			Fields:  []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}},
+		{Path: "keys", Help: "List the keys.",
+			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: listKeys},
-		{Path: "keys/{name}", Help: "A key, made here or by another service.", Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
+		{Path: "keys/{name}", Help: "A TOTP key, either generated here or imported from another service.", Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
 			Answers: engine.Answers{engine.Read: info{}, engine.Update: engine.Maybe{Data: made{}}, engine.Delete: engine.Nothing{}},
 			Read:    readKey, Write: writeKey, Delete: deleteKey},
-		{Path: "code/{name}", Help: "Read the code of this moment, or write one to check it.", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to check."}},
+		{Path: "code/{name}", Help: "Read the current code, or write a code to validate it.", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},
 			Answers: engine.Answers{engine.Read: current{}, engine.Update: checked{}}, Read: readCode, Write: checkCode},
 	}
 }

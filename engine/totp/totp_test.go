@@ -177,7 +177,7 @@ func TestRefuses(t *testing.T) {
 		want string
 	}{
 		{body{}, "a key is missing"},
-		{body{"key": "8"}, "no Base32 text"},
+		{body{"key": "8"}, "not valid Base32"},
 		{body{"key": secret, "url": "otpauth://totp/a?secret=" + secret}, "not both"},
 		{body{"key": secret, "digits": 7}, "digits must be 6 or 8"},
 		{body{"key": secret, "algorithm": "MD5"}, "unknown algorithm"},
@@ -186,7 +186,7 @@ func TestRefuses(t *testing.T) {
 		{body{"url": "https://example.com"}, "otpauth://totp/"},
 		{body{"url": "otpauth://hotp/a?secret=" + secret}, `"hotp" are not supported`},
 		{body{"url": "otpauth://totp/a?secret=" + secret + "&digits=x"}, "digits must be a number"},
-		{body{"url": "otpauth://totp/a"}, "no Base32 text"},
+		{body{"url": "otpauth://totp/a"}, "not valid Base32"},
 		{body{"generate": true}, "issuer and account_name"},
 		{body{"generate": true, "issuer": "i", "account_name": "a", "key_size": 8}, "key_size must be"},
 		{body{"generate": true, "issuer": "i", "account_name": "a", "qr_size": 1 << 20}, "qr_size must be"},

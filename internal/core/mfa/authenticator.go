@@ -52,7 +52,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 	encoding := base32.StdEncoding.WithPadding(base32.NoPadding)
 	key, err := encoding.DecodeString(setup.Secret)
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
-		return engine.Invalidf("secret must be %d bytes in base32: send the request without it to get one", m.TOTP.KeySize)
+		return engine.Invalidf("secret must be %d bytes in base32: omit it to have one generated", m.TOTP.KeySize)
 	}
 	// The caller knows this secret, so a wrong code is a typo and not a guess.
 	s := m.TOTP.secretRecord(setup.Secret)
@@ -68,7 +68,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 	} else if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
 		return err
 	} else if time.Since(setup.LoggedIn) > maxLoginAge {
-		return engine.Errorf(engine.Denied, "your first second factor needs a login in the last 15 minutes: sign in again, then set up the app")
+		return engine.Errorf(engine.Denied, "to set up MFA for the first time, you must have signed in within the last 15 minutes: sign in again, then set up the app")
 	}
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }
@@ -97,7 +97,7 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Known, setup 
 		return false, engine.Invalidf("current_code is required: enter the code that your current app shows")
 	}
 	if proof.secret.Key == setup.Secret {
-		return false, engine.Invalidf("secret is in use already: send the request without it to get a new one")
+		return false, engine.Invalidf("secret is already in use: omit it to have a new one generated")
 	}
 	return true, g.useCode(p, proof, setup.CurrentCode)
 }

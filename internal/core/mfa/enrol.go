@@ -17,8 +17,8 @@ type enroller struct {
 }
 
 var (
-	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: self-enrolment in this method is not allowed for this login: set its enable_self_enrollment, or ask an administrator")
-	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this person has a second factor for this login already: an administrator can delete it with admin-destroy")
+	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: self-enrolment in this method is not allowed for this login: set enable_self_enrollment on the method, or ask an administrator")
+	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor for this login: an administrator can delete it with admin-destroy")
 )
 
 // mayEnrol is the only function that decides who may add a factor (ADR 29). It returns nil, a denial, or a storage error.
@@ -45,7 +45,7 @@ func (p Person) mayEnrol(ctx context.Context, m Known, requester enroller) error
 	if err != nil || len(enrolled) == 0 {
 		return err
 	}
-	return engine.Errorf(engine.Denied, "login MFA: this person has a second factor already, for the method %s: prove it in the same request to add another, or ask an administrator", methodIDs(enrolled))
+	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing one in the same request, or ask an administrator", methodIDs(enrolled))
 }
 
 // enrol stores a factor with a new secret or passkey. It calls mayEnrol in the same transaction, so the decision cannot be stale.

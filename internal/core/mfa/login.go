@@ -83,7 +83,7 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, 
 				continue
 			}
 			if l.Who == nil {
-				return nil, engine.Errorf(engine.Denied, "login MFA: the enforcement %q needs a second factor, but the auth method does not say who logs in", e.Name)
+				return nil, engine.Errorf(engine.Denied, "login MFA: the enforcement %q requires a second factor, but the auth method does not identify the user", e.Name)
 			}
 			n, err := Person{tx, namespaces, l.Who.Entity}.need(ctx, ns, e)
 			if err != nil {
@@ -184,7 +184,7 @@ func satisfy(n Need, codes Codes, verify func(m Known, code string) error) (stri
 	case denial != nil:
 		return "", denial
 	case n.Name == existingFactor:
-		return "", engine.Errorf(engine.Denied, "login MFA: this person has a second factor already, for the method %s: prove it in the same request to add another", n.Options[0].ID)
+		return "", engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing one in the same request", n.Options[0].ID)
 	}
 	return "", engine.Errorf(engine.Denied, "login MFA: a code is missing for the enforcement %q", n.Name)
 }

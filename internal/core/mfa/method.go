@@ -29,7 +29,7 @@ type Known struct {
 
 func checkName(name string) error {
 	if len(name) > 128 || strings.ContainsAny(name, ":, ") {
-		return engine.Invalidf("method_name has at most 128 bytes, and no ':', ',' or blank")
+		return engine.Invalidf("method_name must be at most 128 bytes, and must not contain ':', ',' or spaces")
 	}
 	return nil
 }

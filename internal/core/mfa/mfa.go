@@ -20,11 +20,11 @@ import (
 type Enforcement struct {
 	ID        string   `json:"id" param:"-"`
 	Name      string   `json:"name" param:"-"`
-	Methods   []string `json:"mfa_method_ids" help:"IDs of the MFA methods, one of which must be passed."`
-	Accessors []string `json:"auth_method_accessors" help:"Accessors of the auth methods whose logins need it."`
-	Types     []string `json:"auth_method_types" help:"Types of such auth methods."`
-	Groups    []string `json:"identity_group_ids" help:"IDs of the groups whose members need it."`
-	Entities  []string `json:"identity_entity_ids" help:"IDs of the entities that need it."`
+	Methods   []string `json:"mfa_method_ids" help:"IDs of the MFA methods. A login must pass one of them."`
+	Accessors []string `json:"auth_method_accessors" help:"Accessors of the auth methods whose logins require MFA."`
+	Types     []string `json:"auth_method_types" help:"Types of the auth methods whose logins require MFA."`
+	Groups    []string `json:"identity_group_ids" help:"IDs of the groups whose members must use MFA."`
+	Entities  []string `json:"identity_entity_ids" help:"IDs of the entities that must use MFA."`
 }
 
 // enforcements holds all enforcements of a namespace. They are stored as one record, because every login reads them.
@@ -94,7 +94,7 @@ func (g *Guard) Enforce(ctx context.Context, tx *storage.Tx, ns, name string, e 
 		next = append(next, *e)
 	}
 	if len(next) > maxEnforcements {
-		return engine.Invalidf("a namespace has at most %d login enforcements", maxEnforcements)
+		return engine.Invalidf("a namespace can have at most %d login enforcements", maxEnforcements)
 	}
 	slices.SortFunc(next, func(a, b Enforcement) int { return strings.Compare(a.Name, b.Name) })
 	if len(next) == 0 {

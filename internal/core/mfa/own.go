@@ -50,7 +50,7 @@ func (p Person) ListPasskeys(ctx context.Context) ([]OwnedPasskey, error) {
 // or nil once the passkey is stored.
 func (g *Guard) AddPasskey(ctx context.Context, p Person, m Known, response, name string) (*passkey.Options, error) {
 	if len(name) > 64 || strings.ContainsFunc(name, unicode.IsControl) {
-		return nil, engine.Invalidf("the name of a passkey has at most 64 bytes, and no line breaks")
+		return nil, engine.Invalidf("the name of a passkey must be at most 64 bytes, without line breaks or other control characters")
 	}
 	f, err := p.passkeys(ctx, m)
 	if err != nil {
@@ -64,7 +64,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Known, response, nam
 	}
 	challenge := f.ring.AddChallenge
 	if challenge == nil || time.Now().Unix() > challenge.Expires {
-		return nil, engine.Invalidf("nobody waits for this answer: send the method_id alone to begin again. An answer counts once, and for 5 minutes")
+		return nil, engine.Invalidf("no challenge is pending for this answer: a challenge can be used once and expires after 5 minutes; send only method_id to start again")
 	}
 	if err := g.verifyPasskeyResponse(p, f, challenge.Challenge, response); err != nil {
 		return nil, err

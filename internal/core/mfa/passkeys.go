@@ -56,7 +56,7 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 	case create:
 		return f.method.Passkeys.BeginRegistration(user)
 	case len(user.Keys) == 0:
-		return nil, nil, engine.Errorf(engine.Denied, "login MFA: this person has no passkey for the method %s yet", f.method.ID)
+		return nil, nil, engine.Errorf(engine.Denied, "login MFA: this user has no passkey for method %s yet", f.method.ID)
 	}
 	return f.method.Passkeys.BeginLogin(user)
 }
@@ -69,7 +69,7 @@ func (p Person) Challenge(ctx context.Context, m Known, needs []Need, pending *P
 			return nil, err
 		}
 	} else if !slices.ContainsFunc(needs, func(n Need) bool { return n.option(m.ID) != nil }) {
-		return nil, engine.Invalidf("the login needs no passkey of the method %q", m.ID)
+		return nil, engine.Invalidf("this login does not require a passkey for method %q", m.ID)
 	}
 	f, err := p.passkeys(ctx, m)
 	if err != nil {
@@ -111,15 +111,15 @@ func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Cha
 	return nil
 }
 
-var errTooManyPasskeys = engine.Invalidf("a person has at most %d passkeys for a method: delete one first", maxPasskeys)
+var errTooManyPasskeys = engine.Invalidf("a user can have at most %d passkeys per method: delete one first", maxPasskeys)
 
-var errTooManyPasskeyFailures = engine.Errorf(engine.Denied, "login MFA: too many wrong answers for a passkey: try again in 15 minutes")
+var errTooManyPasskeyFailures = engine.Errorf(engine.Denied, "login MFA: too many failed passkey attempts: try again in 15 minutes")
 
 // verifyLoginPasskey checks the browser's response to the login's last challenge for m.
 func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Known, response string, pending *Pending, requester enroller) error {
 	challenge, ok := pending.Challenges[m.ID]
 	if !ok || !strings.HasPrefix(strings.TrimSpace(response), "{") {
-		return engine.Errorf(engine.Denied, "login MFA: the method %s needs a passkey, not a code: sign in to the web UI, or with vault login, which opens a browser", m.ID)
+		return engine.Errorf(engine.Denied, "login MFA: method %s needs a passkey, not a code: sign in to the web UI, or run vault login, which opens a browser", m.ID)
 	}
 	f, err := p.passkeys(ctx, m)
 	if err != nil {

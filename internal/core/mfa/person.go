@@ -158,8 +158,8 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 		}
 	}
 	if len(conflicts) > 0 && !force {
-		return engine.Invalidf("several of these entities have a second factor for the MFA method %s, and only one can stay: "+
-			"delete the others with admin-destroy, or set force=true to keep that of to_entity_id, or else of the first in from_entity_ids", methodIDs(conflicts))
+		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
+			"delete the others with admin-destroy, or set force=true to keep the first one found (to_entity_id, then from_entity_ids in order)", methodIDs(conflicts))
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	if targetMethods, err := (Person{p.Tx, p.Line, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
 		return err
 	}
-	return engine.Invalidf("the alias would lose its second factor: the entity %s has one for the MFA method %s, and the entity %s has none. "+
+	return engine.Invalidf("the alias would lose its second factor: entity %s has one for MFA method %s, but entity %s has none. "+
 		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 

@@ -21,14 +21,14 @@ import (
 // Method is the stored configuration of a TOTP method.
 type Method struct {
 	Name        string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
-	Issuer      string `json:"issuer" help:"Name of this server in people's apps."`
+	Issuer      string `json:"issuer" help:"Name that authenticator apps show for this server."`
 	Period      int64  `json:"period" param:",seconds" default:"30" help:"How long a code is valid." answer:"Seconds."`
 	KeySize     int64  `json:"key_size" default:"20" help:"Size of each user's secret, in bytes."`
 	QRSize      int64  `json:"qr_size" default:"200" help:"Width of the QR code, in pixels. 0 turns it off."`
 	Algorithm   string `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash algorithm. Some apps support only SHA1."`
-	Digits      int64  `json:"digits" default:"6" help:"Digits of a code: 6 or 8."`
-	Skew        int64  `json:"skew" default:"1" help:"1 also accepts the previous and the next code. 0 does not."`
-	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Wrong codes in a row after which a person has to wait for 15 minutes."`
+	Digits      int64  `json:"digits" default:"6" help:"Number of digits in a code: 6 or 8."`
+	Skew        int64  `json:"skew" default:"1" help:"Allowed clock skew, in periods. 1 also accepts the previous and the next code, and 0 accepts only the current one."`
+	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Number of consecutive wrong codes that locks a user out for 15 minutes."`
 	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own app when they log in, and replace it later."`
 }
 
@@ -39,7 +39,7 @@ func (m *Method) Validate() error {
 	}
 	switch {
 	case strings.TrimSpace(m.Issuer) == "" || strings.Contains(m.Issuer, ":") || len(m.Issuer) > 128:
-		return engine.Invalidf("issuer is required: a text of at most 128 bytes without ':'")
+		return engine.Invalidf("issuer is required, must be at most 128 bytes, and must not contain ':'")
 	case m.Period < 10 || m.Period > 3600:
 		return engine.Invalidf("period must be between 10 seconds and an hour")
 	case m.KeySize < 16 || m.KeySize > 64:
@@ -75,8 +75,8 @@ type secret struct {
 
 // Enrolment is the data that an authenticator app needs to generate a user's codes.
 type Enrolment struct {
-	Barcode string `json:"barcode" help:"A QR code of url: PNG, in base64."`
-	URL     string `json:"url" help:"otpauth://…"`
+	Barcode string `json:"barcode" help:"QR code of the URL, as a base64-encoded PNG."`
+	URL     string `json:"url" help:"The otpauth:// URL that contains the secret."`
 }
 
 // AdminGenerate generates the user's secret for the TOTP method m, on behalf of an administrator.
@@ -134,13 +134,13 @@ func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, pending *P
 func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 	key, err := totp.Generate(totp.GenerateOpts{Issuer: m.TOTP.Issuer, AccountName: name, Period: uint(m.TOTP.Period), SecretSize: uint(m.TOTP.KeySize), Digits: otp.Digits(m.TOTP.Digits), Algorithm: algorithms[m.TOTP.Algorithm]})
 	if err != nil {
-		return nil, nil, fmt.Errorf("mfa: make a secret: %w", err)
+		return nil, nil, fmt.Errorf("mfa: generate a secret: %w", err)
 	}
 	out := &Enrolment{URL: key.URL()}
 	if size := int(m.TOTP.QRSize); size > 0 {
 		image, err := key.Image(size, size)
 		if err != nil {
-			return nil, nil, engine.Invalidf("the QR code does not fit into %d pixels: set a larger qr_size, or 0 for none", size)
+			return nil, nil, engine.Invalidf("the QR code does not fit in %d pixels: increase qr_size, or set it to 0 to omit the QR code", size)
 		}
 		var b bytes.Buffer
 		if err := png.Encode(&b, image); err != nil {
@@ -186,9 +186,9 @@ func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code str
 		}
 		return p.enrol(ctx, f, requester)
 	case m.SelfEnrol:
-		return engine.Errorf(engine.Denied, "login MFA: this person has no secret for the method %s yet: the sign-in page of the web UI makes one", m.ID)
+		return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: sign in to the web UI to set one up", m.ID)
 	}
-	return engine.Errorf(engine.Denied, "login MFA: this person has no secret for the method %s yet: an administrator makes one with identity/mfa/method/totp/admin-generate", m.ID)
+	return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: ask an administrator to generate one with identity/mfa/method/totp/admin-generate", m.ID)
 }
 
 // useCode checks a code for an existing factor, and records in storage that the code was used.
@@ -215,7 +215,7 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the code is invalid or has expired")
 	case step <= s.LastStep:
-		return engine.Errorf(engine.Denied, "login MFA: this code, or a later one, was used already: wait for the next")
+		return engine.Errorf(engine.Denied, "login MFA: this code or a later one was already used: wait for the next code")
 	case !g.lockouts.Passed(name, limit):
 		return errTooManyCodes
 	}

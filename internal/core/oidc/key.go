@@ -41,10 +41,10 @@ func Algorithms() []string {
 
 // Key is the stored form of a named key. A loaded Key is shared and must not be modified. Times are Unix seconds.
 type Key struct {
-	Algorithm       string   `json:"algorithm" default:"RS256" enum:"RS256,RS384,RS512,ES256,ES384,ES512,EdDSA" help:"Algorithm of the signatures."`
-	RotationPeriod  int64    `json:"rotation_period" param:",seconds" default:"24h" help:"Time after which another key pair signs." answer:"Seconds."`
-	VerificationTTL int64    `json:"verification_ttl" param:",seconds" default:"24h" help:"Time for which a public key is published once its pair signs no more." answer:"Seconds."`
-	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key; \"*\": all."`
+	Algorithm       string   `json:"algorithm" default:"RS256" enum:"RS256,RS384,RS512,ES256,ES384,ES512,EdDSA" help:"Signing algorithm."`
+	RotationPeriod  int64    `json:"rotation_period" param:",seconds" default:"24h" help:"How often to rotate the key pair." answer:"Seconds."`
+	VerificationTTL int64    `json:"verification_ttl" param:",seconds" default:"24h" help:"How long a public key stays published after it is rotated out." answer:"Seconds."`
+	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key. \"*\" allows all."`
 
 	Signs   Pair   `json:"signs" param:"-"`
 	Next    Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already know it
@@ -113,7 +113,7 @@ func (k *Key) Validate() error {
 	period, verificationTTL := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
 	switch {
 	case !slices.Contains(Algorithms(), k.Algorithm):
-		return engine.Invalidf("unknown signing algorithm %q: there are %v", k.Algorithm, Algorithms())
+		return engine.Invalidf("unknown signing algorithm %q: it must be one of %v", k.Algorithm, Algorithms())
 	case period < minRotationPeriod:
 		return engine.Invalidf("rotation_period must be at least one minute")
 	case verificationTTL > maxVerificationPeriods*period:
@@ -126,7 +126,7 @@ func (k *Key) Validate() error {
 func NewPair(algorithm string) (Pair, error) {
 	private, err := generatePrivateKey(algorithm)
 	if err != nil {
-		return Pair{}, fmt.Errorf("oidc: make a key: %w", err)
+		return Pair{}, fmt.Errorf("oidc: generate a key: %w", err)
 	}
 	p := Pair{ID: uuid.NewString(), Algorithm: algorithm}
 	if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err == nil {
@@ -157,7 +157,7 @@ func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (
 	r.Old = slices.DeleteFunc(slices.Clone(k.Old), func(p Pair) bool { return p.Until <= now.Unix() })
 	if verificationTTL > 0 {
 		if len(r.Old) >= maxRetiredPairs {
-			return nil, engine.Invalidf("the key has %d former key pairs that still verify tokens: wait, or give verification_ttl=0", len(r.Old))
+			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: wait for one to expire, or rotate with verification_ttl=0", len(r.Old))
 		}
 		retired := k.Signs
 		retired.Private, retired.Until = nil, now.Add(verificationTTL).Unix()

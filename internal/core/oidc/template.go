@@ -44,7 +44,7 @@ func ParseTemplate(text string) (*Template, error) {
 		return &Template{}, nil
 	}
 	if len(text) > maxTemplateSize {
-		return nil, engine.Invalidf("the template is over %d bytes", maxTemplateSize)
+		return nil, engine.Invalidf("the template is larger than %d bytes", maxTemplateSize)
 	}
 	marked, err := markParameters(text)
 	if err != nil {
@@ -52,11 +52,11 @@ func ParseTemplate(text string) (*Template, error) {
 	}
 	t := &Template{}
 	if err := json.Unmarshal([]byte(marked), &t.claims); err != nil || t.claims == nil {
-		return nil, engine.Invalidf("the template must be a JSON object, with each {{parameter}} in the place of a whole value and without quotes around it")
+		return nil, engine.Invalidf("the template must be a JSON object, and each {{parameter}} must be a whole value without quotes")
 	}
 	for _, name := range ReservedClaims() {
 		if _, taken := t.claims[name]; taken {
-			return nil, engine.Invalidf("the template has the claim %q, which every token has already", name)
+			return nil, engine.Invalidf("the template cannot set the claim %q, which is reserved", name)
 		}
 	}
 	compiled, err := compile(t.claims)
@@ -78,7 +78,7 @@ func markParameters(text string) (string, error) {
 		}
 		name, rest, closed := strings.Cut(after, "}}")
 		if !closed {
-			return "", engine.Invalidf("the template has \"{{\" without \"}}\" after it")
+			return "", engine.Invalidf("the template has \"{{\" without a closing \"}}\"")
 		}
 		quoted, err := json.Marshal(paramMarker + strings.TrimSpace(name))
 		if err != nil {
@@ -100,7 +100,7 @@ func compile(node any) (any, error) {
 		if v := parseParam(name); v != nil {
 			return v, nil
 		}
-		return nil, engine.Invalidf("unknown template parameter {{%s}}; there are identity.entity.id, .name, .metadata, .groups.ids, .groups.names, "+
+		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are identity.entity.id, .name, .metadata, .groups.ids, .groups.names, "+
 			".aliases.ACCESSOR.id, .name, .metadata and .custom_metadata, and time.now", name)
 	case []any:
 		for i := range n {
@@ -112,7 +112,7 @@ func compile(node any) (any, error) {
 	case map[string]any:
 		for k := range n {
 			if strings.Contains(k, paramMarker) {
-				return nil, engine.Invalidf("the template has a parameter in the place of a claim's name")
+				return nil, engine.Invalidf("the template cannot use a parameter as a claim name")
 			}
 			var err error
 			if n[k], err = compile(n[k]); err != nil {

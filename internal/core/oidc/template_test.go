@@ -54,13 +54,13 @@ func TestTemplateIsRefused(t *testing.T) {
 		`null`:                               "JSON object",
 		`{`:                                  "JSON object",
 		`{{identity.entity.metadata}}`:       "JSON object",
-		`{"a":{{identity.entity.name}`:       `without "}}"`,
+		`{"a":{{identity.entity.name}`:       `without a closing "}}"`,
 		`{"a":{{identity.entity.secret}}}`:   "unknown template parameter {{identity.entity.secret}}",
 		`{"a":{{time.now.plus.x}}}`:          "unknown template parameter",
 		`{"a":{{}}}`:                         "unknown template parameter",
 		`{"sub":"root"}`:                     `the claim "sub"`,
-		`{ {{identity.entity.name}}:1}`:      "place of a claim's name",
-		`{"a":"` + strings.Repeat("x", 33000) + `"}`: "over 32768 bytes",
+		`{ {{identity.entity.name}}:1}`:      "parameter as a claim name",
+		`{"a":"` + strings.Repeat("x", 33000) + `"}`: "larger than 32768 bytes",
 	} {
 		if _, err := ParseTemplate(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60s: %v, want %q", text, err, want)

@@ -21,15 +21,15 @@ import (
 // RelyingParty is the website that passkeys are bound to. A browser offers them only on that site's pages, which prevents
 // phishing.
 type RelyingParty struct {
-	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are for: that of the origins, or one above it. It cannot be changed later."`
-	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name of this server in people's lists of passkeys."`
-	Origins []string `json:"origins" help:"Where people open the web UI, such as https://vault.example.com:8200."`
+	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are bound to: the host of the origins, or a parent domain. It cannot be changed later."`
+	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name that users see for this server in their list of passkeys."`
+	Origins []string `json:"origins" help:"Origins at which users open the web UI, such as https://vault.example.com:8200."`
 }
 
 // Normalize validates s. If the ID is empty, it is set to the host of the first origin.
 func (s *RelyingParty) Normalize() error {
 	if len(s.Origins) == 0 {
-		return errors.New("origins is required: the addresses at which people open the web UI, such as https://vault.example.com:8200")
+		return errors.New("origins is required: list the addresses at which users open the web UI, such as https://vault.example.com:8200")
 	}
 	for i, origin := range s.Origins {
 		host, err := originHost(origin)
@@ -40,14 +40,14 @@ func (s *RelyingParty) Normalize() error {
 			s.ID = host
 		}
 		if host != s.ID && !strings.HasSuffix(host, "."+s.ID) {
-			return fmt.Errorf("the origin %s is not below the relying_party_id %q: browsers would give it no passkeys", origin, s.ID)
+			return fmt.Errorf("the origin %s is outside the domain of relying_party_id %q, so browsers would not offer passkeys there", origin, s.ID)
 		}
 	}
 	if err := protocol.ValidateRPID(s.ID); err != nil || s.ID != "localhost" && !strings.Contains(s.ID, ".") {
-		return fmt.Errorf("the relying_party_id %q is no domain, such as vault.example.com", s.ID)
+		return fmt.Errorf("the relying_party_id %q is not a domain name such as vault.example.com", s.ID)
 	}
 	if strings.TrimSpace(s.Name) == "" || len(s.Name) > 64 {
-		return errors.New("relying_party_name must be a text of 1 to 64 bytes")
+		return errors.New("relying_party_name must be 1 to 64 bytes long")
 	}
 	return nil
 }
@@ -57,11 +57,11 @@ func originHost(origin string) (string, error) {
 	u, err := url.Parse(origin)
 	switch {
 	case err != nil || u.Hostname() == "" || u.Scheme+"://"+u.Host != origin || strings.ToLower(origin) != origin:
-		return "", fmt.Errorf("%q is no origin: a scheme, a host in lower case and maybe a port, such as https://vault.example.com:8200", origin)
+		return "", fmt.Errorf("%q is not a valid origin: use a scheme, a lower-case host and an optional port, such as https://vault.example.com:8200", origin)
 	case net.ParseIP(u.Hostname()) != nil:
-		return "", fmt.Errorf("the origin %s has an IP address: browsers have passkeys for names alone", origin)
+		return "", fmt.Errorf("the origin %s uses an IP address, but passkeys need a host name", origin)
 	case u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):
-		return "", fmt.Errorf("the origin %s must begin with https://: browsers have no passkeys without TLS, except on localhost", origin)
+		return "", fmt.Errorf("the origin %s must begin with https://: passkeys require TLS, except on localhost", origin)
 	}
 	return u.Hostname(), nil
 }
@@ -91,12 +91,12 @@ type Challenge struct {
 
 // Options holds a challenge in the JSON format that the browser's WebAuthn API parses.
 type Options struct {
-	PublicKey map[string]any `json:"publicKey" help:"For PublicKeyCredential.parseCreationOptionsFromJSON, or parseRequestOptionsFromJSON."`
-	Origins   []string       `json:"origins" help:"Where a page may ask it."`
+	PublicKey map[string]any `json:"publicKey" help:"Input for PublicKeyCredential.parseCreationOptionsFromJSON or parseRequestOptionsFromJSON."`
+	Origins   []string       `json:"origins" help:"Origins of the pages that may use these options."`
 }
 
 // ErrCloned is returned if a device's signature counter did not increase.
-var ErrCloned = errors.New("the passkey may have been copied: its device counts fewer uses than the server has seen")
+var ErrCloned = errors.New("the passkey may have been cloned: its signature counter did not increase")
 
 // BeginRegistration returns a challenge for p to create a passkey.
 func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
@@ -107,7 +107,7 @@ func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	u := webauthnUser(p)
 	creation, session, err := server.BeginRegistration(u, webauthn.WithExclusions(webauthn.Credentials(u.WebAuthnCredentials()).CredentialDescriptors()))
 	if err != nil {
-		return nil, nil, fmt.Errorf("passkey: ask for a new one: %w", err)
+		return nil, nil, fmt.Errorf("passkey: begin registration: %w", err)
 	}
 	return s.buildOptions(creation.Response, session.Challenge, true)
 }
@@ -120,7 +120,7 @@ func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	}
 	assertion, session, err := server.BeginLogin(webauthnUser(p), webauthn.WithUserVerification(protocol.VerificationPreferred))
 	if err != nil {
-		return nil, nil, fmt.Errorf("passkey: ask for one: %w", err)
+		return nil, nil, fmt.Errorf("passkey: begin login: %w", err)
 	}
 	return s.buildOptions(assertion.Response, session.Challenge, false)
 }

@@ -14,28 +14,28 @@ import (
 type ownAuthenticator struct {
 	Issuer    string `json:"issuer"`
 	Name      string `json:"name"`
-	Enrolled  bool   `json:"enrolled" help:"The caller has a secret for this method."`
-	SelfEnrol bool   `json:"enable_self_enrollment" help:"The caller may set up or replace the secret."`
+	Enrolled  bool   `json:"enrolled" help:"Whether the caller has a secret for this method."`
+	SelfEnrol bool   `json:"enable_self_enrollment" help:"Whether the caller may set up or replace the secret."`
 }
 
 func (a *API) authenticatorRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "mfa/authenticators", Help: "The TOTP methods that the caller has set up, or may set up.", Self: true, AnyNode: true,
+		Path: "mfa/authenticators", Help: "List the TOTP methods that the caller has set up or may set up.", Self: true, AnyNode: true,
 		Answers: engine.Answers{engine.List: engine.Named[ownAuthenticator]{}}, List: call.Handle(listAuthenticators),
 	}, {
-		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. Without secret, it returns a new one and stores nothing.", Self: true,
+		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. A request without the secret parameter returns a new secret and stores nothing.", Self: true,
 		Fields: []engine.Field{
 			methodField(),
-			{Name: "secret", Help: "The new secret, in base32. The first request proposes one in its URL."},
-			{Name: "code", Help: "A code of that secret."},
-			{Name: "current_code", Help: "A code of the app to replace. When adding an app, a code of one that the caller has."},
-			{Name: "current_method_id", Help: "When adding an app: the method of current_code."},
+			{Name: "secret", Help: "The new secret, in base32. Take it from the URL that the first request returns."},
+			{Name: "code", Help: "Current code for the new secret."},
+			{Name: "current_code", Help: "Code from the app being replaced. When adding an app, use a code from one of the caller's existing apps."},
+			{Name: "current_method_id", Help: "ID of the method that current_code belongs to. Only needed when adding an app."},
 		},
 		Answers: engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}, Write: call.Handle(a.setUpAuthenticator),
 	}}
 }
 
-var errNoEntityHere = engine.Invalidf("no entity of this namespace is associated with the request's token: log in here with an auth method")
+var errNoEntityHere = engine.Invalidf("the request's token has no entity in this namespace: log in with an auth method of this namespace")
 
 // hasEntityHere reports whether the caller has an entity in the request's namespace. It is false in a descendant of the token's
 // namespace, because the caller's factors do not belong there.
@@ -74,7 +74,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 		return nil, errNoEntityHere
 	}
 	if strings.HasPrefix(c.Token.Path, "auth/token/") {
-		return nil, engine.Errorf(engine.Denied, "a token that another token created cannot set up an authenticator app: use the token of your own login")
+		return nil, engine.Errorf(engine.Denied, "a token created by another token cannot set up an authenticator app: use the token of your own login")
 	}
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {

@@ -55,13 +55,13 @@ func TestReplaceAuthenticator(t *testing.T) {
 		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
 		s.Fails(engine.Invalid, "code is invalid", token, engine.Update, path, fmt.Sprintf(`{"secret":%q,"code":"1","current_code":%q}`, app.secret, old.code(0)))
 		s.Fails(engine.Invalid, "20 bytes in base32", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
-		s.Fails(engine.Invalid, "in use already", token, engine.Update, path, old.setup("", old.code(0)))
+		s.Fails(engine.Invalid, "already in use", token, engine.Update, path, old.setup("", old.code(0)))
 		old.allowSelfEnrolment(false)
 		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, app.setup("", old.code(0)))
 		old.allowSelfEnrolment(true)
 
 		s.Must(token, engine.Update, path, app.setup("", old.code(0)))
-		app.wantDenied("used already", app.beginLogin(), app.method, app.code(0))
+		app.wantDenied("already used", app.beginLogin(), app.method, app.code(0))
 		time.Sleep(time.Minute)
 		old.wantDenied("invalid", old.beginLogin(), old.method, old.code(0))
 		app.signIn()
@@ -73,7 +73,7 @@ func TestATokenAloneAddsNoAuthenticator(t *testing.T) {
 		s, token := p.s, p.signIn()
 		p.allowSelfEnrolment(true)
 		second := p.newApp(token, p.create("identity/mfa/method/totp", `{"issuer":"second","enable_self_enrollment":true}`, "method_id"))
-		s.Fails(engine.Denied, "has a second factor already", token, engine.Update, authenticators+second.method, second.setup("", ""))
+		s.Fails(engine.Denied, "already has a second factor (method", token, engine.Update, authenticators+second.method, second.setup("", ""))
 		s.Must(token, engine.Update, authenticators+second.method, second.setup(p.method, p.code(0)))
 		time.Sleep(time.Minute)
 
@@ -125,7 +125,7 @@ func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
 		app := p.newApp(token, p.method)
 		for _, kind := range []string{"service", "batch"} {
 			child, _ := s.Create(token, "create", `{"type":"`+kind+`"}`)
-			s.Fails(engine.Denied, "another token created", child, engine.Update, authenticators+p.method, app.setup("", ""))
+			s.Fails(engine.Denied, "created by another token", child, engine.Update, authenticators+p.method, app.setup("", ""))
 		}
 		time.Sleep(15 * time.Minute)
 		s.Fails(engine.Denied, "last 15 minutes", token, engine.Update, authenticators+p.method, app.setup("", ""))

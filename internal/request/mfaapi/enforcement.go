@@ -28,8 +28,8 @@ type enforcementInfo struct {
 func (a *API) enforcementRoutes() []engine.Route {
 	fields := append([]engine.Field{{Name: "name", Help: "Name of the enforcement."}}, param.Fields[mfa.Enforcement]()...)
 	return []engine.Route{
-		{Path: "mfa/login-enforcement", Help: "All login enforcements.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[enforcementInfo]{}}, List: call.Handle(a.listEnforcements)},
-		{Path: "mfa/login-enforcement/{name}", Help: "Which logins need a second factor.", Fields: fields, AnyNode: true,
+		{Path: "mfa/login-enforcement", Help: "List the login enforcements.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[enforcementInfo]{}}, List: call.Handle(a.listEnforcements)},
+		{Path: "mfa/login-enforcement/{name}", Help: "A login enforcement, which defines the logins that need a second factor.", Fields: fields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: enforcementInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(a.readEnforcement), Write: call.Handle(a.writeEnforcement), Delete: call.Handle(a.deleteEnforcement)},
 	}
@@ -80,7 +80,7 @@ func (a *API) listEnforcements(ctx context.Context, c *call.Call, _ *engine.Requ
 func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if !call.ValidName(name) {
-		return nil, engine.Invalidf("the name of an enforcement has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends")
+		return nil, engine.Invalidf("the enforcement name must be 1 to 128 letters, digits, '_', '-' or '.', and must not start or end with '-' or '.'")
 	}
 	e, err := a.findEnforcement(ctx, c, name)
 	if err != nil {
@@ -105,7 +105,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 // validateEnforcement rejects an enforcement that applies to no login, or that no login could pass.
 func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) error {
 	if len(e.Methods) == 0 {
-		return engine.Invalidf("missing mfa_method_ids: the IDs of the MFA methods, one of which is to be passed")
+		return engine.Invalidf("missing mfa_method_ids: list the IDs of the MFA methods that a login may use")
 	}
 	for _, id := range e.Methods {
 		if _, err := requireMethod(ctx, c, id, anyType); err != nil {
@@ -130,7 +130,7 @@ func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) 
 	return nil
 }
 
-var errTokenAuthMethod = engine.Invalidf("the token auth method cannot have login MFA: its tokens are made with other tokens, not by a login")
+var errTokenAuthMethod = engine.Invalidf("the token auth method cannot have login MFA: its tokens are created by other tokens, not by a login")
 
 func (a *API) deleteEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, req.Data.String("name"), nil)

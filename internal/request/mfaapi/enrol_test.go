@@ -97,7 +97,7 @@ func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 			return p.s.Serve(t.Context(), &gateway.Request{ID: "id", Token: resp.Auth.ClientToken, Operation: engine.Update, Path: "identity/mfa/method/totp/generate",
 				Body: body, Header: http.Header{"X-Vault-Mfa": {header}}})
 		}
-		for header, want := range map[string]string{"": "has a second factor already", "app:1": "the code is", "app:" + used: "used already"} {
+		for header, want := range map[string]string{"": "already has a second factor (method", "app:1": "the code is", "app:" + used: "already used"} {
 			if _, err := generate(header); engine.KindOf(err) != engine.Denied || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q: got %v, want %q", header, err, want)
 			}
@@ -106,7 +106,7 @@ func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 		if generated, err := generate("app:" + p.code(0)); err != nil || generated.Data == nil {
 			t.Errorf("with a code: %+v, %v", generated, err)
 		}
-		p.wantDenied("used already", p.beginLogin(), p.method, p.code(0))
+		p.wantDenied("already used", p.beginLogin(), p.method, p.code(0))
 	})
 }
 
@@ -198,6 +198,6 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		p.s.Must(token, engine.Update, own, newKey())
 		late := newKey()
 		p.s.Must(token, engine.Delete, own+"/"+activetest.Data(t, p.s.Must(token, engine.List, own, ""))["keys"].([]any)[0].(string), "")
-		p.s.Fails(engine.Invalid, "nobody waits for this answer", token, engine.Update, own, late)
+		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, late)
 	})
 }

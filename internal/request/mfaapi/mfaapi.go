@@ -74,18 +74,18 @@ func (a *API) methodRoutes() []engine.Route {
 	list := engine.Answers{engine.List: engine.Named[methodInfo]{}}
 	itemResponses := engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
-		{Path: "mfa/method", Help: "All MFA methods.", AnyNode: true, Answers: list, List: call.Handle(listMethods(anyType))},
+		{Path: "mfa/method", Help: "List the MFA methods.", AnyNode: true, Answers: list, List: call.Handle(listMethods(anyType))},
 		{Path: "mfa/method/{method_id}", Help: "An MFA method of any type.", Fields: []engine.Field{methodField()}, AnyNode: true,
 			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Never{}}, Read: call.Handle(readMethod(anyType)), Write: rejectUnsupportedType},
-		{Path: "mfa/method/totp", Help: "Make a method of codes that people's apps make.", Fields: settings, AnyNode: true,
+		{Path: "mfa/method/totp", Help: "Create or list TOTP methods.", Fields: settings, AnyNode: true,
 			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writeTOTPMethod), List: call.Handle(listMethods(mfa.TOTP))},
-		{Path: "mfa/method/totp/{method_id}", Help: "A method of codes that people's apps make.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
+		{Path: "mfa/method/totp/{method_id}", Help: "A TOTP method, which accepts codes from an authenticator app.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
 			Answers: itemResponses, Read: call.Handle(readMethod(mfa.TOTP)), Write: call.Handle(writeTOTPMethod), Delete: call.Handle(a.deleteMethod(mfa.TOTP))},
 	}
 }
 
 func rejectUnsupportedType(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.Unsupported, "identity/%s: totp and webauthn are the types of MFA methods that are supported: write identity/mfa/method/totp or identity/mfa/method/webauthn", req.Path)
+	return nil, engine.Errorf(engine.Unsupported, "identity/%s: only totp and webauthn MFA methods are supported: write to identity/mfa/method/totp or identity/mfa/method/webauthn", req.Path)
 }
 
 func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -118,7 +118,7 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 		return nil, err
 	}
 	if m == nil {
-		return nil, engine.Invalidf("there is no MFA method %q: write identity/mfa/method/%s to make one", id, methodType)
+		return nil, engine.Invalidf("there is no MFA method %q: write to identity/mfa/method/%s to create one", id, methodType)
 	}
 	return m, checkType(m, methodType)
 }
@@ -132,7 +132,7 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.K
 		}
 		for _, other := range all {
 			if other.ID != m.ID && other.Name == m.Name {
-				return nil, engine.Invalidf("the MFA method %s is called %q already", other.ID, m.Name)
+				return nil, engine.Invalidf("the MFA method %s already has the name %q", other.ID, m.Name)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ const anyType = ""
 // path.
 func checkType(m *mfa.Known, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
-		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths below identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
+		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
 	}
 	return nil
 }
@@ -237,7 +237,7 @@ func (a *API) deleteMethod(methodType string) call.Handler {
 				return nil, err
 			}
 			if users := mfa.UsedBy(all, m.ID); len(users) > 0 {
-				return nil, engine.Invalidf("the MFA method cannot be deleted: the login enforcements %s have it", strings.Join(users, ", "))
+				return nil, engine.Invalidf("the MFA method cannot be deleted: it is used by these login enforcements: %s", strings.Join(users, ", "))
 			}
 		}
 		mfa.DeleteMethod(req, m.ID)

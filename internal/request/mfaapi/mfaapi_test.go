@@ -119,8 +119,8 @@ func TestTwoPhases(t *testing.T) {
 			t.Errorf("the token: %v", own)
 		}
 		p.wantDenied("mfa_request_id", id, p.method, p.code(30*time.Second)) // the login has completed
-		p.wantDenied("used already", p.beginLogin(), p.method, code)
-		p.wantDenied("used already", p.beginLogin(), p.method, p.code(-30*time.Second)) // a code older than the used one
+		p.wantDenied("already used", p.beginLogin(), p.method, code)
+		p.wantDenied("already used", p.beginLogin(), p.method, p.code(-30*time.Second)) // a code older than the used one
 		time.Sleep(30 * time.Second)
 		if _, err := p.validate(p.beginLogin(), "app", "passcode="+p.code(0)); err != nil { // by the method's name
 			t.Error(err)
@@ -141,7 +141,7 @@ func TestOnePhase(t *testing.T) {
 		if resp, err := p.loginWithHeader("other:1", p.method+":"+code); err != nil || resp.Auth == nil {
 			t.Fatalf("%+v, %v", resp, err)
 		}
-		for value, want := range map[string]string{p.method + ":" + code: "used already", p.method: "invalid or has expired", "app:12": "invalid or has expired", "other:123456": "code is missing"} {
+		for value, want := range map[string]string{p.method + ":" + code: "already used", p.method: "invalid or has expired", "app:12": "invalid or has expired", "other:123456": "code is missing"} {
 			if resp, err := p.loginWithHeader(value); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %+v, %v", value, resp, err)
 			}
@@ -157,7 +157,7 @@ func TestLessonCodesWorkOnceHoweverTheyAreWritten(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, again := range []string{code, " " + code, code + " ", "passcode=" + code, code[:3] + "\u00a0" + code[3:]} {
-			p.wantDenied("used already", p.beginLogin(), p.method, again)
+			p.wantDenied("already used", p.beginLogin(), p.method, again)
 		}
 	})
 }
@@ -194,12 +194,12 @@ func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/id/"+p.entity, `{"disabled":true}`)
 		p.wantDenied("disabled", id, p.method, p.code(0))
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/id/"+p.entity, `{"disabled":false}`)
-		p.s.Fails(engine.Invalid, "enforcements all have it", p.s.Root, engine.Delete, "identity/mfa/method/totp/"+p.method, "")
+		p.s.Fails(engine.Invalid, "used by these login enforcements: all", p.s.Root, engine.Delete, "identity/mfa/method/totp/"+p.method, "")
 
 		// This auth method does not identify the user.
 		p.s.Must(p.s.Root, engine.Update, "sys/auth/login", `{"type":"login"}`)
 		p.enforce(`"auth_method_types":"login"`)
-		p.s.Fails(engine.Denied, "does not say who logs in", "", engine.Update, "auth/login/login", `{"policies":"p"}`)
+		p.s.Fails(engine.Denied, "does not identify the user", "", engine.Update, "auth/login/login", `{"policies":"p"}`)
 
 		// The auth method is disabled while a login is pending.
 		p.enforce(`"auth_method_types":"userpass"`)
@@ -350,7 +350,7 @@ func TestBadInput(t *testing.T) {
 			{"method/totp", `{"issuer":"a","key_size":4}`, "key_size"},
 			{"method/totp", `{"issuer":"a","skew":9}`, "skew"},
 			{"method/totp", `{"issuer":"a","max_validation_attempts":-1}`, "max_validation_attempts"},
-			{"method/totp", `{"issuer":"a","method_name":"app"}`, `is called "app" already`},
+			{"method/totp", `{"issuer":"a","method_name":"app"}`, `already has the name "app"`},
 			{"method/totp/none", `{"issuer":"a"}`, "there is no MFA method"},
 			{"method/totp/admin-generate", `{"method_id":"` + p.method + `","entity_id":"none"}`, "no entity"},
 			{"login-enforcement/e", `{"auth_method_types":"userpass"}`, "mfa_method_ids"},
@@ -362,7 +362,7 @@ func TestBadInput(t *testing.T) {
 			p.s.Fails(engine.Invalid, c.want, p.s.Root, engine.Update, "identity/mfa/"+c.path, c.body)
 		}
 		for _, kind := range []string{"duo", "okta", "pingid"} {
-			p.s.Fails(engine.Unsupported, "totp and webauthn are the types", p.s.Root, engine.Update, "identity/mfa/method/"+kind, `{}`)
+			p.s.Fails(engine.Unsupported, "only totp and webauthn MFA methods are supported", p.s.Root, engine.Update, "identity/mfa/method/"+kind, `{}`)
 		}
 		p.s.Fails(engine.Invalid, "mfa_request_id parameter is required", "", engine.Update, "sys/mfa/validate", `{}`)
 		p.s.Fails(engine.Invalid, "one code", "", engine.Update, "sys/mfa/validate", `{"mfa_request_id":"x","mfa_payload":{"a":["1","2"]}}`)

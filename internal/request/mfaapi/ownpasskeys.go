@@ -20,19 +20,19 @@ type ownKey struct {
 
 func (a *API) ownPasskeyRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "mfa/passkeys", Help: "The passkeys of who asks. A write adds one, and answers what the browser is to be asked, until nothing is left to ask: first to use a passkey that is there, then to make another.",
+		{Path: "mfa/passkeys", Help: "List or add the caller's passkeys. Adding takes three writes. The first returns a challenge for an existing passkey, the second a challenge to create the new one, and the third stores it.",
 			Fields: []engine.Field{
 				methodField(),
-				{Name: "answer", Help: "The browser's answer to the last question, as JSON in a text. Leave it out to begin."},
-				{Name: "name", Help: "What to call the passkey, with the last answer."},
+				{Name: "answer", Help: "The browser's response to the last challenge, as a JSON string. Omit it in the first request."},
+				{Name: "name", Help: "Name of the new passkey. Send it with the last request."},
 			},
 			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}}, List: call.Handle(listOwnPasskeys), Write: call.Handle(a.addOwnPasskey)},
-		{Path: "mfa/passkeys/{id}", Help: "A passkey of who asks. The last one for a method cannot be deleted.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as listed."}},
+		{Path: "mfa/passkeys/{id}", Help: "Delete one of the caller's passkeys. The last passkey for a method cannot be deleted.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as listed."}},
 			Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: call.Handle(deleteOwnPasskey)},
 	}
 }
 
-var errNoEntity = engine.Invalidf("this token is nobody's: passkeys belong to people who have signed in with an auth method")
+var errNoEntity = engine.Invalidf("this token has no entity: log in with an auth method to manage your passkeys")
 
 func listOwnPasskeys(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	if c.Identity == nil {

@@ -57,7 +57,7 @@ func TestPasskey(t *testing.T) {
 		p.wantDenied("mfa_request_id", id, p.method, escapeJSON(registration)) // the login has completed
 
 		id = p.beginLogin()
-		p.s.Fails(engine.Denied, "has a second factor for this login already", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
+		p.s.Fails(engine.Denied, "already has a second factor for this login", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
 		response := device.Use(t, p.requestChallenge("challenge", id))
 		p.finishLogin(id, response)
 		other := p.beginLogin()
@@ -86,13 +86,13 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 		stranger.Make(t, map[string]any{"rp": map[string]any{"id": "vault.example.com"}, "challenge": "x"})
 		p.wantDenied("not accepted", id, p.method, escapeJSON(stranger.Use(t, p.requestChallenge("challenge", id))))
 		device.Origin, device.Count = site, 3
-		p.wantDenied("may have been copied", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
+		p.wantDenied("may have been cloned", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
 		for range 2 {
 			p.wantDenied("not accepted", id, p.method, "{}")
 		}
-		p.wantDenied("too many wrong answers", id, p.method, "{}")
+		p.wantDenied("too many failed passkey attempts", id, p.method, "{}")
 		device.Count = 20
-		p.wantDenied("too many wrong answers", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
+		p.wantDenied("too many failed passkey attempts", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
 		time.Sleep(15 * time.Minute)
 		id = p.beginLogin()
 		p.finishLogin(id, device.Use(t, p.requestChallenge("challenge", id)))
@@ -132,17 +132,17 @@ func TestPasskeyMethod(t *testing.T) {
 		}
 		for body, want := range map[string]string{
 			`{}`:                              "origins is required",
-			`{"origins":"vault.example.com"}`: "is no origin",
-			`{"origins":"https://a.example.com/ui/"}`:                                "is no origin",
+			`{"origins":"vault.example.com"}`: "is not a valid origin",
+			`{"origins":"https://a.example.com/ui/"}`:                                "is not a valid origin",
 			`{"origins":"https://10.0.0.1:8200"}`:                                    "IP address",
 			`{"origins":"http://vault.example.com"}`:                                 "https://",
-			`{"origins":"https://vault"}`:                                            "is no domain",
-			`{"origins":"https://a.example.com","relying_party_id":"b.example.com"}`: "not below",
-			`{"origins":"https://a.example.com","method_name":"app"}`:                `is called "app" already`,
+			`{"origins":"https://vault"}`:                                            "is not a domain name",
+			`{"origins":"https://a.example.com","relying_party_id":"b.example.com"}`: "outside the domain",
+			`{"origins":"https://a.example.com","method_name":"app"}`:                `already has the name "app"`,
 		} {
 			p.s.Fails(engine.Invalid, want, p.s.Root, engine.Update, "identity/mfa/method/webauthn", body)
 		}
-		p.s.Fails(engine.Invalid, `stays "example.com"`, p.s.Root, engine.Update, path, `{"relying_party_id":"vault.example.com"}`)
+		p.s.Fails(engine.Invalid, `cannot be changed from "example.com"`, p.s.Root, engine.Update, path, `{"relying_party_id":"vault.example.com"}`)
 		p.s.Fails(engine.Invalid, "there is no MFA method", p.s.Root, engine.Update, "identity/mfa/method/totp/"+p.method, `{"issuer":"a"}`)
 		p.s.Must(p.s.Root, engine.Delete, "identity/mfa/login-enforcement/all", "")
 		p.s.Must(p.s.Root, engine.Delete, path, "")
@@ -171,7 +171,7 @@ func TestOwnPasskeys(t *testing.T) {
 		ask := func(answer string) map[string]any {
 			return activetest.Data(t, p.s.Must(token, engine.Update, own, add(answer)))["publicKey"].(map[string]any)
 		}
-		p.s.Fails(engine.Invalid, "nobody waits for this answer", token, engine.Update, own, add("{}"))
+		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, add("{}"))
 		ask("")
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add("{}"))
 		proof := first.Use(t, ask(""))
@@ -180,7 +180,7 @@ func TestOwnPasskeys(t *testing.T) {
 		if resp := p.s.Must(token, engine.Update, own, add(registration)); resp != nil && resp.Data != nil {
 			t.Errorf("after the last answer: %+v", resp)
 		}
-		p.s.Fails(engine.Invalid, "nobody waits for this answer", token, engine.Update, own, add(registration))
+		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, add(registration))
 
 		list := activetest.Data(t, p.s.Must(token, engine.List, own, ""))
 		keys, info := list["keys"].([]any), list["key_info"].(map[string]any)
@@ -194,7 +194,7 @@ func TestOwnPasskeys(t *testing.T) {
 		p.s.Fails(engine.Invalid, "only passkey", token, engine.Delete, own+"/"+keys[1].(string), "")
 		id = p.beginLogin()
 		p.wantDenied("not accepted", id, p.method, escapeJSON(first.Use(t, p.requestChallenge("challenge", id))))
-		p.s.Fails(engine.Invalid, "nobody's", p.s.Root, engine.Update, own, add(""))
+		p.s.Fails(engine.Invalid, "token has no entity", p.s.Root, engine.Update, own, add(""))
 
 		ask("")
 		time.Sleep(6 * time.Minute)

@@ -11,13 +11,13 @@ import (
 
 func (a *API) secretRoutes() []engine.Route {
 	responses := engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}
-	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity whose secret it is."}}
+	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity that owns the secret."}}
 	return []engine.Route{
-		{Path: "mfa/method/totp/generate", Help: "Generate the caller's own secret. A caller who has another second factor sends its code in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: responses, Write: call.Handle(a.generateOwn)},
-		{Path: "mfa/method/totp/self-enroll", Help: "Make the secret of who is logging in, and has none yet.", Public: true, Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
-			Fields: []engine.Field{{Name: "mfa_request_id", Help: "What the login answered."}, {Name: "mfa_method_id", Help: "ID of the method."}}, Write: call.Handle(a.enrolAtLogin)},
-		{Path: "mfa/method/totp/admin-generate", Help: "Make the secret of an entity, for that person's app.", Fields: entityFields, Answers: responses, Write: call.Handle(adminGenerate)},
-		{Path: "mfa/method/totp/admin-destroy", Help: "Delete the secret of an entity, whose codes then count no more.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
+		{Path: "mfa/method/totp/generate", Help: "Generate a TOTP secret for the caller. A caller who already has a second factor must send its code in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: responses, Write: call.Handle(a.generateOwn)},
+		{Path: "mfa/method/totp/self-enroll", Help: "Generate a TOTP secret during login, for a user who has none yet.", Public: true, Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
+			Fields: []engine.Field{{Name: "mfa_request_id", Help: "Request ID from the login response."}, {Name: "mfa_method_id", Help: "ID of the method."}}, Write: call.Handle(a.enrolAtLogin)},
+		{Path: "mfa/method/totp/admin-generate", Help: "Generate a TOTP secret for an entity.", Fields: entityFields, Answers: responses, Write: call.Handle(adminGenerate)},
+		{Path: "mfa/method/totp/admin-destroy", Help: "Delete an entity's TOTP secret, which invalidates its codes.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
 	}
 }
 
@@ -61,7 +61,7 @@ func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Pers
 		return nil, err
 	}
 	if enrolled {
-		return &engine.Response{Warnings: []string{"Entity already has a secret for MFA method \"" + m.ID + "\": it stays as it is. To replace it, delete it with admin-destroy first."}}, nil
+		return &engine.Response{Warnings: []string{"Entity already has a secret for MFA method \"" + m.ID + "\", so nothing was changed. To replace the secret, delete it with admin-destroy first."}}, nil
 	}
 	enrolment, err := enrol(ctx, *m)
 	if err != nil {

@@ -17,14 +17,14 @@ func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement)
 		previous, current []string
 		exists            func(p *call.Place, value string) (bool, error)
 	}{
-		{"auth_method_types", `use a type as "vault auth enable" takes it`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
+		{"auth_method_types", `use a type that "vault auth enable" accepts`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
 			return p.Routing.IsAuthType(kind), nil
 		}},
-		{"identity_group_ids", "give a group's ID, not its name", before.Groups, e.Groups, func(p *call.Place, id string) (bool, error) {
+		{"identity_group_ids", "use the group's ID, not its name", before.Groups, e.Groups, func(p *call.Place, id string) (bool, error) {
 			g, err := p.Identities.Group(ctx, c.Tx, id)
 			return g != nil, err
 		}},
-		{"identity_entity_ids", "give an entity's ID, not its name", before.Entities, e.Entities, func(p *call.Place, id string) (bool, error) {
+		{"identity_entity_ids", "use the entity's ID, not its name", before.Entities, e.Entities, func(p *call.Place, id string) (bool, error) {
 			entity, err := p.Identities.Entity(ctx, c.Tx, id)
 			return entity != nil, err
 		}},

@@ -12,14 +12,14 @@ import (
 
 // LoginRoutes returns the routes that complete a login, relative to sys/.
 func (a *API) LoginRoutes() []engine.Route {
-	return []engine.Route{{Path: "mfa/validate", Help: "Prove the second factor of a login, and get its token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
+	return []engine.Route{{Path: "mfa/validate", Help: "Verify the second factor of a pending login, and return its token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
 		Fields: []engine.Field{
-			{Name: "mfa_request_id", Help: "What the login answered."},
-			{Name: "mfa_payload", Type: engine.Object, Help: "Codes by the ID or name of their method: {\"ID\": [\"123456\"]}. That of a passkey is the browser's answer, as JSON in a text."},
+			{Name: "mfa_request_id", Help: "Request ID from the login response."},
+			{Name: "mfa_payload", Type: engine.Object, Help: "Codes, keyed by method ID or name: {\"ID\": [\"123456\"]}. For a passkey, send the browser's response as a JSON string."},
 		}, Write: call.Handle(a.validate)}}
 }
 
-var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, used already, or older than 5 minutes: log in again")
+var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, already used, or older than 5 minutes: log in again")
 
 // validate completes a pending login. It applies the current configuration, including changes since the first factor was passed.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -55,7 +55,7 @@ type loginState struct {
 func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Request) (*loginState, error) {
 	id := req.Data.String("mfa_request_id")
 	if id == "" {
-		return nil, engine.Invalidf("the mfa_request_id parameter is required: a login answers it")
+		return nil, engine.Invalidf("the mfa_request_id parameter is required: take it from the login response")
 	}
 	p, err := mfa.LoadPending(ctx, req.Storage, id)
 	if err != nil {
@@ -117,7 +117,7 @@ func parsePayload(raw json.RawMessage) (mfa.Codes, error) {
 		if json.Unmarshal(value, &list) != nil || len(list) != 1 {
 			var code string
 			if json.Unmarshal(value, &code) != nil {
-				return nil, engine.Invalidf("mfa_payload must have one code, a text, for each method: {\"METHOD_ID\": [\"123456\"]}")
+				return nil, engine.Invalidf("mfa_payload must have exactly one code, as a string, for each method: {\"METHOD_ID\": [\"123456\"]}")
 			}
 			list = []string{code}
 		}

@@ -22,16 +22,16 @@ import (
 
 // authRequest is an authentication request (https://openid.net/specs/openid-connect-core-1_0.html#AuthRequest).
 type authRequest struct {
-	Scope           string `param:"scope" help:"Scopes, with spaces between them; openid is one of them."`
-	ResponseType    string `param:"response_type" help:"code."`
-	ResponseMode    string `param:"response_mode" help:"query, or nothing."`
-	ClientID        string `param:"client_id" help:"Who asks."`
-	RedirectURI     string `param:"redirect_uri" help:"Where the person is sent back to."`
-	State           string `param:"state" help:"What the client gets back with the code."`
-	Nonce           string `param:"nonce" help:"What the ID token is to hold."`
-	MaxAge          string `param:"max_age" help:"Seconds since the person last signed in, at most."`
-	Challenge       string `param:"code_challenge" help:"PKCE's challenge, which public clients must send."`
-	ChallengeMethod string `param:"code_challenge_method" help:"S256, or plain."`
+	Scope           string `param:"scope" help:"Space-separated scopes. Must include openid."`
+	ResponseType    string `param:"response_type" help:"Must be code."`
+	ResponseMode    string `param:"response_mode" help:"Must be query, if set."`
+	ClientID        string `param:"client_id" help:"ID of the client."`
+	RedirectURI     string `param:"redirect_uri" help:"URI to redirect the user to."`
+	State           string `param:"state" help:"Opaque value that is returned to the client with the code."`
+	Nonce           string `param:"nonce" help:"Value for the nonce claim of the ID token."`
+	MaxAge          string `param:"max_age" help:"Maximum time since the user last signed in, in seconds."`
+	Challenge       string `param:"code_challenge" help:"PKCE code challenge. Required for public clients."`
+	ChallengeMethod string `param:"code_challenge_method" help:"PKCE challenge method: S256 or plain."`
 	Request         string `param:"request" help:"Not supported."`
 	RequestURI      string `param:"request_uri" help:"Not supported."`
 }
@@ -40,7 +40,7 @@ type authRequest struct {
 type authorized struct {
 	Code     string `json:"code"`
 	State    string `json:"state"`
-	Location string `json:"location" help:"The client's address, with all that it gets."`
+	Location string `json:"location" help:"The client's redirect URI, with the response parameters."`
 }
 
 // refusal is an OAuth error response.
@@ -48,13 +48,13 @@ type refusal struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description"`
 	State       string `json:"state,omitempty" help:"The state of the authentication request."`
-	Location    string `json:"location,omitempty" help:"The client's address, with the error, if the browser may go there."`
+	Location    string `json:"location,omitempty" help:"The client's redirect URI, with the error. Omitted if the browser must not be redirected."`
 }
 
 func (a *API) flowRoutes() []engine.Route {
 	fields := withNameField("Name of the provider.", param.Fields[authRequest]()...)
 	response := engine.Bare{Data: engine.Either{authorized{}, refusal{}}}
-	return []engine.Route{{Path: call.OIDCAuthorize, Help: "A code with which a client learns who the caller is.", Fields: fields, Public: true, Self: true, FreeForm: true,
+	return []engine.Route{{Path: call.OIDCAuthorize, Help: "Issue an authorization code, which a client exchanges for the caller's ID token.", Fields: fields, Public: true, Self: true, FreeForm: true,
 		Answers: engine.Answers{engine.Read: response, engine.Update: response}, Read: call.Handle(a.authorize), Write: call.Handle(a.authorize)}}
 }
 
@@ -104,7 +104,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	case !p.allows(app.ID):
 		return in.reject("", oauthError{"unauthorized_client", "this client may not use the provider: list it in allowed_client_ids"})
 	case !app.allowsRedirect(in.RedirectURI):
-		return in.reject("", oauthError{"invalid_request", "redirect_uri is not one of those that are registered for the client"})
+		return in.reject("", oauthError{"invalid_request", "redirect_uri is not registered for this client"})
 	}
 	issuer, err := a.providerIssuer(c, p, req.Data.String("name"))
 	if err != nil {
@@ -123,7 +123,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 		return nil, err
 	}
 	if limit, _ := strconv.ParseInt(in.MaxAge, 10, 64); oauthErr == nil && in.MaxAge != "" && time.Now().Unix()-authTime > limit {
-		oauthErr = &oauthError{"login_required", "the person signed in longer ago than max_age allows"}
+		oauthErr = &oauthError{"login_required", "the user's last sign-in is older than max_age"}
 	}
 	if oauthErr != nil {
 		return in.reject(redirectWith(url.Values{"error": {oauthErr.code}, "error_description": {oauthErr.description}}), *oauthErr)
@@ -176,7 +176,7 @@ func (in *authRequest) validate(app *client) *oauthError {
 	age, err := strconv.ParseInt(in.MaxAge, 10, 64)
 	switch {
 	case len(in.State) > maxParamSize || len(in.Nonce) > maxParamSize || len(in.Scope) > maxParamSize:
-		return &oauthError{"invalid_request", "state, nonce and scope have at most 4096 bytes each"}
+		return &oauthError{"invalid_request", "state, nonce and scope must each be at most 4096 bytes"}
 	case in.Request != "":
 		return &oauthError{"request_not_supported", "request objects are not supported"}
 	case in.RequestURI != "":
@@ -188,15 +188,15 @@ func (in *authRequest) validate(app *client) *oauthError {
 	case in.ResponseMode != "" && in.ResponseMode != "query":
 		return &oauthError{"invalid_request", "response_mode must be query"}
 	case !slices.Contains(strings.Fields(in.Scope), openid):
-		return &oauthError{"invalid_scope", "scope must hold openid"}
+		return &oauthError{"invalid_scope", "scope must include openid"}
 	case in.MaxAge != "" && (err != nil || age < 0):
-		return &oauthError{"invalid_request", "max_age is no number of seconds"}
+		return &oauthError{"invalid_request", "max_age must be a non-negative number of seconds"}
 	case app.Type == public && in.Challenge == "":
 		return &oauthError{"invalid_request", "PKCE is required for public clients: code_challenge is missing"}
 	case in.Challenge == "" && in.ChallengeMethod != "":
 		return &oauthError{"invalid_request", "code_challenge is missing"}
 	case in.Challenge != "" && !isPKCEValue(in.Challenge):
-		return &oauthError{"invalid_request", "code_challenge must have 43 to 128 unreserved characters"}
+		return &oauthError{"invalid_request", "code_challenge must be 43 to 128 unreserved characters"}
 	case in.ChallengeMethod != "" && in.ChallengeMethod != "S256" && in.ChallengeMethod != "plain":
 		return &oauthError{"invalid_request", "code_challenge_method must be S256 or plain"}
 	}
@@ -226,10 +226,10 @@ func (p *provider) grantedScopes(scope string) []string {
 // one of the client's assignments must include the caller.
 func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *client) (*identity.Caller, *oauthError, error) {
 	if c.Token == nil {
-		return nil, &oauthError{"login_required", "nobody is signed in"}, nil
+		return nil, &oauthError{"login_required", "the user is not signed in"}, nil
 	}
 	if c.CheckPolicies() != nil {
-		return nil, &oauthError{"access_denied", "the person's policies do not allow " + string(req.Operation) + " on identity/" + req.Path}, nil
+		return nil, &oauthError{"access_denied", "the user's policies do not allow " + string(req.Operation) + " on identity/" + req.Path}, nil
 	}
 	user, err := callerIdentity(c)
 	if err != nil {
@@ -237,7 +237,7 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	}
 	assigned, err := app.isAssigned(ctx, req.Storage, user)
 	if err == nil && !assigned {
-		return nil, &oauthError{"access_denied", "no assignment of the client allows this person to use it"}, nil
+		return nil, &oauthError{"access_denied", "no assignment of the client includes this user"}, nil
 	}
 	return user, nil, err
 }

@@ -19,12 +19,12 @@ import (
 
 // client is an application whose users sign in through this server.
 type client struct {
-	Key            string   `json:"key" default:"default" help:"Key that signs the ID tokens; set at creation only."`
-	Redirects      []string `json:"redirect_uris" help:"Addresses of the application to which people may be sent back."`
-	Assignments    []string `json:"assignments" help:"Assignments that say who may use it; allow_all: everybody."`
-	Type           string   `json:"client_type" default:"confidential" enum:"confidential,public" help:"confidential, or public for what cannot keep a secret; set at creation only."`
-	IDTokenTTL     int64    `json:"id_token_ttl" param:",seconds" default:"24h" help:"Time that ID tokens live." answer:"Seconds."`
-	AccessTokenTTL int64    `json:"access_token_ttl" param:",seconds" default:"24h" help:"Time that access tokens live." answer:"Seconds."`
+	Key            string   `json:"key" default:"default" help:"Key that signs the ID tokens. It cannot be changed later."`
+	Redirects      []string `json:"redirect_uris" help:"URIs that users may be redirected to after they sign in."`
+	Assignments    []string `json:"assignments" help:"Assignments that define who may use the client. allow_all allows everyone."`
+	Type           string   `json:"client_type" default:"confidential" enum:"confidential,public" help:"Use public for an application that cannot keep a secret, and confidential otherwise. It cannot be changed later."`
+	IDTokenTTL     int64    `json:"id_token_ttl" param:",seconds" default:"24h" help:"Lifetime of ID tokens." answer:"Seconds."`
+	AccessTokenTTL int64    `json:"access_token_ttl" param:",seconds" default:"24h" help:"Lifetime of access tokens." answer:"Seconds."`
 	ID             string   `json:"client_id" param:",readonly"`
 	Secret         string   `json:"client_secret,omitempty" param:",readonly,omitempty"`
 }
@@ -42,8 +42,8 @@ type listedClient struct {
 
 // assignment lists the entities and groups that may use a client.
 type assignment struct {
-	Entities []string `json:"entity_ids" help:"IDs of entities."`
-	Groups   []string `json:"group_ids" help:"IDs of groups."`
+	Entities []string `json:"entity_ids" help:"IDs of the assigned entities."`
+	Groups   []string `json:"group_ids" help:"IDs of the assigned groups."`
 }
 
 var (
@@ -64,11 +64,11 @@ func (a *API) clientRoutes() []engine.Route {
 		return engine.Answers{engine.Read: read, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	}
 	return []engine.Route{
-		{Path: "oidc/client", Help: "All clients.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[listedClient]{}}, List: listClients},
-		{Path: "oidc/client/{name}", Help: "An application that has people sign in here.", Fields: withNameField("Name of the client.", param.Fields[client]()...), AnyNode: true, Exists: clients.exists,
+		{Path: "oidc/client", Help: "List the clients.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[listedClient]{}}, List: listClients},
+		{Path: "oidc/client/{name}", Help: "A client: an application whose users sign in through this server.", Fields: withNameField("Name of the client.", param.Fields[client]()...), AnyNode: true, Exists: clients.exists,
 			Answers: responses(param.Answer[client]{}), Read: clients.read, Write: a.writeClient, Delete: deleteClient},
-		{Path: "oidc/assignment", Help: "The names of all assignments.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAssignments},
-		{Path: "oidc/assignment/{name}", Help: "Who may use a client.", Fields: withNameField("Name of the assignment.", param.Fields[assignment]()...), AnyNode: true, Exists: assignments.exists,
+		{Path: "oidc/assignment", Help: "List the assignments.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAssignments},
+		{Path: "oidc/assignment/{name}", Help: "An assignment, which lists the entities and groups that may use a client.", Fields: withNameField("Name of the assignment.", param.Fields[assignment]()...), AnyNode: true, Exists: assignments.exists,
 			Answers: responses(param.Answer[assignment]{}), Read: readAssignment, Write: writeAssignment, Delete: deleteAssignment},
 	}
 }
@@ -91,7 +91,7 @@ func (a *API) writeClient(ctx context.Context, req *engine.Request) (*engine.Res
 	}
 	c.Redirects, c.Assignments = sortedSet(c.Redirects), sortedSet(c.Assignments)
 	if old != nil && (c.Key != old.Key || c.Type != old.Type) {
-		return nil, engine.Invalidf("key and client_type cannot be changed after creation: make another client")
+		return nil, engine.Invalidf("key and client_type cannot be changed after creation: create a new client")
 	}
 	if err := a.checkClient(ctx, req, c); err != nil {
 		return nil, err
@@ -111,9 +111,9 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 	case c.Type != confidential && c.Type != public:
 		return engine.Invalidf("client_type must be confidential or public")
 	case len(c.Redirects) > maxRedirects:
-		return engine.Invalidf("a client has at most %d redirect_uris", maxRedirects)
+		return engine.Invalidf("a client can have at most %d redirect_uris", maxRedirects)
 	case c.AccessTokenTTL <= 0 || c.IDTokenTTL <= 0:
-		return engine.Invalidf("access_token_ttl and id_token_ttl must be a second or more")
+		return engine.Invalidf("access_token_ttl and id_token_ttl must be at least one second")
 	}
 	for _, uri := range c.Redirects {
 		if err := checkRedirect(uri); err != nil {
@@ -142,9 +142,9 @@ func checkRedirect(uri string) error {
 	switch {
 	case err != nil, u.Scheme == "", len(uri) > 2048, strings.Contains(uri, "#"), strings.ContainsFunc(uri, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }),
 		isHTTP && u.Host == "", isHTTP && u.User != nil:
-		return engine.Invalidf("redirect_uris: %q is not an absolute URI without a fragment", uri)
+		return engine.Invalidf("redirect_uris: %q must be an absolute URI without a fragment", uri)
 	case slices.Contains([]string{"javascript", "data", "vbscript", "file", "blob", "about", "filesystem", "view-source"}, u.Scheme):
-		return engine.Invalidf("redirect_uris: the scheme %q is not one of an application", u.Scheme)
+		return engine.Invalidf("redirect_uris: the scheme %q is not allowed", u.Scheme)
 	}
 	return nil
 }
@@ -259,7 +259,7 @@ func readAssignment(ctx context.Context, req *engine.Request) (*engine.Response,
 func writeAssignment(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == allowAll {
-		return nil, engine.Invalidf("the assignment %q is part of the server, and cannot be changed", name)
+		return nil, engine.Invalidf("the assignment %q is built in and cannot be changed", name)
 	}
 	if err := checkName("assignment", name); err != nil {
 		return nil, err
@@ -281,7 +281,7 @@ func writeAssignment(ctx context.Context, req *engine.Request) (*engine.Response
 func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == allowAll {
-		return nil, engine.Invalidf("the assignment %q is part of the server, and cannot be deleted", name)
+		return nil, engine.Invalidf("the assignment %q is built in and cannot be deleted", name)
 	}
 	var users []string
 	err := clients.forEach(ctx, req.Storage, func(user string, c *client) error {
@@ -294,7 +294,7 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 		return nil, err
 	}
 	if len(users) > 0 {
-		return nil, engine.Invalidf("the assignment %q cannot be deleted: the clients %s have it", name, strings.Join(users, ", "))
+		return nil, engine.Invalidf("the assignment %q cannot be deleted: it is used by these clients: %s", name, strings.Join(users, ", "))
 	}
 	req.Storage.Delete(assignments.prefix + name)
 	return nil, nil

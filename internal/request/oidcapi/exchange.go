@@ -22,19 +22,19 @@ import (
 
 // tokenRequest is a token request (https://openid.net/specs/openid-connect-core-1_0.html#TokenRequest).
 type tokenRequest struct {
-	Grant    string `param:"grant_type" help:"authorization_code."`
-	Code     string `param:"code" help:"What authorize gave."`
-	Redirect string `param:"redirect_uri" help:"The same as there."`
-	Verifier string `param:"code_verifier" help:"What PKCE's challenge was made of."`
-	ClientID string `param:"client_id" help:"Who asks, if no header says so."`
-	Secret   string `param:"client_secret" help:"Its secret, if no header has it."`
+	Grant    string `param:"grant_type" help:"Must be authorization_code."`
+	Code     string `param:"code" help:"Authorization code from the authorize endpoint."`
+	Redirect string `param:"redirect_uri" help:"Must match the redirect_uri of the authorization request."`
+	Verifier string `param:"code_verifier" help:"PKCE code verifier."`
+	ClientID string `param:"client_id" help:"ID of the client, unless it is in the Authorization header."`
+	Secret   string `param:"client_secret" help:"Secret of the client, unless it is in the Authorization header."`
 }
 
 // tokens is the successful response of the token endpoint.
 type tokens struct {
-	Access  string `json:"access_token" help:"Opens userinfo, and nothing else."`
+	Access  string `json:"access_token" help:"Valid only for the userinfo endpoint."`
 	Type    string `json:"token_type"`
-	Expires int64  `json:"expires_in" help:"Seconds that access_token lives."`
+	Expires int64  `json:"expires_in" help:"Lifetime of the access token, in seconds."`
 	ID      string `json:"id_token"`
 }
 
@@ -49,15 +49,15 @@ const accessTokenPrefix = "oidc/access/"
 func (a *API) exchangeRoutes() []engine.Route {
 	info := engine.Bare{Data: engine.Either{map[string]any{}, refusal{}}}
 	return []engine.Route{
-		{Path: "oidc/provider/{name}/token", Help: "Tokens for the code that authorize gave.", Fields: withNameField("Name of the provider.", param.Fields[tokenRequest]()...), Public: true, FreeForm: true,
+		{Path: "oidc/provider/{name}/token", Help: "Exchange an authorization code for tokens.", Fields: withNameField("Name of the provider.", param.Fields[tokenRequest]()...), Public: true, FreeForm: true,
 			Answers: engine.Answers{engine.Update: engine.Bare{Data: engine.Either{tokens{}, refusal{}}}}, Write: call.Handle(a.exchange)},
-		{Path: "oidc/provider/{name}/userinfo", Help: "Who the person is that an access token is about.", Public: true, FreeForm: true,
-			Fields:  withNameField("Name of the provider.", engine.Field{Name: "access_token", Help: "The token, if no header has it."}),
+		{Path: "oidc/provider/{name}/userinfo", Help: "Return the claims about the user of an access token.", Public: true, FreeForm: true,
+			Fields:  withNameField("Name of the provider.", engine.Field{Name: "access_token", Help: "Access token, unless it is in a header."}),
 			Answers: engine.Answers{engine.Read: info, engine.Update: info}, Read: call.Handle(a.userinfo), Write: call.Handle(a.userinfo)},
 	}
 }
 
-var errInvalidGrant = oauthError{"invalid_grant", "the code is unknown, over, used already, or not for this client, redirect_uri or code_verifier"}
+var errInvalidGrant = oauthError{"invalid_grant", "the code is unknown, expired or already used, or does not match the client, redirect_uri or code_verifier"}
 
 func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[tokenRequest](req.Data)
@@ -231,7 +231,7 @@ func (a *API) userinfo(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 	if allowed == nil {
-		resp, err := errorResponse(http.StatusUnauthorized, oauthError{"invalid_token", "the access token is unknown, has expired or was withdrawn: sign in again"})
+		resp, err := errorResponse(http.StatusUnauthorized, oauthError{"invalid_token", "the access token is unknown, has expired or was revoked: sign in again"})
 		resp.Raw.Header = http.Header{"Www-Authenticate": {`Bearer error="invalid_token"`}}
 		return resp, err
 	}

@@ -58,7 +58,7 @@ func Adopt(v storage.View, kind, name string, a Adopted) error {
 		v.Put(clientIDPrefix+c.ID, []byte(name))
 		return clients.put(v, name, c)
 	}
-	return engine.Invalidf("unknown kind %q", kind)
+	return engine.Invalidf("unknown record type %q", kind)
 }
 
 // AdoptKey stores the imported key k under name and schedules its rotation. k must already have its pairs.

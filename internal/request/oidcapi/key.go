@@ -20,14 +20,14 @@ type keyInfo = oidc.Key
 func (a keyring) keyRoutes() []engine.Route {
 	fields := withNameField("Name of the key.", param.Fields[keyInfo]()...)
 	responses := engine.Answers{engine.Read: param.Answer[keyInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
-	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "Time for which the public key that signs now is published afterwards; the key's own by default. 0 ends all tokens that it has signed."}
+	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. 0 invalidates all tokens that the current pair signed."}
 	return []engine.Route{
-		{Path: "oidc/key", Help: "The names of all keys.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}},
+		{Path: "oidc/key", Help: "List the signing keys.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}},
 			List: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				return listResponse(oidc.ListKeys(ctx, req.Storage))
 			}},
-		{Path: "oidc/key/{name}", Help: "A key that signs tokens, and is replaced by itself.", Fields: fields, Answers: responses, AnyNode: true, Read: a.readKey, Write: a.writeKey, Delete: a.deleteKey},
-		{Path: "oidc/key/{name}/rotate", Help: "Sign with another key pair from now on.", Fields: withNameField("Name of the key.", ttlField),
+		{Path: "oidc/key/{name}", Help: "A key that signs tokens and rotates automatically.", Fields: fields, Answers: responses, AnyNode: true, Read: a.readKey, Write: a.writeKey, Delete: a.deleteKey},
+		{Path: "oidc/key/{name}/rotate", Help: "Rotate the key now.", Fields: withNameField("Name of the key.", ttlField),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: a.rotateKey},
 	}
 }
@@ -36,7 +36,7 @@ func (a keyring) keyRoutes() []engine.Route {
 func (a keyring) requireKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 	if err == nil && k == nil {
-		err = engine.Invalidf("there is no key %q: write it at identity/oidc/key/%s", name, name)
+		err = engine.Invalidf("there is no key %q: create it at identity/oidc/key/%s", name, name)
 	}
 	return k, err
 }
@@ -137,14 +137,14 @@ func (a keyring) deleteKey(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 	if name == oidc.DefaultKey {
-		return nil, engine.Invalidf("the key %q is part of the server, and cannot be deleted", name)
+		return nil, engine.Invalidf("the key %q is built in and cannot be deleted", name)
 	}
 	users, err := keyUsers(ctx, req.Storage, name)
 	if err != nil {
 		return nil, err
 	}
 	if len(users) > 0 {
-		return nil, engine.Invalidf("the key %q cannot be deleted: %s use it", name, strings.Join(users, ", "))
+		return nil, engine.Invalidf("the key %q cannot be deleted: it is used by %s", name, strings.Join(users, ", "))
 	}
 	req.Work.Remove(k.Rotates, rotationPrefix+name)
 	oidc.DeleteKey(req.Storage, name)
@@ -253,7 +253,7 @@ func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oi
 		if r.Key != key {
 			return nil
 		}
-		return checkTokenTTL("the ttl of the role "+name, r.TTL, k)
+		return checkTokenTTL("the ttl of role "+name, r.TTL, k)
 	})
 	if err != nil {
 		return err
@@ -262,6 +262,6 @@ func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oi
 		if c.Key != key {
 			return nil
 		}
-		return checkTokenTTL("the id_token_ttl of the client "+name, c.IDTokenTTL, k)
+		return checkTokenTTL("the id_token_ttl of client "+name, c.IDTokenTTL, k)
 	})
 }

@@ -119,7 +119,7 @@ func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(sli
 
 func checkName(kind, name string) error {
 	if !call.ValidName(name) {
-		return engine.Invalidf("the name of a %s has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends", kind)
+		return engine.Invalidf("the %s name must be 1 to 128 letters, digits, '_', '-' or '.', and must not start or end with '-' or '.'", kind)
 	}
 	return nil
 }
@@ -130,13 +130,13 @@ func withNameField(help string, more ...engine.Field) []engine.Field {
 
 // config is the issuer configuration for identity tokens.
 type config struct {
-	Issuer string `json:"issuer" help:"URL at which others reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node."`
+	Issuer string `json:"issuer" help:"URL at which verifiers reach this server, such as https://vault.example.com:8200. Defaults to the active node's api_addr."`
 }
 
 const configKey = "oidc/config"
 
 func (a *API) configRoutes() []engine.Route {
-	return []engine.Route{{Path: "oidc/config", Help: "The issuer of identity tokens.", Fields: param.Fields[config](), AnyNode: true,
+	return []engine.Route{{Path: "oidc/config", Help: "Configure the issuer of identity tokens.", Fields: param.Fields[config](), AnyNode: true,
 		Answers: engine.Answers{engine.Read: param.Answer[config]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}}, Read: readConfig, Write: writeConfig}}
 }
 
@@ -170,7 +170,7 @@ func cleanIssuer(issuer string) (string, error) {
 	}
 	u, err := url.Parse(issuer)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.ForceQuery || strings.Contains(issuer, "#") {
-		return "", engine.Invalidf("issuer must be a URL such as https://vault.example.com:8200, without a query and a fragment")
+		return "", engine.Invalidf("issuer must be a URL such as https://vault.example.com:8200, without a query or fragment")
 	}
 	return strings.TrimSuffix(issuer, "/"), nil
 }
@@ -182,7 +182,7 @@ func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) 
 		configured = a.addr
 	}
 	if configured == "" {
-		return "", engine.Errorf(engine.Unavailable, "nobody knows the address of this server: set issuer, or api_addr in its configuration")
+		return "", engine.Errorf(engine.Unavailable, "the address of this server is unknown: set issuer, or set api_addr in the server configuration")
 	}
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }
@@ -200,9 +200,9 @@ func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Req
 func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	switch {
 	case c.Identity == nil:
-		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token stands for nobody)")
+		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token has no entity)")
 	case c.Home.Here != c.Here:
-		return nil, engine.Invalidf("the entity of the token is of another namespace: ask there, or log in here")
+		return nil, engine.Invalidf("the token's entity belongs to another namespace: send the request to that namespace, or log in to this one")
 	}
 	return c.Identity, nil
 }

@@ -18,9 +18,9 @@ import (
 // provider is an OpenID provider, which signs users in to applications
 // (https://developer.hashicorp.com/vault/docs/concepts/oidc-provider).
 type provider struct {
-	Issuer         string   `json:"issuer" help:"URL at which applications and browsers reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node."`
-	AllowedClients []string `json:"allowed_client_ids" help:"Client IDs of the applications that may use it; \"*\": all."`
-	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may ask for, besides openid."`
+	Issuer         string   `json:"issuer" help:"URL at which applications and browsers reach this server, such as https://vault.example.com:8200. Defaults to the active node's api_addr."`
+	AllowedClients []string `json:"allowed_client_ids" help:"Client IDs of the applications that may use the provider. \"*\" allows all."`
+	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may request, in addition to openid."`
 
 	// ID distinguishes the provider from a deleted one with the same name. It is empty for the built-in provider and for
 	// providers that earlier releases created.
@@ -29,8 +29,8 @@ type provider struct {
 
 // scope is a set of claims that applications request by name.
 type scope struct {
-	Template    string `json:"template" help:"Its claims: a JSON object with parameters, or that in base64."`
-	Description string `json:"description" help:"What it tells of people."`
+	Template    string `json:"template" help:"Claims of the scope, as a JSON object with template parameters. May be base64-encoded."`
+	Description string `json:"description" help:"Description of the user data that the scope reveals."`
 }
 
 var (
@@ -47,16 +47,16 @@ func (a *API) providerRoutes() []engine.Route {
 	providerFields, scopeFields := withNameField("Name of the provider.", param.Fields[provider]()...), withNameField("Name of the scope.", param.Fields[scope]()...)
 	clientFilter := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
 	return []engine.Route{
-		{Path: "oidc/provider", Help: "All providers.", Fields: []engine.Field{clientFilter}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
-		{Path: "oidc/provider/{name}", Help: "An issuer to which applications send people.", Fields: providerFields, AnyNode: true,
+		{Path: "oidc/provider", Help: "List the providers.", Fields: []engine.Field{clientFilter}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
+		{Path: "oidc/provider/{name}", Help: "An OpenID provider, which signs users in to applications.", Fields: providerFields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: param.Answer[provider]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
-		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "What applications need to know of the provider.", Public: true, Fields: withNameField("Name of the provider."),
+		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "OpenID discovery document of the provider.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}}, Read: call.Handle(a.discoverProvider)},
 		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: a.providerKeys},
-		{Path: "oidc/scope", Help: "The names of all scopes.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: scopes.list},
-		{Path: "oidc/scope/{name}", Help: "Claims that applications ask for by name.", Fields: scopeFields, AnyNode: true, Exists: scopes.exists,
+		{Path: "oidc/scope", Help: "List the scopes.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: scopes.list},
+		{Path: "oidc/scope/{name}", Help: "A scope: a set of claims that applications request by name.", Fields: scopeFields, AnyNode: true, Exists: scopes.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[scope]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    scopes.read, Write: writeScope, Delete: deleteScope},
 	}
@@ -134,7 +134,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		}
 		for _, claim := range template.ClaimNames() {
 			if other, taken := scopeByClaim[claim]; taken && other != name {
-				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both have the claim %q. Applications that ask for both get that of the one they name last.", other, name, claim))
+				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both, the scope that it lists last takes precedence.", other, name, claim))
 			}
 			scopeByClaim[claim] = name
 		}
@@ -148,7 +148,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 func deleteProvider(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == defaultProvider {
-		return nil, engine.Invalidf("the provider %q is part of the server, and cannot be deleted", name)
+		return nil, engine.Invalidf("the provider %q is built in and cannot be deleted", name)
 	}
 	req.Storage.Delete(providers.prefix + name)
 	return nil, nil
@@ -255,7 +255,7 @@ func (a keyring) providerKeys(ctx context.Context, req *engine.Request) (*engine
 func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == openid {
-		return nil, engine.Invalidf("the scope %q is part of every provider, and cannot be changed", openid)
+		return nil, engine.Invalidf("the scope %q is part of every provider and cannot be changed", openid)
 	}
 	if err := checkName("scope", name); err != nil {
 		return nil, err
@@ -280,7 +280,7 @@ func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, err
 func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == openid {
-		return nil, engine.Invalidf("the scope %q is part of every provider, and cannot be deleted", openid)
+		return nil, engine.Invalidf("the scope %q is part of every provider and cannot be deleted", openid)
 	}
 	var users []string
 	err := providers.forEach(ctx, req.Storage, func(user string, p *provider) error {
@@ -293,7 +293,7 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 		return nil, err
 	}
 	if len(users) > 0 {
-		return nil, engine.Invalidf("the scope %q cannot be deleted: the providers %s have it", name, strings.Join(users, ", "))
+		return nil, engine.Invalidf("the scope %q cannot be deleted: it is used by these providers: %s", name, strings.Join(users, ", "))
 	}
 	req.Storage.Delete(scopes.prefix + name)
 	return nil, nil

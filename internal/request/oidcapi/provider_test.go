@@ -336,7 +336,7 @@ func TestAssignments(t *testing.T) {
 	if _, response, location := p.authorize(); response["error"] != "login_required" || location.Get("error") != "login_required" { // oidcc-prompt-none-not-logged-in
 		t.Errorf("nobody is signed in: %v", response)
 	}
-	p.s.Fails(engine.Invalid, "the clients app have it", p.s.Root, engine.Delete, "identity/oidc/assignment/staff", "")
+	p.s.Fails(engine.Invalid, "used by these clients: app", p.s.Root, engine.Delete, "identity/oidc/assignment/staff", "")
 }
 
 // Codes and access tokens expire and are removed from storage. A user whose login is older than max_age must sign in again.
@@ -393,15 +393,15 @@ func TestBadInputOfTheProvider(t *testing.T) {
 		{"provider/p", `{"scopes_supported":"none"}`, `there is no scope "none"`},
 		{"provider/p", `{"issuer":"ftp://a"}`, "must be a URL"},
 		{"scope/openid", `{}`, "part of every provider"},
-		{"scope/a b", `{}`, "the name of a scope"},
+		{"scope/a b", `{}`, "the scope name must"},
 		{"scope/s", `{"template":"[]"}`, "JSON object"},
 		{"assignment/allow_all", `{}`, "cannot be changed"},
 	} {
 		p.s.Fails(engine.Invalid, c.want, p.s.Root, engine.Update, "identity/oidc/"+c.path, c.body)
 	}
 	p.s.Fails(engine.NotFound, "no provider", "", engine.Read, "identity/oidc/provider/none/.well-known/openid-configuration", "")
-	p.s.Fails(engine.Invalid, "client app use it", p.s.Root, engine.Delete, "identity/oidc/key/k", "")
-	p.s.Fails(engine.Invalid, "the providers default have it", p.s.Root, engine.Delete, "identity/oidc/scope/profile", "")
+	p.s.Fails(engine.Invalid, "used by client app", p.s.Root, engine.Delete, "identity/oidc/key/k", "")
+	p.s.Fails(engine.Invalid, "used by these providers: default", p.s.Root, engine.Delete, "identity/oidc/scope/profile", "")
 	p.s.Must(p.s.Root, engine.Update, "identity/oidc/scope/twice", `{"template":"{\"name\":1}"}`)
 	if resp := p.s.Must(p.s.Root, engine.Update, "identity/oidc/provider/p", `{"scopes_supported":["openid","profile","twice"],"issuer":"https://id.example.com"}`); len(resp.Warnings) != 1 {
 		t.Errorf("two scopes with one claim: %v", resp.Warnings)

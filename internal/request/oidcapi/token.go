@@ -19,17 +19,17 @@ import (
 // role configures the identity tokens that callers request for themselves.
 type role struct {
 	Key      string `json:"key" help:"Key that signs the tokens."`
-	Template string `json:"template" help:"Claims besides the usual ones: a JSON object with parameters, or that in base64."`
-	ClientID string `json:"client_id" help:"Whom the tokens are for (aud); a random ID by default."`
-	TTL      int64  `json:"ttl" param:",seconds" default:"24h" help:"Time that the tokens live." answer:"Seconds."`
+	Template string `json:"template" help:"Additional claims, as a JSON object with template parameters. May be base64-encoded."`
+	ClientID string `json:"client_id" help:"Audience (aud) of the tokens. Defaults to a random ID."`
+	TTL      int64  `json:"ttl" param:",seconds" default:"24h" help:"Lifetime of the tokens." answer:"Seconds."`
 }
 
 var roles = collection[role]{"oidc/role/", "role"}
 
 func (a *API) roleRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "oidc/role", Help: "The names of all roles.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: roles.list},
-		{Path: "oidc/role/{name}", Help: "What identity tokens are like.", Fields: withNameField("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
+		{Path: "oidc/role", Help: "List the roles.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: roles.list},
+		{Path: "oidc/role/{name}", Help: "A role, which sets the key, claims and lifetime of identity tokens.", Fields: withNameField("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[role]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    roles.read, Write: a.writeRole, Delete: deleteRole},
 	}
@@ -108,7 +108,7 @@ type issued struct {
 // activity is the introspection response.
 type activity struct {
 	Active bool   `json:"active"`
-	Error  string `json:"error,omitempty" help:"Why it is not."`
+	Error  string `json:"error,omitempty" help:"Why the token is not active."`
 }
 
 // discovery is the discovery document for identity tokens
@@ -128,11 +128,11 @@ type keySet struct {
 
 func (a *API) tokenRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "oidc/token/{name}", Help: "A signed token that says who asks.", Fields: withNameField("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
-		{Path: "oidc/introspect", Help: "Whether an identity token is valid, and whom it is about still active.",
-			Fields:  []engine.Field{{Name: "token", Help: "The token."}, {Name: "client_id", Help: "Whom it must be for."}},
+		{Path: "oidc/token/{name}", Help: "Issue a signed identity token for the caller.", Fields: withNameField("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
+		{Path: "oidc/introspect", Help: "Check that an identity token is valid and that its entity is still active.",
+			Fields:  []engine.Field{{Name: "token", Help: "Identity token to check."}, {Name: "client_id", Help: "Audience that the token must have."}},
 			Answers: engine.Answers{engine.Update: engine.Bare{Data: activity{}}}, Write: call.Handle(a.introspect)},
-		{Path: "oidc/.well-known/openid-configuration", Help: "What verifiers need to know of the issuer of identity tokens.", Public: true,
+		{Path: "oidc/.well-known/openid-configuration", Help: "OpenID discovery document for identity tokens.", Public: true,
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: discovery{}}}, Read: call.Handle(a.discover)},
 		{Path: "oidc/.well-known/keys", Help: "The public keys that verify identity tokens.", Public: true,
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: call.Handle(a.publicKeys)},
@@ -209,7 +209,7 @@ func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request)
 			return nil, err
 		}
 		if entity == nil || entity.Disabled {
-			reason = "the entity is gone or disabled"
+			reason = "the entity was deleted or is disabled"
 		}
 	}
 	return okResponse(activity{reason == "", reason})
@@ -235,7 +235,7 @@ func (a keyring) verify(ctx context.Context, req *engine.Request, rawToken strin
 			return claims, "", nil
 		}
 	}
-	return claims, "no key of this namespace has signed the token", nil
+	return claims, "no key in this namespace matches the token's signature", nil
 }
 
 func (a *API) discover(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -130,7 +130,7 @@ func TestRotate(t *testing.T) {
 	}
 	for range 100 {
 		if _, err := s.Do(s.Root, engine.Update, "identity/oidc/key/k/rotate", "{}"); err != nil {
-			if !strings.Contains(err.Error(), "former key pairs") {
+			if !strings.Contains(err.Error(), "retired key pairs") {
 				t.Error(err)
 			}
 			return
@@ -178,7 +178,7 @@ func TestBadInputOfTokens(t *testing.T) {
 		{"key/k2", `{"algorithm":"none"}`, "unknown signing algorithm"},
 		{"key/k2", `{"rotation_period":"30s"}`, "at least one minute"},
 		{"key/k2", `{"rotation_period":"1h","verification_ttl":"11h"}`, "10 times"},
-		{"key/-a", `{}`, "the name of a key"},
+		{"key/-a", `{}`, "the key name must"},
 		{"key/none/rotate", `{}`, `there is no key "none"`},
 		{"role/r", `{}`, "key parameter is required"},
 		{"role/r", `{"key":"none"}`, `there is no key "none"`},
@@ -191,8 +191,8 @@ func TestBadInputOfTokens(t *testing.T) {
 		s.Fails(engine.Invalid, c.want, s.Root, engine.Update, "identity/oidc/"+c.path, c.body)
 	}
 	s.Must(s.Root, engine.Update, "identity/oidc/role/r", `{"key":"k"}`)
-	s.Fails(engine.Invalid, "role r use it", s.Root, engine.Delete, "identity/oidc/key/k", "")
-	s.Fails(engine.Invalid, "the ttl of the role r", s.Root, engine.Update, "identity/oidc/key/k", `{"verification_ttl":"1h"}`)
+	s.Fails(engine.Invalid, "used by role r", s.Root, engine.Delete, "identity/oidc/key/k", "")
+	s.Fails(engine.Invalid, "the ttl of role r", s.Root, engine.Update, "identity/oidc/key/k", `{"verification_ttl":"1h"}`)
 	s.Fails(engine.Invalid, "no entity", s.Root, engine.Read, "identity/oidc/token/r", "")
 	s.Fails(engine.Invalid, `there is no role "none"`, ada, engine.Read, "identity/oidc/token/none", "")
 	s.Must(s.Root, engine.Update, "identity/oidc/key/k", `{"allowed_client_ids":"other"}`)
