@@ -21,23 +21,24 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// kind is what keys are made: of a type, and as many bits.
-type kind struct {
+// keySpec is the type and size of a key to generate.
+type keySpec struct {
 	name string // rsa, ec or ed25519
 	bits int64
 }
 
-// parseKind checks a type, by its short name or OpenSSH's, and a size. For 0 bits, RSA keys have as many as usual.
-func parseKind(name string, bits, usual int64) (kind, error) {
+// parseKeySpec validates a key type and size. name is a short name or an OpenSSH name. If bits is 0, the type's default size is
+// used.
+func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
 		if err != nil || bits != 0 && bits != size {
-			return kind{}, engine.Invalidf("key_type %s does not go with key_bits %d: leave key_bits out", name, bits)
+			return keySpec{}, engine.Invalidf("key_type %s does not match key_bits %d: omit key_bits", name, bits)
 		}
 		name, bits = "ec", size
 	}
-	allowed := map[string][]int64{"rsa": {usual, 2048, 3072, 4096}, "ec": {256, 384, 521}, "ed25519": {0}}
-	k := kind{strings.TrimPrefix(name, "ssh-"), bits}
+	allowed := map[string][]int64{"rsa": {defaultRSABits, 2048, 3072, 4096}, "ec": {256, 384, 521}, "ed25519": {0}}
+	k := keySpec{strings.TrimPrefix(name, "ssh-"), bits}
 	sizes := allowed[k.name]
 	switch {
 	case sizes == nil:
@@ -47,13 +48,13 @@ func parseKind(name string, bits, usual int64) (kind, error) {
 	case bits == 0:
 		k.bits = sizes[0]
 	case !slices.Contains(sizes, bits):
-		return k, engine.Invalidf("key_bits %d: an %s key has %s", bits, k.name, map[string]string{"rsa": "2048, 3072 or 4096", "ec": "256, 384 or 521"}[k.name])
+		return k, engine.Invalidf("key_bits %d is not supported: an %s key must have %s bits", bits, k.name, map[string]string{"rsa": "2048, 3072 or 4096", "ec": "256, 384 or 521"}[k.name])
 	}
 	return k, nil
 }
 
-// generate makes a key of a kind, once a request: a request that meets a conflict does not spend the time again.
-func (k kind) generate(req *engine.Request) (crypto.Signer, error) {
+// generate generates the key. A request that is retried after a conflict reuses it, because generation is slow.
+func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	return engine.Once(req, "key", func() (s crypto.Signer, err error) {
 		switch k.name {
 		case "rsa":
@@ -71,8 +72,8 @@ func (k kind) generate(req *engine.Request) (crypto.Signer, error) {
 	})
 }
 
-// privateText is a private key as ssh and ssh-keygen read it.
-func privateText(s crypto.Signer) (string, error) {
+// encodePrivateKey encodes a private key in a format that ssh and ssh-keygen can read.
+func encodePrivateKey(s crypto.Signer) (string, error) {
 	block := &pem.Block{}
 	var err error
 	switch k := s.(type) {
@@ -90,8 +91,8 @@ func privateText(s crypto.Signer) (string, error) {
 	return string(pem.EncodeToMemory(block)), nil
 }
 
-// parsePublic reads a line as in authorized_keys, or only its base64 part.
-func parsePublic(text string) (ssh.PublicKey, error) {
+// parsePublicKey parses an authorized_keys line, or only its base64 part.
+func parsePublicKey(text string) (ssh.PublicKey, error) {
 	if raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil {
 		if bare, err := ssh.ParsePublicKey(raw); err == nil {
 			text = string(ssh.MarshalAuthorizedKey(bare))
@@ -99,50 +100,50 @@ func parsePublic(text string) (ssh.PublicKey, error) {
 	}
 	public, _, options, rest, err := ssh.ParseAuthorizedKey([]byte(text))
 	if err != nil {
-		return nil, engine.Invalidf("public_key could not be parsed: it must be a line such as \"ssh-ed25519 AAAA…\", as a .pub file has it, and RSA keys have at most 8192 bits")
+		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 8192 bits")
 	}
 	if _, signed := public.(*ssh.Certificate); signed {
-		return nil, engine.Invalidf("public_key is a certificate: give the key itself, from the .pub file without \"-cert\"")
+		return nil, engine.Invalidf("public_key is a certificate: provide the key itself, from the .pub file that has no \"-cert\" in its name")
 	}
 	if len(options) > 0 || strings.TrimSpace(string(rest)) != "" {
-		return nil, engine.Invalidf("public_key must be one key, without options before it")
+		return nil, engine.Invalidf("public_key must be a single key, without authorized_keys options")
 	}
 	return public, nil
 }
 
-// keyLengths are the types of keys that a role signs, with the lengths of each; none: the type has one only.
+// keyLengths maps the key types that a role allows to their allowed lengths. A type with a fixed size needs no lengths.
 type keyLengths map[string][]int64
 
-// shortNames are the names of types that stand for several of OpenSSH's.
+// shortNames maps each short key type name to the OpenSSH names that it covers.
 func shortNames() map[string][]string {
 	ecdsa := []string{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoSKECDSA256}
 	return map[string][]string{"rsa": {ssh.KeyAlgoRSA}, "dsa": {"ssh-dss"}, "ec": ecdsa, "ecdsa": ecdsa, "ed25519": {ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519}}
 }
 
-// Take implements param.Value: a length is a number, a list of them, or a text with commas.
-func (l *keyLengths) Take(given any) error {
-	raw, _ := given.(json.RawMessage)
+// Take implements param.Value. A type's lengths are a number, a list of numbers, or a comma-separated string.
+func (l *keyLengths) Take(input any) error {
+	raw, _ := input.(json.RawMessage)
 	var lengths map[string]any
 	if err := json.Unmarshal(raw, &lengths); err != nil {
-		return fmt.Errorf("an object is needed")
+		return fmt.Errorf("expected an object")
 	}
 	out := keyLengths{}
 	for name, value := range lengths {
-		list, is := value.([]any)
-		if !is {
+		list, ok := value.([]any)
+		if !ok {
 			list = []any{value}
-			if text, is := value.(string); is {
+			if text, ok := value.(string); ok {
 				list = nil
-				for _, s := range texts(text) {
+				for _, s := range splitList(text) {
 					list = append(list, s)
 				}
 			}
 		}
 		sizes := []int64{}
-		for _, one := range list {
-			n, err := strconv.ParseInt(fmt.Sprint(one), 10, 64)
+		for _, item := range list {
+			n, err := strconv.ParseInt(fmt.Sprint(item), 10, 64)
 			if err != nil || n < 0 {
-				return fmt.Errorf("%s: a length is a number of bits, such as 3072", name)
+				return fmt.Errorf("%s: a length must be a number of bits, such as 3072", name)
 			}
 			sizes = append(sizes, n)
 		}
@@ -155,17 +156,17 @@ func (l *keyLengths) Take(given any) error {
 	return nil
 }
 
-// checkLengths refuses a type that there is not, or one whose keys differ in length without saying which.
+// checkLengths rejects an unknown key type. It also requires at least one length for a type that comes in several sizes.
 func checkLengths(name string, sizes []int64) error {
 	known := false
 	for short, types := range shortNames() {
 		known = known || name == short || slices.Contains(types, name)
 	}
 	if !known {
-		return fmt.Errorf("unknown type of key %q: it must be rsa, ec, ed25519 or dsa, or OpenSSH's name such as ecdsa-sha2-nistp256", name)
+		return fmt.Errorf("unknown key type %q: it must be rsa, ec, ed25519, dsa, or an OpenSSH name such as ecdsa-sha2-nistp256", name)
 	}
 	if !slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 }) && slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name) {
-		return fmt.Errorf("%s needs at least one length, since its keys differ in it", name)
+		return fmt.Errorf("%s needs at least one length, because keys of this type come in several sizes", name)
 	}
 	return nil
 }
@@ -178,26 +179,26 @@ func (l *keyLengths) Shown() any {
 	return *l
 }
 
-// allow refuses a key of a type or length that the role does not sign.
-func (l keyLengths) allow(public ssh.PublicKey) error {
+// checkKey rejects a key whose type or length the role does not allow.
+func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	if len(l) == 0 {
 		return nil
 	}
-	bits := length(public)
+	bits := keyBits(public)
 	for name, sizes := range l {
-		ofType := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
-		if ofType && (bits == 0 || slices.Contains(sizes, bits) || name == public.Type() && strings.Contains(name, "ecdsa")) {
+		typeMatches := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
+		if typeMatches && (bits == 0 || slices.Contains(sizes, bits) || name == public.Type() && strings.Contains(name, "ecdsa")) {
 			return nil
 		}
 	}
 	if bits == 0 {
-		return engine.Invalidf("the role does not sign keys of type %s (allowed_user_key_lengths)", public.Type())
+		return engine.Invalidf("the role does not allow keys of type %s (see allowed_user_key_lengths)", public.Type())
 	}
-	return engine.Invalidf("the role does not sign keys of type %s with %d bits (allowed_user_key_lengths)", public.Type(), bits)
+	return engine.Invalidf("the role does not allow keys of type %s with %d bits (see allowed_user_key_lengths)", public.Type(), bits)
 }
 
-// length is a key's size in bits; 0 where its type has one only.
-func length(public ssh.PublicKey) int64 {
+// keyBits returns the size of a key in bits, or 0 if its type has a fixed size.
+func keyBits(public ssh.PublicKey) int64 {
 	k, ok := public.(ssh.CryptoPublicKey)
 	if !ok {
 		return 0

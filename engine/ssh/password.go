@@ -16,31 +16,31 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// passwordPrefix: password/<SHA-256 of it> is what a one-time password is good for.
+// passwordPrefix, followed by the SHA-256 hash of a one-time password, is the storage key of its otpRecord.
 const passwordPrefix = "password/"
 
-// What hosts send to see whether they reach the server, and what it answers.
+// A host sends echoRequest to test its connection, and the server returns echoResponse.
 const (
 	echoRequest  = "verify-echo-request"
 	echoResponse = "verify-echo-response"
 )
 
-// login is what a one-time password is good for. Verifying it answers this.
+// login is the user, host and role that a one-time password is valid for. It is also the response of verify.
 type login struct {
 	User string `json:"username"`
 	IP   string `json:"ip"`
 	Role string `json:"role_name"`
 }
 
-// lent is a one-time password as it is stored.
-type lent struct {
+// otpRecord is the stored form of a one-time password.
+type otpRecord struct {
 	login
-	Until int64 `json:"until"` // Unix time
+	Expires int64 `json:"until"` // Unix time
 }
 
-// credential is a one-time password.
+// credential is the response that carries a one-time password.
 type credential struct {
-	Key  string `json:"key" help:"The password."`
+	Key  string `json:"key" help:"The one-time password."`
 	Type string `json:"key_type"`
 	User string `json:"username"`
 	IP   string `json:"ip"`
@@ -51,7 +51,7 @@ type echo struct {
 	Message string `json:"message"`
 }
 
-// rolesOf are the roles of an address.
+// rolesOf lists the roles that apply to an address.
 type rolesOf struct {
 	Roles []string `json:"roles"`
 }
@@ -59,108 +59,108 @@ type rolesOf struct {
 func (b *backend) passwordRoutes() []engine.Route {
 	ip := engine.Field{Name: "ip", Required: true, Help: "IP address of the host."}
 	return []engine.Route{
-		{Path: "creds/{role}", Help: "Lend a password that lets a user into a host once.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.lend,
-			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "User of the host; the role's default user if it is left out."}}},
-		{Path: "verify", Help: "Ask, as a host, whether a one-time password is good. It is used up by that.", Public: true,
+		{Path: "creds/{role}", Help: "Issue a one-time password for a user on a host.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.issueOTP,
+			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "Username on the host. Defaults to the role's default_user."}}},
+		{Path: "verify", Help: "Verify and consume a one-time password. Hosts call this endpoint.", Public: true,
 			Answers: engine.Answers{engine.Update: engine.Either{login{}, echo{}}}, Write: verify,
-			Fields: []engine.Field{{Name: "otp", Required: true, Help: "The password."}}},
-		{Path: "lookup", Help: "The roles of type otp that are for a host.", Answers: engine.Answers{engine.Update: rolesOf{}}, Write: b.lookup, Fields: []engine.Field{ip}},
+			Fields: []engine.Field{{Name: "otp", Required: true, Help: "One-time password to verify."}}},
+		{Path: "lookup", Help: "List the OTP roles that apply to a host.", Answers: engine.Answers{engine.Update: rolesOf{}}, Write: b.lookup, Fields: []engine.Field{ip}},
 	}
 }
 
-// hashed is the place of a one-time password. It is random, so its hash says nothing of it.
-func hashed(password string) string {
+// otpStorageKey returns the storage key of a one-time password. The password is random, so its hash reveals nothing.
+func otpStorageKey(password string) string {
 	sum := sha256.Sum256([]byte(password))
 	return passwordPrefix + hex.EncodeToString(sum[:])
 }
 
-// address is the host that a request names.
-func address(d engine.Data) (netip.Addr, error) {
+// parseIP parses the request's ip parameter.
+func parseIP(d engine.Data) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.TrimSpace(d.String("ip")))
 	if err != nil || ip.Zone() != "" {
-		return ip, engine.Invalidf("invalid IP %q: it must be an address such as 10.0.0.1, not a name", d.String("ip"))
+		return ip, engine.Invalidf("invalid IP %q: it must be an address such as 10.0.0.1, not a host name", d.String("ip"))
 	}
 	return ip.Unmap(), nil
 }
 
-// lend makes a one-time password. Its lease ends it if nobody has used it by then.
-func (b *backend) lend(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+// issueOTP issues a one-time password. An unused password is deleted when its lease expires.
+func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("role")
-	r, err := b.role(ctx, req.Storage, name, typeOTP)
+	r, err := b.loadRole(ctx, req.Storage, name, typeOTP)
 	if err != nil {
 		return nil, err
 	}
-	ip, err := address(req.Data)
+	ip, err := parseIP(req.Data)
 	if err != nil {
 		return nil, err
 	}
-	zero, err := zeroAddress(ctx, req.Storage)
+	zero, err := loadZeroAddressRoles(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
-	if !r.covers(ip) && !slices.Contains(zero.Roles, name) {
+	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 		return nil, engine.Invalidf("IP %s does not belong to role %s: its cidr_list and exclude_cidr_list do not allow it", ip, name)
 	}
-	user, err := r.fillDefaultUser(r.DefaultUser, req.Caller)
+	user, err := r.expandDefaultUser(r.DefaultUser, req.Caller)
 	if err != nil {
 		return nil, err
 	}
-	if asked := req.Data.String("username"); asked != "" && asked != user {
-		if r.Users != wildcard && !slices.Contains(filled(r.Users, r.UsersTemplate, req.Caller), asked) {
-			return nil, engine.Invalidf("username %s is not present in allowed users list of the role", asked)
+	if requested := req.Data.String("username"); requested != "" && requested != user {
+		if r.Users != wildcard && !slices.Contains(expandList(r.Users, r.UsersTemplate, req.Caller), requested) {
+			return nil, engine.Invalidf("username %s is not in the role's allowed_users", requested)
 		}
-		user = asked
+		user = requested
 	}
-	ttl, err := r.life(0, req.Mount)
+	ttl, err := r.resolveTTL(0, req.Mount)
 	if err != nil {
 		return nil, err
 	}
 	password, err := engine.Once(req, "password", func() (uuid.UUID, error) { return uuid.NewRandom() })
 	if err != nil {
-		return nil, fmt.Errorf("ssh: make password: %w", err)
+		return nil, fmt.Errorf("ssh: generate password: %w", err)
 	}
-	place := hashed(password.String())
-	if err := storage.PutJSON(req.Storage, place, lent{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
+	storageKey := otpStorageKey(password.String())
+	if err := storage.PutJSON(req.Storage, storageKey, otpRecord{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
 		return nil, err
 	}
 	return &engine.Response{
 		Data:  credential{password.String(), typeOTP, user, ip.String(), r.Port},
-		Lease: &engine.Lease{TTL: ttl, MaxTTL: ttl, Revoke: []byte(place)},
+		Lease: &engine.Lease{TTL: ttl, MaxTTL: ttl, Revoke: []byte(storageKey)},
 	}, nil
 }
 
-// Revoke implements engine.Revoker: the password is good no more.
-func (b *backend) Revoke(_ context.Context, req *engine.Request, place []byte) error {
-	req.Storage.Delete(string(place))
+// Revoke implements engine.Revoker. It deletes the password.
+func (b *backend) Revoke(_ context.Context, req *engine.Request, storageKey []byte) error {
+	req.Storage.Delete(string(storageKey))
 	return nil
 }
 
-// verify uses a password up. Of two requests at once one commits, and the other finds nothing.
+// verify consumes a password. If two requests race, one commits and the other does not find the password.
 func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	password := req.Data.String("otp")
 	if password == echoRequest {
 		return &engine.Response{Data: echo{echoResponse}}, nil
 	}
-	var l lent
-	place := hashed(password)
-	found, err := storage.GetJSON(ctx, req.Storage, place, &l)
+	var record otpRecord
+	storageKey := otpStorageKey(password)
+	found, err := storage.GetJSON(ctx, req.Storage, storageKey, &record)
 	if err != nil {
 		return nil, err
 	}
-	if !found || time.Now().Unix() >= l.Until {
-		return nil, engine.Invalidf("OTP not found: it was used, is over, or never was")
+	if !found || time.Now().Unix() >= record.Expires {
+		return nil, engine.Invalidf("OTP not found: it was already used, has expired, or never existed")
 	}
-	req.Storage.Delete(place)
-	return &engine.Response{Data: l.login}, nil
+	req.Storage.Delete(storageKey)
+	return &engine.Response{Data: record.login}, nil
 }
 
-// lookup lists the roles that lend passwords for a host.
+// lookup lists the roles that issue passwords for a host.
 func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	ip, err := address(req.Data)
+	ip, err := parseIP(req.Data)
 	if err != nil {
 		return nil, err
 	}
-	zero, err := zeroAddress(ctx, req.Storage)
+	zero, err := loadZeroAddressRoles(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
@@ -170,12 +170,12 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 	}
 	out := rolesOf{Roles: []string{}}
 	for _, name := range names {
-		place := rolePrefix + name
-		r, _, err := b.roles.Get(ctx, req.Storage, place, place, decodeRole)
+		storageKey := rolePrefix + name
+		r, _, err := b.roles.Get(ctx, req.Storage, storageKey, storageKey, decodeRole)
 		if err != nil {
-			return nil, fmt.Errorf("ssh: read %s: %w", place, err)
+			return nil, fmt.Errorf("ssh: read %s: %w", storageKey, err)
 		}
-		if r != nil && r.Type == typeOTP && r.covers(ip) && !slices.Contains(zero.Roles, name) {
+		if r != nil && r.Type == typeOTP && r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 			out.Roles = append(out.Roles, name)
 		}
 	}

@@ -12,70 +12,71 @@ import (
 	"github.com/strongroom/strongroom/engine/param"
 )
 
-// The types of roles.
+// These are the role types.
 const (
 	typeCA  = "ca"
 	typeOTP = "otp"
 )
 
-// defaultPort is the port of a role that gives none, or 0.
+// defaultPort is used if a role's port is unset or 0.
 const defaultPort = 22
 
-// role is whom a credential may be for, and what it may allow. One that the cache gives is shared.
+// role limits the users, hosts and permissions of the credentials that it issues. A cached role is shared and must not be
+// modified.
 type role struct {
-	usersOfRole
-	certificates
-	passwords
+	commonParams
+	caParams
+	otpParams
 }
 
-// usersOfRole are the parameters of both types of role.
-type usersOfRole struct {
-	Type                string `json:"key_type" enum:"ca,otp" help:"ca: keys are signed; otp: one-time passwords are lent."`
-	DefaultUser         string `json:"default_user" help:"User of the host where a request names none. Type otp needs one."`
-	DefaultUserTemplate bool   `json:"default_user_template" help:"The default user may have templates of the caller's identity, such as {{identity.entity.name}}."`
-	Users               string `json:"allowed_users" help:"Users that a request may name, separated by commas; * alone for any. Type otp always allows the default user."`
-	UsersTemplate       bool   `json:"allowed_users_template" help:"Allowed users may have templates of the caller's identity."`
-	TTL                 int64  `json:"ttl" param:",seconds" help:"How long a certificate or password lives; 0: the mount's default."`
-	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"How long it lives at the most; 0: the mount's maximum."`
+// commonParams holds the parameters that both role types have.
+type commonParams struct {
+	Type                string `json:"key_type" enum:"ca,otp" help:"Type of the role: ca signs keys, and otp issues one-time passwords."`
+	DefaultUser         string `json:"default_user" help:"Username to use if a request specifies none. Required for OTP roles."`
+	DefaultUserTemplate bool   `json:"default_user_template" help:"Allow identity templates in default_user, such as {{identity.entity.name}}."`
+	Users               string `json:"allowed_users" help:"Comma-separated usernames that a request may specify. A single * allows any user. OTP roles always allow the default user."`
+	UsersTemplate       bool   `json:"allowed_users_template" help:"Allow identity templates in allowed_users."`
+	TTL                 int64  `json:"ttl" param:",seconds" help:"Default lifetime of a certificate or password. 0 uses the mount's default."`
+	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"Maximum lifetime of a certificate or password. 0 uses the mount's maximum."`
 }
 
-// certificates are the parameters of type ca.
-type certificates struct {
-	UserCertificates   bool              `json:"allow_user_certificates" help:"Keys of users are signed."`
-	HostCertificates   bool              `json:"allow_host_certificates" help:"Keys of hosts are signed."`
-	Domains            string            `json:"allowed_domains" help:"Domains of hosts, separated by commas; * alone for any host. See allow_bare_domains and allow_subdomains."`
-	DomainsTemplate    bool              `json:"allowed_domains_template" help:"Allowed domains may have templates of the caller's identity."`
-	BareDomains        bool              `json:"allow_bare_domains" help:"A host may be an allowed domain itself."`
-	Subdomains         bool              `json:"allow_subdomains" help:"A host may be below an allowed domain."`
-	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Certificates may name nobody, and so be good for every user or host. Dangerous."`
-	CriticalOptions    string            `json:"allowed_critical_options" help:"Critical options that a request may have, separated by commas; empty: any."`
-	Extensions         string            `json:"allowed_extensions" help:"Extensions that a request may have, separated by commas; * for any; empty: none."`
-	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options where a request has none."`
-	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions where a request has none, such as permit-pty."`
-	ExtensionsTemplate bool              `json:"default_extensions_template" help:"Values of default extensions may have templates of the caller's identity."`
-	KeyIDs             bool              `json:"allow_user_key_ids" help:"A request may choose the key ID, which the host's log shows."`
-	KeyIDFormat        string            `json:"key_id_format" help:"Key ID, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
-	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Types of keys that are signed, each with its lengths: {\"rsa\": [3072, 4096], \"ed25519\": 0}. Empty: all."`
-	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Algorithm that an RSA authority signs by; default: rsa-sha2-256."`
-	Before             int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are signed, for clocks that are late."`
+// caParams holds the parameters of a CA role.
+type caParams struct {
+	UserCertificates   bool              `json:"allow_user_certificates" help:"Allow signing user certificates."`
+	HostCertificates   bool              `json:"allow_host_certificates" help:"Allow signing host certificates."`
+	Domains            string            `json:"allowed_domains" help:"Comma-separated domains for host certificates. A single * allows any host. See allow_bare_domains and allow_subdomains."`
+	DomainsTemplate    bool              `json:"allowed_domains_template" help:"Allow identity templates in allowed_domains."`
+	BareDomains        bool              `json:"allow_bare_domains" help:"Allow host names that exactly match an allowed domain."`
+	Subdomains         bool              `json:"allow_subdomains" help:"Allow host names that are subdomains of an allowed domain."`
+	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Allow certificates without principals. This is dangerous, because they are valid for every user or host."`
+	CriticalOptions    string            `json:"allowed_critical_options" help:"Comma-separated critical options that a request may set. If empty, all are allowed."`
+	Extensions         string            `json:"allowed_extensions" help:"Comma-separated extensions that a request may set. A single * allows all. If empty, none are allowed."`
+	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options to use if a request sets none."`
+	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions to use if a request sets none, such as permit-pty."`
+	ExtensionsTemplate bool              `json:"default_extensions_template" help:"Allow identity templates in the values of default_extensions."`
+	KeyIDs             bool              `json:"allow_user_key_ids" help:"Allow requests to choose the key ID, which appears in the host's log."`
+	KeyIDFormat        string            `json:"key_id_format" help:"Format of the key ID. It may contain {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
+	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Allowed key types and their lengths, such as {\"rsa\": [3072, 4096], \"ed25519\": 0}. If empty, all keys are allowed."`
+	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Signature algorithm for an RSA CA key. The default is rsa-sha2-256."`
+	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
 }
 
-// passwords are the parameters of type otp.
-type passwords struct {
-	Blocks   string `json:"cidr_list" help:"Blocks of addresses whose hosts the role is for, separated by commas."`
-	Excluded string `json:"exclude_cidr_list" help:"Blocks of addresses that it is not for."`
-	Port     int64  `json:"port" default:"22" help:"Port of the host's SSH server. Clients are told it."`
+// otpParams holds the parameters of an OTP role.
+type otpParams struct {
+	CIDRs         string `json:"cidr_list" help:"Comma-separated CIDR blocks of the hosts that the role applies to."`
+	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Comma-separated CIDR blocks to exclude from cidr_list."`
+	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. It is returned to clients with the password."`
 }
 
-// What reading a role answers, by its type.
+// These are the responses to reading a role of each type.
 type (
 	signingRole struct {
-		usersOfRole
-		certificates
+		commonParams
+		caParams
 	}
 	passwordRole struct {
-		usersOfRole
-		passwords
+		commonParams
+		otpParams
 	}
 )
 
@@ -84,19 +85,19 @@ func decodeRole(b []byte) (*role, error) {
 	return r, json.Unmarshal(b, r)
 }
 
-// show is the role in the API's form, in which it is stored too.
+// show returns the role in the API's format, which is also the stored format.
 func (r *role) show() map[string]any {
 	if r.Type == typeOTP {
-		return param.Show(&passwordRole{r.usersOfRole, r.passwords})
+		return param.Show(&passwordRole{r.commonParams, r.otpParams})
 	}
-	return param.Show(&signingRole{r.usersOfRole, r.certificates})
+	return param.Show(&signingRole{r.commonParams, r.caParams})
 }
 
-// unused are the parameters that were given and mean nothing to the role's type.
-func (r *role) unused() (names []string) {
-	all, usual, own := param.Show(r), param.Show(param.New[role]()), r.show()
+// ignoredParams returns the parameters that were set but do not apply to the role's type.
+func (r *role) ignoredParams() (names []string) {
+	all, defaults, relevant := param.Show(r), param.Show(param.New[role]()), r.show()
 	for name, value := range all {
-		if _, counts := own[name]; !counts && !same(value, usual[name]) {
+		if _, ok := relevant[name]; !ok && !equalJSON(value, defaults[name]) {
 			names = append(names, name)
 		}
 	}
@@ -104,33 +105,33 @@ func (r *role) unused() (names []string) {
 	return names
 }
 
-// same compares two values in the API's form.
-func same(a, b any) bool {
+// equalJSON reports whether two values have the same JSON encoding.
+func equalJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && string(x) == string(y)
 }
 
-// check refuses a role that could not work.
+// check returns an error if the role is invalid.
 func (r *role) check() error {
 	if r.MaxTTL > 0 && r.TTL > r.MaxTTL {
 		return engine.Invalidf("ttl must not be longer than max_ttl")
 	}
 	switch r.Type {
 	case typeCA:
-		return r.certificates.check()
+		return r.caParams.check()
 	case typeOTP:
 		if r.DefaultUser == "" {
 			return engine.Invalidf("a role of type otp needs a default_user")
 		}
-		return r.passwords.check()
+		return r.otpParams.check()
 	case "dynamic":
-		return engine.Invalidf("key_type dynamic is not supported: use ca, or otp")
+		return engine.Invalidf("key_type dynamic is not supported: use ca or otp")
 	}
 	return engine.Invalidf("unknown key_type %q: it must be ca or otp", r.Type)
 }
 
-func (c *certificates) check() error {
+func (c *caParams) check() error {
 	if !c.UserCertificates && !c.HostCertificates {
 		return engine.Invalidf("a role of type ca needs allow_user_certificates=true or allow_host_certificates=true")
 	}
@@ -140,46 +141,46 @@ func (c *certificates) check() error {
 	return nil
 }
 
-func (p *passwords) check() error {
+func (p *otpParams) check() error {
 	if p.Port < 1 || p.Port > 65535 {
-		return engine.Invalidf("port %d: it must be 1 to 65535", p.Port)
+		return engine.Invalidf("port %d is invalid: it must be between 1 and 65535", p.Port)
 	}
-	for name, list := range map[string]string{"cidr_list": p.Blocks, "exclude_cidr_list": p.Excluded} {
-		for _, s := range texts(list) {
+	for name, list := range map[string]string{"cidr_list": p.CIDRs, "exclude_cidr_list": p.ExcludedCIDRs} {
+		for _, s := range splitList(list) {
 			if _, err := netip.ParsePrefix(s); err != nil {
-				return engine.Invalidf("%s: %q is no block of addresses such as 10.0.0.0/8; a single host is 10.0.0.1/32", name, s)
+				return engine.Invalidf("%s: %q is not a CIDR block such as 10.0.0.0/8; for a single host, use the form 10.0.0.1/32", name, s)
 			}
 		}
 	}
 	return nil
 }
 
-// covers says whether the role's blocks have an address.
-func (p *passwords) covers(ip netip.Addr) bool {
+// allowsIP reports whether ip is in the role's CIDR blocks and is not excluded.
+func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	within := func(list string) bool {
-		return slices.ContainsFunc(texts(list), func(s string) bool {
+		return slices.ContainsFunc(splitList(list), func(s string) bool {
 			block, err := netip.ParsePrefix(s)
 			return err == nil && block.Contains(ip)
 		})
 	}
-	return within(p.Blocks) && !within(p.Excluded)
+	return within(p.CIDRs) && !within(p.ExcludedCIDRs)
 }
 
-// wildcard allows everything if it is the whole of a list. Among other entries it is a literal name, as in Vault.
+// wildcard allows everything if it is the only entry in a list. Among other entries it is a literal name, as in Vault.
 const wildcard = "*"
 
-// literalWildcards warns of each list in which * is not a wildcard.
-func (r *role) literalWildcards() (warnings []string) {
+// wildcardWarnings returns a warning for each list in which * is a literal name instead of a wildcard.
+func (r *role) wildcardWarnings() (warnings []string) {
 	for _, list := range [][2]string{{"allowed_users", r.Users}, {"allowed_domains", r.Domains}, {"allowed_extensions", r.Extensions}} {
-		if list[1] != wildcard && slices.Contains(texts(list[1]), wildcard) {
+		if list[1] != wildcard && slices.Contains(splitList(list[1]), wildcard) {
 			warnings = append(warnings, list[0]+": * is a wildcard only if it is the whole value; here it is a literal name")
 		}
 	}
 	return warnings
 }
 
-// texts are the parts of a list that is separated by commas.
-func texts(list string) (out []string) {
+// splitList returns the trimmed, non-empty entries of a comma-separated list.
+func splitList(list string) (out []string) {
 	for s := range strings.SplitSeq(list, ",") {
 		if s = strings.TrimSpace(s); s != "" {
 			out = append(out, s)
@@ -188,72 +189,74 @@ func texts(list string) (out []string) {
 	return out
 }
 
-// filled returns the entries of a list for a caller. It leaves out an entry whose template has no value.
-func filled(list string, templates bool, by engine.Caller) (out []string) {
+// expandList returns the entries of a list. If templates is true, it expands them for the caller and drops entries without a
+// value.
+func expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
-		return texts(list)
+		return splitList(list)
 	}
-	for _, entry := range texts(list) {
-		if value, ok := fill(entry, by); ok {
+	for _, entry := range splitList(list) {
+		if value, ok := expandTemplates(entry, caller); ok {
 			out = append(out, splitValue(entry, value)...)
 		}
 	}
 	return out
 }
 
-// listTemplate matches an entry that is only a template of metadata that administrators write. No login sets such metadata.
+// listTemplate matches an entry that consists of a single metadata template. It covers only metadata that administrators write,
+// which a login cannot set.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
-// splitValue returns the names in the value of a list's entry. Only a listTemplate can have several.
+// splitValue returns the names in an entry's expanded value. It splits at commas only if the entry matches listTemplate.
 // Otherwise a user who registers as "eve,root" with an identity provider would get a certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
-		return texts(value)
+		return splitList(value)
 	}
 	return []string{value}
 }
 
-// fill replaces the templates in a text; false if one stands for nothing.
-func fill(text string, by engine.Caller) (string, bool) {
+// expandTemplates expands the identity templates in text. It reports false if a template has no value.
+func expandTemplates(text string, caller engine.Caller) (string, bool) {
 	if !strings.Contains(text, "{{") {
 		return text, true
 	}
-	if by.Fill == nil {
+	if caller.Fill == nil {
 		return "", false
 	}
-	return by.Fill(text)
+	return caller.Fill(text)
 }
 
-// fillDefaultUser expands the templates in entry, which is default_user or a part of it.
-func (u *usersOfRole) fillDefaultUser(entry string, by engine.Caller) (string, error) {
+// expandDefaultUser expands the templates in entry, which is default_user or a part of it.
+func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (string, error) {
 	if !u.DefaultUserTemplate {
 		return entry, nil
 	}
-	name, ok := fill(entry, by)
+	name, ok := expandTemplates(entry, caller)
 	if !ok {
-		return "", engine.Invalidf("default_user %q: a template stands for nothing in your identity, or for text with *, + or /", u.DefaultUser)
+		return "", engine.Invalidf("default_user %q: a template has no value for your identity, or its value contains *, + or /", u.DefaultUser)
 	}
 	return name, nil
 }
 
-// life is how long a credential lives for which ttl is asked; 0: nothing is.
-func (u *usersOfRole) life(ttl time.Duration, m engine.Mount) (time.Duration, error) {
-	most := m.MaxTTL
-	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (most == 0 || limit < most) {
-		most = limit
+// resolveTTL returns the lifetime of a credential for the requested ttl. If ttl is 0, the role's or the mount's default applies.
+func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
+	maxTTL := m.MaxTTL
+	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {
+		maxTTL = limit
 	}
 	if ttl == 0 {
 		ttl = time.Duration(u.TTL) * time.Second
 	}
 	if ttl == 0 {
 		ttl = m.DefaultTTL
-		if most > 0 {
-			ttl = min(ttl, most)
+		if maxTTL > 0 {
+			ttl = min(ttl, maxTTL)
 		}
 	}
-	if most > 0 && ttl > most {
-		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: ask for less, or raise the role's max_ttl and the mount's (vault secrets tune -max-lease-ttl=…)", ttl, most)
+	if maxTTL > 0 && ttl > maxTTL {
+		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
 	}
 	return ttl, nil
 }

@@ -1,5 +1,6 @@
-// Package totp is the engine of one-time codes that follow the clock (RFC 6238): it makes codes for other services, and checks those of
-// people's authenticator apps. It owns what docs/format/totp.md describes. A key is shown once, when it is made here, and never again.
+// Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). It generates codes for other services,
+// and validates codes from users' authenticator apps. A generated key is returned only once, when it is created.
+// docs/format/totp.md describes the storage format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/totp
 package totp
@@ -13,12 +14,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// keyPrefix: key/<name> is a key, JSON.
+// keyPrefix is the storage prefix of keys, which are stored by name as JSON.
 const keyPrefix = "key/"
 
 type backend struct{}
 
-// Factory makes the engine of a totp mount.
+// Factory creates the engine for a totp mount.
 func Factory(engine.Env) (engine.Engine, error) { return backend{}, nil }
 
 // nameField is the path parameter that names a key.
@@ -29,13 +30,13 @@ func nameField() engine.Field {
 // Routes serves Vault's TOTP API.
 func (backend) Routes() []engine.Route {
 	return []engine.Route{
-		{Path: "keys", Help: "The names of all keys.",
-			Fields:  []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}},
+		{Path: "keys", Help: "List the keys.",
+			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: listKeys},
-		{Path: "keys/{name}", Help: "A key, made here or by another service.", Fields: append([]engine.Field{nameField()}, param.Fields[request]()...),
+		{Path: "keys/{name}", Help: "A TOTP key, either generated here or imported from another service.", Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
 			Answers: engine.Answers{engine.Read: info{}, engine.Update: engine.Maybe{Data: made{}}, engine.Delete: engine.Nothing{}},
 			Read:    readKey, Write: writeKey, Delete: deleteKey},
-		{Path: "code/{name}", Help: "Read the code of this moment, or write one to check it.", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to check."}},
+		{Path: "code/{name}", Help: "Read the current code, or write a code to validate it.", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},
 			Answers: engine.Answers{engine.Read: current{}, engine.Update: checked{}}, Read: readCode, Write: checkCode},
 	}
 }
@@ -51,8 +52,8 @@ func listKeys(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// load is the key that req names.
-func load(ctx context.Context, req *engine.Request) (*key, bool, error) {
+// loadKey returns the key in the request's path, and reports whether it exists.
+func loadKey(ctx context.Context, req *engine.Request) (*key, bool, error) {
 	k := &key{}
 	found, err := storage.GetJSON(ctx, req.Storage, keyPrefix+req.Data.String("name"), k)
 	if err != nil {
@@ -62,7 +63,7 @@ func load(ctx context.Context, req *engine.Request) (*key, bool, error) {
 }
 
 func readKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	k, found, err := load(ctx, req)
+	k, found, err := loadKey(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -73,24 +74,24 @@ func readKey(ctx context.Context, req *engine.Request) (*engine.Response, error)
 }
 
 func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	in, err := param.Decode[request](req.Data)
+	in, err := param.Decode[keyRequest](req.Data)
 	if err != nil {
 		return nil, err
 	}
-	k, answer, err := in.key()
+	k, exported, err := in.buildKey()
 	if err != nil {
 		return nil, err
 	}
 	name := req.Data.String("name")
-	req.Storage.Delete(usePrefix + name) // codes of another key
-	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || answer == nil {
+	req.Storage.Delete(usagePrefix + name) // any usage record belongs to the replaced key
+	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {
 		return nil, err
 	}
-	return &engine.Response{Data: answer}, nil
+	return &engine.Response{Data: exported}, nil
 }
 
 func deleteKey(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(keyPrefix + req.Data.String("name"))
-	req.Storage.Delete(usePrefix + req.Data.String("name"))
+	req.Storage.Delete(usagePrefix + req.Data.String("name"))
 	return nil, nil
 }

@@ -8,20 +8,22 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// A signed-in person sets up or replaces an authenticator app in two requests. The first stores nothing, so an abandoned
-// setup leaves the old app working. The second proves the new secret and an existing factor, and stores both results at once.
+// A signed-in user sets up or replaces an authenticator app in two requests. The first stores nothing, so the old app keeps
+// working if the setup is abandoned. The second verifies codes for both the new secret and an existing factor, and stores both
+// results atomically.
 
-// Setup completes the setup of an authenticator app.
+// Setup holds the parameters that complete the setup of an authenticator app.
 type Setup struct {
 	Secret string // base32, from ProposeSecret
-	Code   string // of Secret
-	// CurrentCode proves the person's existing secret for CurrentMethod. To replace an app, that is the app's own method.
+	Code   string // current code for Secret
+	// CurrentCode is a code for the user's existing secret of CurrentMethod. When an app is replaced, the code must come from
+	// that app.
 	CurrentMethod, CurrentCode string
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// recentLogin limits the first enrolment, for which a token stands in for the password.
-const recentLogin = 15 * time.Minute
+// maxLoginAge limits the age of the token for a first enrolment, where the token is the only proof of the password.
+const maxLoginAge = 15 * time.Minute
 
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
 
@@ -30,19 +32,19 @@ func (p Person) ProposeSecret(ctx context.Context, m Known) (*Enrolment, error) 
 	if !m.SelfEnrol {
 		return nil, errAdminEnrols
 	}
-	replaces, err := p.Has(ctx, m)
+	replaces, err := p.HasFactor(ctx, m)
 	if err != nil {
 		return nil, err
 	}
 	name := p.Entity.Name
-	if replaces { // some apps overwrite an entry of the same name, and its code is still needed
+	if replaces { // some apps overwrite an entry with the same name, but the old entry's code is still needed
 		name += time.Now().UTC().Format(" (2006-01-02 15.04.05)")
 	}
 	_, enrolment, err := newSecret(m, name)
 	return enrolment, err
 }
 
-// SetUpAuthenticator stores the person's secret for the TOTP method m, and replaces any that they have.
+// SetUpAuthenticator stores the user's secret for the TOTP method m, replacing any existing secret.
 func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup Setup) error {
 	if !m.SelfEnrol {
 		return errAdminEnrols
@@ -50,14 +52,14 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 	encoding := base32.StdEncoding.WithPadding(base32.NoPadding)
 	key, err := encoding.DecodeString(setup.Secret)
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
-		return engine.Invalidf("secret must be %d bytes in base32: send the request without it to get one", m.TOTP.KeySize)
+		return engine.Invalidf("secret must be %d bytes in base32: omit it to have one generated", m.TOTP.KeySize)
 	}
 	// The caller knows this secret, so a wrong code is a typo and not a guess.
-	s := m.TOTP.secret(setup.Secret)
-	if s.Last = s.match(setup.Code, time.Now()); s.Last == 0 {
+	s := m.TOTP.secretRecord(setup.Secret)
+	if s.LastStep = s.match(setup.Code, time.Now()); s.LastStep == 0 {
 		return engine.Invalidf("code is invalid or has expired: enter the code that the new app shows now")
 	}
-	proved, err := g.proveCurrent(ctx, p, m, setup)
+	proved, err := g.verifyCurrentCode(ctx, p, m, setup)
 	if err != nil {
 		return err
 	}
@@ -65,14 +67,15 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 		p.Reset(m) // the old secret may be stored under the ID of a merged entity
 	} else if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
 		return err
-	} else if time.Since(setup.LoggedIn) > recentLogin {
-		return engine.Errorf(engine.Denied, "your first second factor needs a login in the last 15 minutes: sign in again, then set up the app")
+	} else if time.Since(setup.LoggedIn) > maxLoginAge {
+		return engine.Errorf(engine.Denied, "to set up MFA for the first time, you must have signed in within the last 15 minutes: sign in again, then set up the app")
 	}
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }
 
-// proveCurrent checks the code of an existing app. Only an app's own code replaces it: two enforcements may require two factors.
-func (g *Guard) proveCurrent(ctx context.Context, p Person, m Known, setup Setup) (proved bool, _ error) {
+// verifyCurrentCode checks the code from an existing app. Replacing an app requires a code from that same app, because two
+// enforcements may require two separate factors.
+func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Known, setup Setup) (proved bool, _ error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
 		return false, err
@@ -93,8 +96,8 @@ func (g *Guard) proveCurrent(ctx context.Context, p Person, m Known, setup Setup
 	if setup.CurrentCode == "" {
 		return false, engine.Invalidf("current_code is required: enter the code that your current app shows")
 	}
-	if proof.secret.Text == setup.Secret {
-		return false, engine.Invalidf("secret is in use already: send the request without it to get a new one")
+	if proof.secret.Key == setup.Secret {
+		return false, engine.Invalidf("secret is already in use: omit it to have a new one generated")
 	}
 	return true, g.useCode(p, proof, setup.CurrentCode)
 }

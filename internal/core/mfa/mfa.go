@@ -1,4 +1,5 @@
-// Package mfa owns second factors: which logins need one, and the secrets by which people prove theirs. It issues no token.
+// Package mfa implements login MFA. It decides which logins need a second factor, and stores and verifies users' TOTP secrets and
+// passkeys. It does not issue tokens.
 //
 // https://developer.hashicorp.com/vault/docs/auth/login-mfa
 package mfa
@@ -15,47 +16,49 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Enforcement says which logins need a second factor: those that any of its lists names.
+// Enforcement requires a second factor for every login that matches any of its lists.
 type Enforcement struct {
 	ID        string   `json:"id" param:"-"`
 	Name      string   `json:"name" param:"-"`
-	Methods   []string `json:"mfa_method_ids" help:"IDs of the MFA methods, one of which must be passed."`
-	Accessors []string `json:"auth_method_accessors" help:"Accessors of the auth methods whose logins need it."`
-	Types     []string `json:"auth_method_types" help:"Types of such auth methods."`
-	Groups    []string `json:"identity_group_ids" help:"IDs of the groups whose members need it."`
-	Entities  []string `json:"identity_entity_ids" help:"IDs of the entities that need it."`
+	Methods   []string `json:"mfa_method_ids" help:"IDs of the MFA methods. A login must pass one of them."`
+	Accessors []string `json:"auth_method_accessors" help:"Accessors of the auth methods whose logins require MFA."`
+	Types     []string `json:"auth_method_types" help:"Types of the auth methods whose logins require MFA."`
+	Groups    []string `json:"identity_group_ids" help:"IDs of the groups whose members must use MFA."`
+	Entities  []string `json:"identity_entity_ids" help:"IDs of the entities that must use MFA."`
 }
 
-// enforcements is the stored form of all of a namespace. Every login reads them, so they are one record.
+// enforcements holds all enforcements of a namespace. They are stored as one record, because every login reads them.
 type enforcements struct {
 	All []Enforcement `json:"enforcements"`
 }
 
 const (
-	enforcementsKey = "mfa/enforcements"
-	methodFolder    = "mfa/method/"  // of codes
-	passkeyFolder   = "mfa/passkey/" // methods of passkeys
-	secretFolder    = "mfa/secret/"  // + method + "/" + entity
+	enforcementsKey     = "mfa/enforcements"
+	totpMethodPrefix    = "mfa/method/"  // + method ID
+	passkeyMethodPrefix = "mfa/passkey/" // + method ID
+	factorPrefix        = "mfa/secret/"  // + method ID + "/" + entity ID
 )
 
-// Guard decides whether logins have their second factors. Safe for concurrent use.
+// Guard decides which second factors a login needs, and verifies them. It is safe for concurrent use.
 type Guard struct {
-	cache   *storage.Cache[*enforcements]
-	guesses *lockout.Guard
+	cache    *storage.Cache[*enforcements]
+	lockouts *lockout.Guard
 }
 
-// guessed is of how many entities wrong codes are remembered.
-const guessed = 10_000
+// maxTrackedEntities limits the number of entities whose failed attempts are tracked.
+const maxTrackedEntities = 10_000
 
-// NewGuard makes the guard of a Session.
-func NewGuard() *Guard { return &Guard{storage.NewCache[*enforcements](512), lockout.New(guessed)} }
+// NewGuard returns a Guard. Each Session has its own.
+func NewGuard() *Guard {
+	return &Guard{storage.NewCache[*enforcements](512), lockout.New(maxTrackedEntities)}
+}
 
-// In is the part of tx that belongs to namespace ns, as the functions of this package take it.
-func In(tx *storage.Tx, ns string) storage.View { return tx.View("ns/" + ns + "/") }
+// namespaceView returns the part of tx that belongs to namespace ns.
+func namespaceView(tx *storage.Tx, ns string) storage.View { return tx.View("ns/" + ns + "/") }
 
-// Enforcements are those of namespace ns, in the order of their names. They must not be changed.
+// Enforcements returns the enforcements of namespace ns, sorted by name. The caller must not modify them.
 func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]Enforcement, error) {
-	e, _, err := g.cache.Get(ctx, In(tx, ns), enforcementsKey, ns, func(b []byte) (*enforcements, error) {
+	e, _, err := g.cache.Get(ctx, namespaceView(tx, ns), enforcementsKey, ns, func(b []byte) (*enforcements, error) {
 		e := new(enforcements)
 		if err := json.Unmarshal(b, e); err != nil {
 			return nil, fmt.Errorf("mfa: decode the enforcements: %w", err)
@@ -68,9 +71,9 @@ func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]
 	return e.All, nil
 }
 
-// Any says whether one of these namespaces has enforcements.
-func (g *Guard) Any(ctx context.Context, tx *storage.Tx, line []string) (bool, error) {
-	for _, ns := range line {
+// Any reports whether at least one of the namespaces has an enforcement.
+func (g *Guard) Any(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
+	for _, ns := range namespaces {
 		if all, err := g.Enforcements(ctx, tx, ns); err != nil || len(all) > 0 {
 			return true, err
 		}
@@ -80,23 +83,23 @@ func (g *Guard) Any(ctx context.Context, tx *storage.Tx, line []string) (bool, e
 
 const maxEnforcements = 1000
 
-// Enforce stores e in the place of the enforcement of its name; nil for e deletes that.
+// Enforce creates or replaces the named enforcement. If e is nil, it deletes the enforcement.
 func (g *Guard) Enforce(ctx context.Context, tx *storage.Tx, ns, name string, e *Enforcement) error {
-	have, err := g.Enforcements(ctx, tx, ns)
+	existing, err := g.Enforcements(ctx, tx, ns)
 	if err != nil {
 		return err
 	}
-	next := slices.DeleteFunc(slices.Clone(have), func(x Enforcement) bool { return x.Name == name })
+	next := slices.DeleteFunc(slices.Clone(existing), func(x Enforcement) bool { return x.Name == name })
 	if e != nil {
 		next = append(next, *e)
 	}
 	if len(next) > maxEnforcements {
-		return engine.Invalidf("a namespace has at most %d login enforcements", maxEnforcements)
+		return engine.Invalidf("a namespace can have at most %d login enforcements", maxEnforcements)
 	}
 	slices.SortFunc(next, func(a, b Enforcement) int { return strings.Compare(a.Name, b.Name) })
 	if len(next) == 0 {
-		In(tx, ns).Delete(enforcementsKey)
+		namespaceView(tx, ns).Delete(enforcementsKey)
 		return nil
 	}
-	return storage.PutJSON(In(tx, ns), enforcementsKey, enforcements{next})
+	return storage.PutJSON(namespaceView(tx, ns), enforcementsKey, enforcements{next})
 }

@@ -10,18 +10,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Person is an entity with its second factors, as one transaction sees them. It includes the factors of the entities that were merged into it.
+// Person gives access to a user's second factors within one transaction. It includes the factors of entities that were merged
+// into the user's entity.
 type Person struct {
 	Tx     *storage.Tx
-	Line   []string // IDs of the entity's namespace and of those above it: it can have factors for the methods of all of them
+	Line   []string // IDs of the entity's namespace and its ancestors; the user can enrol in the methods of each
 	Entity *identity.Entity
 }
 
-// factor is a person's TOTP secret or passkeys for one method.
+// factor is a user's TOTP secret or passkeys for one method.
 type factor struct {
 	method Known
-	// owner is the ID of the entity that enrolled, under which the record is stored. A merge does not change it,
-	// because a device stores this ID with a passkey and returns it at each use.
+	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change it, because a
+	// device stores the ID with a passkey and returns it on every use.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -29,11 +30,11 @@ type factor struct {
 	ring   *keyring
 }
 
-func factorKey(m Known, owner string) string { return secretFolder + m.ID + "/" + owner }
+func factorKey(m Known, owner string) string { return factorPrefix + m.ID + "/" + owner }
 
-// loadFactor returns what owner has enrolled for m, or nil.
+// loadFactor returns owner's factor for m, or nil if owner has not enrolled.
 func loadFactor(ctx context.Context, tx *storage.Tx, m Known, owner string) (*factor, error) {
-	v, key := In(tx, m.Namespace), factorKey(m, owner)
+	v, key := namespaceView(tx, m.Namespace), factorKey(m, owner)
 	if m.Passkeys != nil {
 		ring := new(keyring)
 		if _, err := storage.GetJSON(ctx, v, key, ring); err != nil || len(ring.Keys) == 0 {
@@ -42,7 +43,7 @@ func loadFactor(ctx context.Context, tx *storage.Tx, m Known, owner string) (*fa
 		return &factor{method: m, owner: owner, ring: ring}, nil
 	}
 	s := new(secret)
-	if found, err := storage.GetJSON(ctx, v, key, s); err != nil || !found || s.Unproved {
+	if found, err := storage.GetJSON(ctx, v, key, s); err != nil || !found || s.Unconfirmed {
 		return nil, err
 	}
 	return &factor{method: m, owner: owner, secret: s}, nil
@@ -54,32 +55,32 @@ func (f *factor) save(tx *storage.Tx) error {
 	if f.ring != nil {
 		record = f.ring
 	}
-	return storage.PutJSON(In(tx, f.method.Namespace), factorKey(f.method, f.owner), record)
+	return storage.PutJSON(namespaceView(tx, f.method.Namespace), factorKey(f.method, f.owner), record)
 }
 
-// ids are the entity's own ID and those that were merged into it, in order of precedence.
+// ids returns the entity's ID and the IDs of the entities merged into it, in order of precedence.
 func (p Person) ids() []string { return append([]string{p.Entity.ID}, p.Entity.Merged...) }
 
-// merged is the record's mark that a merge has kept the factor.
-func (f *factor) merged() *bool {
+// mergedFlag returns a pointer to the flag that is set when a merge keeps the factor.
+func (f *factor) mergedFlag() *bool {
 	if f.ring != nil {
 		return &f.ring.Merged
 	}
 	return &f.secret.Merged
 }
 
-// factor returns the person's factor for m, or nil. A record of a merged entity counts only with its mark:
-// earlier releases left such records behind, also after an administrator had reset the person.
+// factor returns the user's factor for m, or nil. A merged entity's record is valid only if its Merged flag is set. Earlier
+// releases left unflagged records behind, even after an administrator had reset the user.
 func (p Person) factor(ctx context.Context, m Known) (*factor, error) {
 	for _, id := range p.ids() {
-		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.merged()) {
+		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
 			return f, err
 		}
 	}
 	return nil, nil
 }
 
-// factors returns the person's factors for all methods, whether or not an enforcement names them.
+// factors returns the user's factors for all methods, including methods that no enforcement uses.
 func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	methods, err := Methods(ctx, p.Tx, p.Line...)
 	if err != nil {
@@ -98,8 +99,8 @@ func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	return all, nil
 }
 
-// Enrolled returns the methods for which the person has a factor.
-func (p Person) Enrolled(ctx context.Context) ([]Known, error) {
+// EnrolledMethods returns the methods for which the user has a factor.
+func (p Person) EnrolledMethods(ctx context.Context) ([]Known, error) {
 	factors, err := p.factors(ctx)
 	var methods []Known
 	for _, f := range factors {
@@ -108,23 +109,24 @@ func (p Person) Enrolled(ctx context.Context) ([]Known, error) {
 	return methods, err
 }
 
-// Has reports whether the person has a factor for m.
-func (p Person) Has(ctx context.Context, m Known) (bool, error) {
+// HasFactor reports whether the user has a factor for m.
+func (p Person) HasFactor(ctx context.Context, m Known) (bool, error) {
 	f, err := p.factor(ctx, m)
 	return f != nil, err
 }
 
-// Reset deletes the person's secret or passkeys for these methods.
+// Reset deletes the user's secrets and passkeys for the given methods.
 func (p Person) Reset(methods ...Known) {
 	for _, m := range methods {
 		for _, id := range p.ids() {
-			In(p.Tx, m.Namespace).Delete(factorKey(m, id))
+			namespaceView(p.Tx, m.Namespace).Delete(factorKey(m, id))
 		}
 	}
 }
 
-// MergeFactors leaves at most one factor per method among p and the entities that this transaction merges into it.
-// If several have one, it refuses the merge. With force it keeps the first, starting with p's.
+// MergeFactors keeps at most one factor per method among p and the entities that this transaction merges into p. If several
+// entities have a factor for the same method, it rejects the merge. With force, it keeps the first factor instead, starting with
+// p's.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Line...)
 	if err != nil {
@@ -146,7 +148,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 				other.Reset(m)
 				continue
 			}
-			*f.merged() = true
+			*f.mergedFlag() = true
 			if err := f.save(p.Tx); err != nil {
 				return err
 			}
@@ -156,23 +158,24 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 		}
 	}
 	if len(conflicts) > 0 && !force {
-		return engine.Invalidf("several of these entities have a second factor for the MFA method %s, and only one can stay: "+
-			"delete the others with admin-destroy, or set force=true to keep that of to_entity_id, or else of the first in from_entity_ids", methodIDs(conflicts))
+		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
+			"delete the others with admin-destroy, or set force=true to keep the first one found (to_entity_id, then from_entity_ids in order)", methodIDs(conflicts))
 	}
 	return nil
 }
 
-// CheckAliasMove refuses to move an alias of p to an entity without a second factor if p has one. The alias's password alone could enrol there.
+// CheckAliasMove rejects moving an alias from p to another entity if p has a second factor and the target has none. After such a
+// move, the alias's password would be enough to enrol a new factor.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
-	mine, err := p.Enrolled(ctx)
-	if err != nil || len(mine) == 0 {
+	sourceMethods, err := p.EnrolledMethods(ctx)
+	if err != nil || len(sourceMethods) == 0 {
 		return err
 	}
-	if theirs, err := (Person{p.Tx, p.Line, to}).Enrolled(ctx); err != nil || len(theirs) > 0 {
+	if targetMethods, err := (Person{p.Tx, p.Line, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
 		return err
 	}
-	return engine.Invalidf("the alias would lose its second factor: the entity %s has one for the MFA method %s, and the entity %s has none. "+
-		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(mine), to.ID)
+	return engine.Invalidf("the alias would lose its second factor: entity %s has one for MFA method %s, but entity %s has none. "+
+		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 
 func methodIDs(methods []Known) string {

@@ -18,28 +18,28 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lockout"
 )
 
-// Method is a method of codes as it is stored: how the codes are that people's apps make.
+// Method is the stored configuration of a TOTP method.
 type Method struct {
 	Name        string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
-	Issuer      string `json:"issuer" help:"Name of this server in people's apps."`
+	Issuer      string `json:"issuer" help:"Name that authenticator apps show for this server."`
 	Period      int64  `json:"period" param:",seconds" default:"30" help:"How long a code is valid." answer:"Seconds."`
 	KeySize     int64  `json:"key_size" default:"20" help:"Size of each user's secret, in bytes."`
 	QRSize      int64  `json:"qr_size" default:"200" help:"Width of the QR code, in pixels. 0 turns it off."`
 	Algorithm   string `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash algorithm. Some apps support only SHA1."`
-	Digits      int64  `json:"digits" default:"6" help:"Digits of a code: 6 or 8."`
-	Skew        int64  `json:"skew" default:"1" help:"1 also accepts the previous and the next code. 0 does not."`
-	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Wrong codes in a row after which a person has to wait for 15 minutes."`
+	Digits      int64  `json:"digits" default:"6" help:"Number of digits in a code: 6 or 8."`
+	Skew        int64  `json:"skew" default:"1" help:"Allowed clock skew, in periods. 1 also accepts the previous and the next code, and 0 accepts only the current one."`
+	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Number of consecutive wrong codes that locks a user out for 15 minutes."`
 	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own app when they log in, and replace it later."`
 }
 
-// Check refuses settings that make no codes, or weak ones.
-func (m *Method) Check() error {
+// Validate rejects settings that are invalid or would produce weak codes.
+func (m *Method) Validate() error {
 	if err := checkName(m.Name); err != nil {
 		return err
 	}
 	switch {
 	case strings.TrimSpace(m.Issuer) == "" || strings.Contains(m.Issuer, ":") || len(m.Issuer) > 128:
-		return engine.Invalidf("issuer is required: a text of at most 128 bytes without ':'")
+		return engine.Invalidf("issuer is required, must be at most 128 bytes, and must not contain ':'")
 	case m.Period < 10 || m.Period > 3600:
 		return engine.Invalidf("period must be between 10 seconds and an hour")
 	case m.KeySize < 16 || m.KeySize > 64:
@@ -60,38 +60,39 @@ func (m *Method) Check() error {
 
 var algorithms = map[string]otp.Algorithm{"SHA1": otp.AlgorithmSHA1, "SHA256": otp.AlgorithmSHA256, "SHA512": otp.AlgorithmSHA512}
 
-// secret is what an entity and its app share, with the settings of the day that it was made.
+// secret is the TOTP key that an entity shares with its app. It keeps the settings that the method had when the key was
+// generated.
 type secret struct {
-	Text      string `json:"secret"` // base32
-	Algorithm string `json:"algorithm"`
-	Digits    int64  `json:"digits"`
-	Period    int64  `json:"period"`
-	Skew      int64  `json:"skew"`
-	Unproved  bool   `json:"unproved,omitempty"` // only in records of earlier releases: an unfinished enrolment, which is ignored
-	Merged    bool   `json:"merged,omitempty"`   // see Person.factor
-	Last      int64  `json:"last,omitempty"`     // the number of the period whose code was used last: neither that nor earlier ones count again
+	Key         string `json:"secret"` // base32
+	Algorithm   string `json:"algorithm"`
+	Digits      int64  `json:"digits"`
+	Period      int64  `json:"period"`
+	Skew        int64  `json:"skew"`
+	Unconfirmed bool   `json:"unproved,omitempty"` // marks an unfinished enrolment from an earlier release; it is ignored
+	Merged      bool   `json:"merged,omitempty"`   // see Person.factor
+	LastStep    int64  `json:"last,omitempty"`     // time step of the last accepted code; only later steps are accepted
 }
 
-// Enrolment is what a person's app takes to make their codes.
+// Enrolment is the data that an authenticator app needs to generate a user's codes.
 type Enrolment struct {
-	Barcode string `json:"barcode" help:"A QR code of url: PNG, in base64."`
-	URL     string `json:"url" help:"otpauth://…"`
+	Barcode string `json:"barcode" help:"QR code of the URL, as a base64-encoded PNG."`
+	URL     string `json:"url" help:"The otpauth:// URL that contains the secret."`
 }
 
-// AdminGenerate gives the person a secret for the TOTP method m, on behalf of an administrator.
+// AdminGenerate generates the user's secret for the TOTP method m, on behalf of an administrator.
 func (p Person) AdminGenerate(ctx context.Context, m Known) (*Enrolment, error) {
 	return p.generate(ctx, m, enroller{admin: true})
 }
 
-// Generate gives the person a secret for the TOTP method m, at the request of their own token. If they have
-// another factor, codes must prove it: the token may come from a login that no enforcement applied to.
+// Generate generates the user's secret for the TOTP method m, at the user's own request. If the user already has a factor, codes
+// must contain a valid code for it, because the token may come from a login without MFA.
 func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*Enrolment, error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range factors {
-		if code, given := codes.of(f.method); given && f.secret != nil {
+		if code, ok := codes.forMethod(f.method); ok && f.secret != nil {
 			if err := g.useCode(p, f, code); err != nil {
 				return nil, err
 			}
@@ -101,20 +102,20 @@ func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*
 	return p.generate(ctx, m, enroller{})
 }
 
-func (p Person) generate(ctx context.Context, m Known, by enroller) (*Enrolment, error) {
+func (p Person) generate(ctx context.Context, m Known, requester enroller) (*Enrolment, error) {
 	s, out, err := newSecret(m, p.Entity.Name)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, by); err != nil {
+	if err := p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, requester); err != nil {
 		return nil, err
 	}
 	return out, nil
 }
 
-// BeginTOTP generates a secret for the TOTP method m and adds it to the waiting login, which the caller stores.
-// It becomes the person's factor when that login sends a valid code.
-func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, waiting *Pending) (*Enrolment, error) {
+// BeginTOTP generates a secret for the TOTP method m and adds it to the pending login, which the caller must store. The secret
+// becomes the user's factor when that login sends a valid code.
+func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, pending *Pending) (*Enrolment, error) {
 	if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
 		return nil, err
 	}
@@ -122,10 +123,10 @@ func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, waiting *P
 	if err != nil {
 		return nil, err
 	}
-	if waiting.Secrets == nil {
-		waiting.Secrets = map[string]*secret{}
+	if pending.Secrets == nil {
+		pending.Secrets = map[string]*secret{}
 	}
-	waiting.Secrets[m.ID] = s
+	pending.Secrets[m.ID] = s
 	return out, nil
 }
 
@@ -133,13 +134,13 @@ func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, waiting *P
 func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 	key, err := totp.Generate(totp.GenerateOpts{Issuer: m.TOTP.Issuer, AccountName: name, Period: uint(m.TOTP.Period), SecretSize: uint(m.TOTP.KeySize), Digits: otp.Digits(m.TOTP.Digits), Algorithm: algorithms[m.TOTP.Algorithm]})
 	if err != nil {
-		return nil, nil, fmt.Errorf("mfa: make a secret: %w", err)
+		return nil, nil, fmt.Errorf("mfa: generate a secret: %w", err)
 	}
 	out := &Enrolment{URL: key.URL()}
 	if size := int(m.TOTP.QRSize); size > 0 {
 		image, err := key.Image(size, size)
 		if err != nil {
-			return nil, nil, engine.Invalidf("the QR code does not fit into %d pixels: set a larger qr_size, or 0 for none", size)
+			return nil, nil, engine.Invalidf("the QR code does not fit in %d pixels: increase qr_size, or set it to 0 to omit the QR code", size)
 		}
 		var b bytes.Buffer
 		if err := png.Encode(&b, image); err != nil {
@@ -147,21 +148,21 @@ func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 		}
 		out.Barcode = base64.StdEncoding.EncodeToString(b.Bytes())
 	}
-	return m.TOTP.secret(key.Secret()), out, nil
+	return m.TOTP.secretRecord(key.Secret()), out, nil
 }
 
-// secret returns the record of a base32 secret, with the method's current settings.
-func (m *Method) secret(text string) *secret {
-	return &secret{Text: text, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
+// secretRecord returns the record for a base32 key, with the method's current settings.
+func (m *Method) secretRecord(key string) *secret {
+	return &secret{Key: key, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
 }
 
-// match is the number of the period that code is of; 0: it is of none that counts now.
+// match returns the time step that code belongs to, or 0 if the code is not valid at now.
 func (s *secret) match(code string, now time.Time) int64 {
-	code = strings.Join(strings.Fields(code), "") // apps show them in groups
+	code = strings.Join(strings.Fields(code), "") // apps show the digits in groups
 	matched := int64(0)
-	at := now.Unix() / s.Period
-	for step := at - s.Skew; step <= at+s.Skew; step++ {
-		want, err := hotp.GenerateCodeCustom(s.Text, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(s.Digits), Algorithm: algorithms[s.Algorithm]})
+	current := now.Unix() / s.Period
+	for step := current - s.Skew; step <= current+s.Skew; step++ {
+		want, err := hotp.GenerateCodeCustom(s.Key, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(s.Digits), Algorithm: algorithms[s.Algorithm]})
 		if err == nil && subtle.ConstantTimeCompare([]byte(want), []byte(code)) == 1 {
 			matched = step
 		}
@@ -169,27 +170,28 @@ func (s *secret) match(code string, now time.Time) int64 {
 	return matched
 }
 
-// verifyLoginCode checks a code against the person's secret. If they have none, a valid code completes the login's enrolment.
-func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code string, waiting *Pending, by enroller) error {
+// verifyLoginCode checks a code against the user's secret. If the user has no secret, a valid code completes the enrolment that
+// this login started.
+func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code string, pending *Pending, requester enroller) error {
 	f, err := p.factor(ctx, m)
 	switch {
 	case err != nil:
 		return err
 	case f != nil:
 		return g.useCode(p, f, code)
-	case waiting.Secrets[m.ID] != nil:
-		f = &factor{method: m, owner: p.Entity.ID, secret: waiting.Secrets[m.ID]}
+	case pending.Secrets[m.ID] != nil:
+		f = &factor{method: m, owner: p.Entity.ID, secret: pending.Secrets[m.ID]}
 		if err := g.checkCode(p, f, code); err != nil {
 			return err
 		}
-		return p.enrol(ctx, f, by)
+		return p.enrol(ctx, f, requester)
 	case m.SelfEnrol:
-		return engine.Errorf(engine.Denied, "login MFA: this person has no secret for the method %s yet: the sign-in page of the web UI makes one", m.ID)
+		return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: sign in to the web UI to set one up", m.ID)
 	}
-	return engine.Errorf(engine.Denied, "login MFA: this person has no secret for the method %s yet: an administrator makes one with identity/mfa/method/totp/admin-generate", m.ID)
+	return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: ask an administrator to generate one with identity/mfa/method/totp/admin-generate", m.ID)
 }
 
-// useCode checks a code of an existing factor, and stores that it was used.
+// useCode checks a code for an existing factor, and records in storage that the code was used.
 func (g *Guard) useCode(p Person, f *factor, code string) error {
 	if err := g.checkCode(p, f, code); err != nil {
 		return err
@@ -197,28 +199,28 @@ func (g *Guard) useCode(p Person, f *factor, code string) error {
 	return f.save(p.Tx)
 }
 
-// checkCode marks a valid code as used in f, and counts a wrong one against the person.
+// checkCode marks a valid code as used in f. A wrong code counts towards the user's lockout.
 func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	m, s := f.method, f.secret
 	name := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}
 	limit := lockout.Config{Threshold: int(m.TOTP.MaxAttempts)}
-	if g.guesses.Locked(name, limit) {
-		return errGuesses
+	if g.lockouts.Locked(name, limit) {
+		return errTooManyCodes
 	}
 	step := s.match(code, time.Now())
 	switch {
 	case step == 0:
-		if locked, lockedBefore := g.guesses.CountFailure(name, limit); locked || lockedBefore {
-			return errGuesses
+		if locked, lockedBefore := g.lockouts.CountFailure(name, limit); locked || lockedBefore {
+			return errTooManyCodes
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the code is invalid or has expired")
-	case step <= s.Last:
-		return engine.Errorf(engine.Denied, "login MFA: this code, or a later one, was used already: wait for the next")
-	case !g.guesses.Passed(name, limit):
-		return errGuesses
+	case step <= s.LastStep:
+		return engine.Errorf(engine.Denied, "login MFA: this code or a later one was already used: wait for the next code")
+	case !g.lockouts.Passed(name, limit):
+		return errTooManyCodes
 	}
-	s.Last = step
+	s.LastStep = step
 	return nil
 }
 
-var errGuesses = engine.Errorf(engine.Denied, "login MFA: too many wrong codes: try again in 15 minutes")
+var errTooManyCodes = engine.Errorf(engine.Denied, "login MFA: too many wrong codes: try again in 15 minutes")

@@ -1,5 +1,5 @@
-// Package oidc owns what is said of callers to others in signed tokens: the named keys that sign them, and the templates of their
-// claims. It knows no request, and who may have a token is not its affair.
+// Package oidc implements the named keys that sign identity tokens, and the templates for their claims. It does not handle
+// requests or decide who may get a token.
 package oidc
 
 import (
@@ -24,56 +24,57 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// DefaultKey is the key that every namespace has. It is stored once something uses it.
+// DefaultKey is the name of the key that every namespace has. The key is stored on first use.
 const DefaultKey = "default"
 
 const (
-	minRotation = time.Minute
-	// maxRatio is how many rotation periods a key verifies at most, and maxOld how many former pairs it has.
-	maxRatio = 10
-	maxOld   = 100
+	minRotationPeriod = time.Minute
+	// maxVerificationPeriods limits the verification TTL, in rotation periods. maxRetiredPairs limits a key's retired pairs.
+	maxVerificationPeriods = 10
+	maxRetiredPairs        = 100
 )
 
-// Algorithms are those by which keys sign.
+// Algorithms returns the supported signing algorithms.
 func Algorithms() []string {
 	return []string{"RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "EdDSA"}
 }
 
-// Key is a named key as it is stored. A read Key is shared, and never changed. Times are Unix seconds.
+// Key is the stored form of a named key. A loaded Key is shared and must not be modified. Times are Unix seconds.
 type Key struct {
-	Algorithm       string   `json:"algorithm" default:"RS256" enum:"RS256,RS384,RS512,ES256,ES384,ES512,EdDSA" help:"Algorithm of the signatures."`
-	RotationPeriod  int64    `json:"rotation_period" param:",seconds" default:"24h" help:"Time after which another key pair signs." answer:"Seconds."`
-	VerificationTTL int64    `json:"verification_ttl" param:",seconds" default:"24h" help:"Time for which a public key is published once its pair signs no more." answer:"Seconds."`
-	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key; \"*\": all."`
+	Algorithm       string   `json:"algorithm" default:"RS256" enum:"RS256,RS384,RS512,ES256,ES384,ES512,EdDSA" help:"Signing algorithm."`
+	RotationPeriod  int64    `json:"rotation_period" param:",seconds" default:"24h" help:"How often to rotate the key pair." answer:"Seconds."`
+	VerificationTTL int64    `json:"verification_ttl" param:",seconds" default:"24h" help:"How long a public key stays published after it is rotated out." answer:"Seconds."`
+	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key. \"*\" allows all."`
 
 	Signs   Pair   `json:"signs" param:"-"`
-	Next    Pair   `json:"next" param:"-"` // signs after the next rotation; published already, so that nobody meets an unknown key
+	Next    Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already know it
 	Old     []Pair `json:"old,omitempty" param:"-"`
-	Rotates int64  `json:"rotates" param:"-"` // when Next takes the place of Signs
+	Rotates int64  `json:"rotates" param:"-"` // time of the next rotation
 
-	signer crypto.Signer // of Signs
+	signer crypto.Signer // private key of the current pair
 }
 
-// Pair is a key pair, or only its public half once it signs no more.
+// Pair is a key pair. A retired pair keeps only its public key.
 type Pair struct {
 	ID        string `json:"id"`
 	Algorithm string `json:"algorithm"`
 	Private   []byte `json:"private,omitempty"` // PKCS #8
 	Public    []byte `json:"public"`            // PKIX
-	Until     int64  `json:"until,omitempty"`   // when it verifies no more; 0: not known yet
+	Until     int64  `json:"until,omitempty"`   // when the public key expires; 0 until the pair is retired
 }
 
-// Keys reads the named keys of all namespaces. Safe for concurrent use.
-type Keys struct{ cache *storage.Cache[*Key] }
+// KeyCache loads and caches the named keys of all namespaces. It is safe for concurrent use.
+type KeyCache struct{ cache *storage.Cache[*Key] }
 
-// NewKeys keeps some hundred keys ready to sign.
-func NewKeys() *Keys { return &Keys{storage.NewCache[*Key](256)} }
+// NewKeyCache returns a cache that holds up to 256 parsed keys.
+func NewKeyCache() *KeyCache { return &KeyCache{storage.NewCache[*Key](256)} }
 
-const keyFolder = "oidc/key/"
+const keyPrefix = "oidc/key/"
 
-// Load returns the key of that name in namespace ns, whose storage is v; nil if there is none. The default key has no pairs until Put.
-func (k *Keys) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
-	key, _, err := k.cache.Get(ctx, v, keyFolder+name, ns+"/"+name, decodeKey)
+// Load returns the named key of namespace ns, or nil if it does not exist. v is the namespace's storage. The default key has no
+// pairs until it is stored.
+func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
+	key, _, err := k.cache.Get(ctx, v, keyPrefix+name, ns+"/"+name, decodeKey)
 	if err == nil && key == nil && name == DefaultKey {
 		key = param.New[Key]()
 		key.AllowedClients = []string{"*"}
@@ -81,9 +82,9 @@ func (k *Keys) Load(ctx context.Context, v storage.View, ns, name string) (*Key,
 	return key, err
 }
 
-// Names lists the keys in v.
-func Names(ctx context.Context, v storage.View) ([]string, error) {
-	names, err := v.List(ctx, keyFolder, "", 0)
+// ListKeys returns the names of the keys in v, including the default key.
+func ListKeys(ctx context.Context, v storage.View) ([]string, error) {
+	names, err := v.List(ctx, keyPrefix, "", 0)
 	if err == nil && !slices.Contains(names, DefaultKey) {
 		names = append(names, DefaultKey)
 		slices.Sort(names)
@@ -100,32 +101,32 @@ func decodeKey(b []byte) (*Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("oidc: decode the private key of %s: %w", k.Signs.ID, err)
 	}
-	k.signer = private.(crypto.Signer) // as all are that a Pair is made of
+	k.signer = private.(crypto.Signer) // every supported key type is a Signer
 	return k, nil
 }
 
-// Stored says whether k has its pairs.
-func (k *Key) Stored() bool { return k.Signs.ID != "" }
+// HasPairs reports whether k's key pairs have been generated.
+func (k *Key) HasPairs() bool { return k.Signs.ID != "" }
 
-// Check refuses settings that contradict each other.
-func (k *Key) Check() error {
-	period, verifies := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
+// Validate returns an error if k's settings are invalid or inconsistent.
+func (k *Key) Validate() error {
+	period, verificationTTL := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
 	switch {
 	case !slices.Contains(Algorithms(), k.Algorithm):
-		return engine.Invalidf("unknown signing algorithm %q: there are %v", k.Algorithm, Algorithms())
-	case period < minRotation:
+		return engine.Invalidf("unknown signing algorithm %q: it must be one of %v", k.Algorithm, Algorithms())
+	case period < minRotationPeriod:
 		return engine.Invalidf("rotation_period must be at least one minute")
-	case verifies > maxRatio*period:
-		return engine.Invalidf("verification_ttl cannot be longer than %d times rotation_period", maxRatio)
+	case verificationTTL > maxVerificationPeriods*period:
+		return engine.Invalidf("verification_ttl cannot be longer than %d times rotation_period", maxVerificationPeriods)
 	}
 	return nil
 }
 
-// NewPair makes a pair for an algorithm that Check has let pass. An RSA key takes some tenths of a second.
+// NewPair generates a key pair for an algorithm that Validate accepts. An RSA key takes a few hundred milliseconds.
 func NewPair(algorithm string) (Pair, error) {
-	private, err := generate(algorithm)
+	private, err := generatePrivateKey(algorithm)
 	if err != nil {
-		return Pair{}, fmt.Errorf("oidc: make a key: %w", err)
+		return Pair{}, fmt.Errorf("oidc: generate a key: %w", err)
 	}
 	p := Pair{ID: uuid.NewString(), Algorithm: algorithm}
 	if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err == nil {
@@ -134,7 +135,7 @@ func NewPair(algorithm string) (Pair, error) {
 	return p, err
 }
 
-func generate(algorithm string) (crypto.Signer, error) {
+func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	switch algorithm {
 	case "ES256":
 		return ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -149,57 +150,58 @@ func generate(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated is k with Next in the place of Signs, whose public half verifies for that long, and next in the place of Next.
-func (k *Key) Rotated(next Pair, verifies time.Duration, now time.Time) (*Key, error) {
+// Rotated returns a copy of k in which k.Next is the signing pair and next is its successor. The public key of the retired pair
+// stays published for verificationTTL.
+func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k
 	r.Old = slices.DeleteFunc(slices.Clone(k.Old), func(p Pair) bool { return p.Until <= now.Unix() })
-	if verifies > 0 {
-		if len(r.Old) >= maxOld {
-			return nil, engine.Invalidf("the key has %d former key pairs that still verify tokens: wait, or give verification_ttl=0", len(r.Old))
+	if verificationTTL > 0 {
+		if len(r.Old) >= maxRetiredPairs {
+			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: wait for one to expire, or rotate with verification_ttl=0", len(r.Old))
 		}
-		was := k.Signs
-		was.Private, was.Until = nil, now.Add(verifies).Unix()
-		r.Old = append(r.Old, was)
+		retired := k.Signs
+		retired.Private, retired.Until = nil, now.Add(verificationTTL).Unix()
+		r.Old = append(r.Old, retired)
 	}
 	r.Signs, r.Next, r.Rotates, r.signer = k.Next, next, now.Unix()+k.RotationPeriod, nil
 	return &r, nil
 }
 
-// Put stores k, in namespace storage v, as the key of that name.
-func (k *Key) Put(v storage.View, name string) error { return storage.PutJSON(v, keyFolder+name, k) }
+// Put stores k under name in the namespace storage v.
+func (k *Key) Put(v storage.View, name string) error { return storage.PutJSON(v, keyPrefix+name, k) }
 
-// DeleteKey deletes the key of that name.
-func DeleteKey(v storage.View, name string) { v.Delete(keyFolder + name) }
+// DeleteKey deletes the named key.
+func DeleteKey(v storage.View, name string) { v.Delete(keyPrefix + name) }
 
-// Allows says whether the client with that ID may use k.
-func (k *Key) Allows(client string) bool {
-	return slices.Contains(k.AllowedClients, "*") || slices.Contains(k.AllowedClients, client)
+// Allows reports whether the client may use k.
+func (k *Key) Allows(clientID string) bool {
+	return slices.Contains(k.AllowedClients, "*") || slices.Contains(k.AllowedClients, clientID)
 }
 
-// Sign is a JWT of claims.
+// Sign returns a signed JWT with the given claims.
 func (k *Key) Sign(claims map[string]any) (string, error) {
 	if k.signer == nil {
 		return "", engine.Errorf(engine.Internal, "the key has no key pair")
 	}
-	text, err := json.Marshal(claims)
+	payload, err := json.Marshal(claims)
 	if err != nil {
 		return "", err
 	}
-	with := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Signs.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Signs.ID}}
-	signer, err := jose.NewSigner(with, (&jose.SignerOptions{}).WithType("JWT"))
+	signingKey := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Signs.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Signs.ID}}
+	signer, err := jose.NewSigner(signingKey, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", fmt.Errorf("oidc: %w", err)
 	}
-	signed, err := signer.Sign(text)
+	signed, err := signer.Sign(payload)
 	if err != nil {
 		return "", fmt.Errorf("oidc: sign a token: %w", err)
 	}
 	return signed.CompactSerialize()
 }
 
-// Public are the keys that verify what k has signed, and will sign next.
-func (k *Key) Public(now time.Time) ([]jose.JSONWebKey, error) {
-	if !k.Stored() {
+// PublicKeys returns the public keys of the current pair, the next pair and all retired pairs that have not expired.
+func (k *Key) PublicKeys(now time.Time) ([]jose.JSONWebKey, error) {
+	if !k.HasPairs() {
 		return nil, nil
 	}
 	var out []jose.JSONWebKey

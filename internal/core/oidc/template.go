@@ -11,40 +11,40 @@ import (
 	"github.com/strongroom/strongroom/internal/core/identity"
 )
 
-const maxTemplate = 32 << 10 // bytes
+const maxTemplateSize = 32 << 10 // bytes
 
-// Template says which claims a token has besides those of every token
-// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). It is decoded once, as JSON with a mark for each parameter:
-// what a caller is called never becomes part of the text, and can make no claim of its own.
+// Template defines the claims that a token has in addition to the standard ones
+// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). It is parsed once, as JSON with a marker for each
+// parameter. Values are filled in after parsing, so a caller cannot inject claims through a crafted name.
 type Template struct{ claims map[string]any }
 
-// value computes a parameter.
-type value func(c *identity.Caller, now time.Time) any
+// paramFunc computes the value of a template parameter.
+type paramFunc func(c *identity.Caller, now time.Time) any
 
-// mark begins the JSON strings that stand for a parameter.
-const mark = "\x00"
+// paramMarker is the prefix of the JSON strings that represent parameters.
+const paramMarker = "\x00"
 
-// Reserved are the claims that no template may have.
-func Reserved() []string {
+// ReservedClaims returns the claims that a template may not set.
+func ReservedClaims() []string {
 	return []string{"iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "at_hash", "c_hash", "azp", "namespace"}
 }
 
-// PlainTemplate decodes a template that is in base64, and returns any other as it is.
-func PlainTemplate(text string) string {
+// DecodeTemplate decodes a base64-encoded template. It returns any other template unchanged.
+func DecodeTemplate(text string) string {
 	if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
 		return string(plain)
 	}
 	return text
 }
 
-// ParseTemplate reads a template, which may be in base64. An empty one has no claims.
+// ParseTemplate parses a template, which may be base64-encoded. An empty template has no claims.
 func ParseTemplate(text string) (*Template, error) {
-	text = PlainTemplate(text)
+	text = DecodeTemplate(text)
 	if strings.TrimSpace(text) == "" {
 		return &Template{}, nil
 	}
-	if len(text) > maxTemplate {
-		return nil, engine.Invalidf("the template is over %d bytes", maxTemplate)
+	if len(text) > maxTemplateSize {
+		return nil, engine.Invalidf("the template is larger than %d bytes", maxTemplateSize)
 	}
 	marked, err := markParameters(text)
 	if err != nil {
@@ -52,11 +52,11 @@ func ParseTemplate(text string) (*Template, error) {
 	}
 	t := &Template{}
 	if err := json.Unmarshal([]byte(marked), &t.claims); err != nil || t.claims == nil {
-		return nil, engine.Invalidf("the template must be a JSON object, with each {{parameter}} in the place of a whole value and without quotes around it")
+		return nil, engine.Invalidf("the template must be a JSON object, and each {{parameter}} must be a whole value without quotes")
 	}
-	for _, name := range Reserved() {
+	for _, name := range ReservedClaims() {
 		if _, taken := t.claims[name]; taken {
-			return nil, engine.Invalidf("the template has the claim %q, which every token has already", name)
+			return nil, engine.Invalidf("the template cannot set the claim %q, which is reserved", name)
 		}
 	}
 	compiled, err := compile(t.claims)
@@ -67,7 +67,7 @@ func ParseTemplate(text string) (*Template, error) {
 	return t, nil
 }
 
-// markParameters puts a marked JSON string in the place of each parameter.
+// markParameters replaces each parameter with a JSON string that starts with paramMarker.
 func markParameters(text string) (string, error) {
 	var b strings.Builder
 	for {
@@ -78,9 +78,9 @@ func markParameters(text string) (string, error) {
 		}
 		name, rest, closed := strings.Cut(after, "}}")
 		if !closed {
-			return "", engine.Invalidf("the template has \"{{\" without \"}}\" after it")
+			return "", engine.Invalidf("the template has \"{{\" without a closing \"}}\"")
 		}
-		quoted, err := json.Marshal(mark + strings.TrimSpace(name))
+		quoted, err := json.Marshal(paramMarker + strings.TrimSpace(name))
 		if err != nil {
 			return "", err
 		}
@@ -89,18 +89,18 @@ func markParameters(text string) (string, error) {
 	}
 }
 
-// compile has a value in the place of each marked string.
+// compile replaces each marked string in node with its paramFunc.
 func compile(node any) (any, error) {
 	switch n := node.(type) {
 	case string:
-		name, marked := strings.CutPrefix(n, mark)
+		name, marked := strings.CutPrefix(n, paramMarker)
 		if !marked {
 			return n, nil
 		}
-		if v := parameter(name); v != nil {
+		if v := parseParam(name); v != nil {
 			return v, nil
 		}
-		return nil, engine.Invalidf("unknown template parameter {{%s}}; there are identity.entity.id, .name, .metadata, .groups.ids, .groups.names, "+
+		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are identity.entity.id, .name, .metadata, .groups.ids, .groups.names, "+
 			".aliases.ACCESSOR.id, .name, .metadata and .custom_metadata, and time.now", name)
 	case []any:
 		for i := range n {
@@ -111,8 +111,8 @@ func compile(node any) (any, error) {
 		}
 	case map[string]any:
 		for k := range n {
-			if strings.Contains(k, mark) {
-				return nil, engine.Invalidf("the template has a parameter in the place of a claim's name")
+			if strings.Contains(k, paramMarker) {
+				return nil, engine.Invalidf("the template cannot use a parameter as a claim name")
 			}
 			var err error
 			if n[k], err = compile(n[k]); err != nil {
@@ -123,8 +123,8 @@ func compile(node any) (any, error) {
 	return node, nil
 }
 
-// Names are the claims at the top.
-func (t *Template) Names() []string {
+// ClaimNames returns the sorted names of the top-level claims.
+func (t *Template) ClaimNames() []string {
 	var names []string
 	for name := range t.claims {
 		names = append(names, name)
@@ -133,7 +133,7 @@ func (t *Template) Names() []string {
 	return names
 }
 
-// Fill adds the claims about c to claims. A value that c does not have is empty, as in Vault.
+// Fill adds the template's claims about c to claims. A value that c lacks is empty, as in Vault.
 func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) {
 	for name, node := range t.claims {
 		claims[name] = fill(node, c, now)
@@ -142,7 +142,7 @@ func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time
 
 func fill(node any, c *identity.Caller, now time.Time) any {
 	switch n := node.(type) {
-	case value:
+	case paramFunc:
 		return n(c, now)
 	case []any:
 		out := make([]any, 0, len(n))
@@ -160,10 +160,11 @@ func fill(node any, c *identity.Caller, now time.Time) any {
 	return node
 }
 
-// parameter is what the parameter of that name stands for; nil if there is none such. Keys of metadata may hold dots.
-func parameter(name string) value {
+// parseParam returns the function that computes the named parameter, or nil if the name is unknown. Metadata keys may contain
+// dots.
+func parseParam(name string) paramFunc {
 	if rest, ok := strings.CutPrefix(name, "identity.entity."); ok {
-		return ofEntity(rest)
+		return entityParam(rest)
 	}
 	rest, ok := strings.CutPrefix(name, "time.now")
 	if !ok {
@@ -187,23 +188,23 @@ func parameter(name string) value {
 	return func(_ *identity.Caller, now time.Time) any { return now.Add(sign * shift).Unix() }
 }
 
-func ofEntity(name string) value {
+func entityParam(name string) paramFunc {
 	switch name {
 	case "id":
 		return func(c *identity.Caller, _ time.Time) any { return c.Entity.ID }
 	case "name":
 		return func(c *identity.Caller, _ time.Time) any { return c.Entity.Name }
 	case "groups.ids":
-		return groups(func(g *identity.Group) string { return g.ID })
+		return groupsParam(func(g *identity.Group) string { return g.ID })
 	case "groups.names":
-		return groups(func(g *identity.Group) string { return g.Name })
+		return groupsParam(func(g *identity.Group) string { return g.Name })
 	}
-	if v := metadata(name, "metadata", func(c *identity.Caller) map[string]string { return c.Entity.Metadata }); v != nil {
+	if v := metadataParam(name, "metadata", func(c *identity.Caller) map[string]string { return c.Entity.Metadata }); v != nil {
 		return v
 	}
 	rest, ok := strings.CutPrefix(name, "aliases.")
-	accessor, field, of := strings.Cut(rest, ".")
-	if !ok || !of || accessor == "" {
+	accessor, field, hasField := strings.Cut(rest, ".")
+	if !ok || !hasField || accessor == "" {
 		return nil
 	}
 	alias := func(c *identity.Caller) identity.Alias { a, _ := c.Entity.In(accessor); return a }
@@ -213,27 +214,28 @@ func ofEntity(name string) value {
 	case "name":
 		return func(c *identity.Caller, _ time.Time) any { return alias(c).Name }
 	}
-	if v := metadata(field, "metadata", func(c *identity.Caller) map[string]string { return alias(c).Metadata }); v != nil {
+	if v := metadataParam(field, "metadata", func(c *identity.Caller) map[string]string { return alias(c).Metadata }); v != nil {
 		return v
 	}
-	return metadata(field, "custom_metadata", func(c *identity.Caller) map[string]string { return alias(c).Custom })
+	return metadataParam(field, "custom_metadata", func(c *identity.Caller) map[string]string { return alias(c).Custom })
 }
 
-func groups(of func(*identity.Group) string) value {
+func groupsParam(get func(*identity.Group) string) paramFunc {
 	return func(c *identity.Caller, _ time.Time) any {
 		out := make([]string, 0, len(c.Groups))
 		for _, g := range c.Groups {
-			out = append(out, of(g))
+			out = append(out, get(g))
 		}
 		return out
 	}
 }
 
-// metadata is the map called field, or one of its values; nil if name is neither.
-func metadata(name, field string, of func(*identity.Caller) map[string]string) value {
+// metadataParam handles the name "<field>", which yields the whole map, and "<field>.<key>", which yields one value. It returns
+// nil for any other name.
+func metadataParam(name, field string, get func(*identity.Caller) map[string]string) paramFunc {
 	if name == field {
 		return func(c *identity.Caller, _ time.Time) any {
-			if m := of(c); m != nil {
+			if m := get(c); m != nil {
 				return m
 			}
 			return map[string]string{}
@@ -243,5 +245,5 @@ func metadata(name, field string, of func(*identity.Caller) map[string]string) v
 	if !ok || key == "" {
 		return nil
 	}
-	return func(c *identity.Caller, _ time.Time) any { return of(c)[key] }
+	return func(c *identity.Caller, _ time.Time) any { return get(c)[key] }
 }

@@ -1,4 +1,5 @@
-// Package passkey owns WebAuthn: what a browser is asked so that it makes or uses a passkey, and whether its answer is good. It stores nothing.
+// Package passkey implements WebAuthn. It creates the challenges to register or use a passkey, and verifies the browser's
+// responses. It stores nothing.
 //
 // https://www.w3.org/TR/webauthn-3/
 package passkey
@@ -17,20 +18,21 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 )
 
-// Site is the web site that passkeys are for. A browser offers them on its pages alone, so nobody can be led to use them elsewhere.
-type Site struct {
-	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are for: that of the origins, or one above it. It cannot be changed later."`
-	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name of this server in people's lists of passkeys."`
-	Origins []string `json:"origins" help:"Where people open the web UI, such as https://vault.example.com:8200."`
+// RelyingParty is the website that passkeys are bound to. A browser offers them only on that site's pages, which prevents
+// phishing.
+type RelyingParty struct {
+	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are bound to: the host of the origins, or a parent domain. It cannot be changed later."`
+	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name that users see for this server in their list of passkeys."`
+	Origins []string `json:"origins" help:"Origins at which users open the web UI, such as https://vault.example.com:8200."`
 }
 
-// Settle fills in an ID that was left out, and says what is wrong with s.
-func (s *Site) Settle() error {
+// Normalize validates s. If the ID is empty, it is set to the host of the first origin.
+func (s *RelyingParty) Normalize() error {
 	if len(s.Origins) == 0 {
-		return errors.New("origins is required: the addresses at which people open the web UI, such as https://vault.example.com:8200")
+		return errors.New("origins is required: list the addresses at which users open the web UI, such as https://vault.example.com:8200")
 	}
 	for i, origin := range s.Origins {
-		host, err := hostOf(origin)
+		host, err := originHost(origin)
 		if err != nil {
 			return err
 		}
@@ -38,120 +40,120 @@ func (s *Site) Settle() error {
 			s.ID = host
 		}
 		if host != s.ID && !strings.HasSuffix(host, "."+s.ID) {
-			return fmt.Errorf("the origin %s is not below the relying_party_id %q: browsers would give it no passkeys", origin, s.ID)
+			return fmt.Errorf("the origin %s is outside the domain of relying_party_id %q, so browsers would not offer passkeys there", origin, s.ID)
 		}
 	}
 	if err := protocol.ValidateRPID(s.ID); err != nil || s.ID != "localhost" && !strings.Contains(s.ID, ".") {
-		return fmt.Errorf("the relying_party_id %q is no domain, such as vault.example.com", s.ID)
+		return fmt.Errorf("the relying_party_id %q is not a domain name such as vault.example.com", s.ID)
 	}
 	if strings.TrimSpace(s.Name) == "" || len(s.Name) > 64 {
-		return errors.New("relying_party_name must be a text of 1 to 64 bytes")
+		return errors.New("relying_party_name must be 1 to 64 bytes long")
 	}
 	return nil
 }
 
-// hostOf is the host of an origin at which browsers have passkeys.
-func hostOf(origin string) (string, error) {
+// originHost returns the host of origin, or an error if browsers do not support passkeys there.
+func originHost(origin string) (string, error) {
 	u, err := url.Parse(origin)
 	switch {
 	case err != nil || u.Hostname() == "" || u.Scheme+"://"+u.Host != origin || strings.ToLower(origin) != origin:
-		return "", fmt.Errorf("%q is no origin: a scheme, a host in lower case and maybe a port, such as https://vault.example.com:8200", origin)
+		return "", fmt.Errorf("%q is not a valid origin: use a scheme, a lower-case host and an optional port, such as https://vault.example.com:8200", origin)
 	case net.ParseIP(u.Hostname()) != nil:
-		return "", fmt.Errorf("the origin %s has an IP address: browsers have passkeys for names alone", origin)
+		return "", fmt.Errorf("the origin %s uses an IP address, but passkeys need a host name", origin)
 	case u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):
-		return "", fmt.Errorf("the origin %s must begin with https://: browsers have no passkeys without TLS, except on localhost", origin)
+		return "", fmt.Errorf("the origin %s must begin with https://: passkeys require TLS, except on localhost", origin)
 	}
 	return u.Hostname(), nil
 }
 
-// Key is a passkey as it is stored: the person's device has the private key.
+// Key is the stored form of a passkey. The private key stays on the user's device.
 type Key struct {
 	ID         []byte   `json:"id"`
 	Public     []byte   `json:"public_key"`           // COSE
-	Flags      byte     `json:"flags"`                // of the authenticator data: whether the key may be copied to other devices never changes
-	Count      uint32   `json:"sign_count,omitempty"` // of signatures; many devices do not count
+	Flags      byte     `json:"flags"`                // authenticator data flags; the backup eligibility flag never changes
+	Count      uint32   `json:"sign_count,omitempty"` // signature counter; many devices leave it at 0
 	Transports []string `json:"transports,omitempty"` // how browsers reach the device
 	Created    int64    `json:"created"`              // Unix
-	Name       string   `json:"name,omitempty"`       // by which its owner knows it
+	Name       string   `json:"name,omitempty"`       // chosen by the owner
 }
 
-// Person is whose passkeys these are.
-type Person struct {
+// User is the owner of a set of passkeys.
+type User struct {
 	ID, Name string
 	Keys     []Key
 }
 
-// Question is what the browser was asked last. Each has an answer that counts once: who stores a question deletes it then.
-type Question struct {
-	Challenge string `json:"challenge"`
-	New       bool   `json:"new,omitempty"` // to make a passkey, not to use one
+// Challenge is a challenge that was sent to the browser. It is single-use, so the caller must delete it after a valid response.
+type Challenge struct {
+	Value        string `json:"challenge"`
+	Registration bool   `json:"new,omitempty"` // create a passkey instead of using one
 }
 
-// Options are a question as the browser takes it: navigator.credentials has functions that parse them.
+// Options holds a challenge in the JSON format that the browser's WebAuthn API parses.
 type Options struct {
-	PublicKey map[string]any `json:"publicKey" help:"For PublicKeyCredential.parseCreationOptionsFromJSON, or parseRequestOptionsFromJSON."`
-	Origins   []string       `json:"origins" help:"Where a page may ask it."`
+	PublicKey map[string]any `json:"publicKey" help:"Input for PublicKeyCredential.parseCreationOptionsFromJSON or parseRequestOptionsFromJSON."`
+	Origins   []string       `json:"origins" help:"Origins of the pages that may use these options."`
 }
 
-// ErrCopied says that a device has made fewer signatures than it had before.
-var ErrCopied = errors.New("the passkey may have been copied: its device counts fewer uses than the server has seen")
+// ErrCloned is returned if a device's signature counter did not increase.
+var ErrCloned = errors.New("the passkey may have been cloned: its signature counter did not increase")
 
-// AskNew asks p's browser to make a passkey.
-func (s Site) AskNew(p Person) (*Options, *Question, error) {
+// BeginRegistration returns a challenge for p to create a passkey.
+func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
 		return nil, nil, err
 	}
-	u := user(p)
+	u := webauthnUser(p)
 	creation, session, err := server.BeginRegistration(u, webauthn.WithExclusions(webauthn.Credentials(u.WebAuthnCredentials()).CredentialDescriptors()))
 	if err != nil {
-		return nil, nil, fmt.Errorf("passkey: ask for a new one: %w", err)
+		return nil, nil, fmt.Errorf("passkey: begin registration: %w", err)
 	}
-	return s.question(creation.Response, session.Challenge, true)
+	return s.buildOptions(creation.Response, session.Challenge, true)
 }
 
-// Ask asks p's browser to use one of their passkeys.
-func (s Site) Ask(p Person) (*Options, *Question, error) {
+// BeginLogin returns a challenge for p to use an existing passkey.
+func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
 		return nil, nil, err
 	}
-	assertion, session, err := server.BeginLogin(user(p), webauthn.WithUserVerification(protocol.VerificationPreferred))
+	assertion, session, err := server.BeginLogin(webauthnUser(p), webauthn.WithUserVerification(protocol.VerificationPreferred))
 	if err != nil {
-		return nil, nil, fmt.Errorf("passkey: ask for one: %w", err)
+		return nil, nil, fmt.Errorf("passkey: begin login: %w", err)
 	}
-	return s.question(assertion.Response, session.Challenge, false)
+	return s.buildOptions(assertion.Response, session.Challenge, false)
 }
 
-func (s Site) question(options any, challenge string, made bool) (*Options, *Question, error) {
-	text, err := json.Marshal(options)
+func (s RelyingParty) buildOptions(options any, challenge string, registration bool) (*Options, *Challenge, error) {
+	encoded, err := json.Marshal(options)
 	if err != nil {
 		return nil, nil, err
 	}
 	out := &Options{Origins: s.Origins}
-	return out, &Question{challenge, made}, json.Unmarshal(text, &out.PublicKey)
+	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
 }
 
-// Judge returns the passkeys that p has after this answer to q, or what is wrong with it.
-func (s Site) Judge(p Person, q Question, answer string) ([]Key, error) {
+// Verify checks the browser's response to challenge, and returns p's updated passkeys.
+func (s RelyingParty) Verify(p User, challenge Challenge, response string) ([]Key, error) {
 	server, err := s.server()
 	if err != nil {
 		return nil, err
 	}
-	session := webauthn.SessionData{Challenge: q.Challenge, RelyingPartyID: s.ID, UserID: []byte(p.ID), UserVerification: protocol.VerificationPreferred}
-	if q.New {
-		return made(server, p, session, answer)
+	session := webauthn.SessionData{Challenge: challenge.Value, RelyingPartyID: s.ID, UserID: []byte(p.ID), UserVerification: protocol.VerificationPreferred}
+	if challenge.Registration {
+		return finishRegistration(server, p, session, response)
 	}
-	return used(server, p, session, answer)
+	return finishLogin(server, p, session, response)
 }
 
-func made(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, answer string) ([]Key, error) {
-	parsed, err := protocol.ParseCredentialCreationResponseBytes([]byte(answer))
+func finishRegistration(server *webauthn.WebAuthn, p User, session webauthn.SessionData, response string) ([]Key, error) {
+	parsed, err := protocol.ParseCredentialCreationResponseBytes([]byte(response))
 	if err != nil {
 		return nil, err
 	}
 	session.CredParams = webauthn.CredentialParametersDefault()
-	c, err := server.CreateCredential(user(p), session, parsed)
+	c, err := server.CreateCredential(webauthnUser(p), session, parsed)
 	if err != nil {
 		return nil, err
 	}
@@ -162,20 +164,20 @@ func made(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, ans
 	return append(slices.Clone(p.Keys), k), nil
 }
 
-func used(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, answer string) ([]Key, error) {
-	parsed, err := protocol.ParseCredentialRequestResponseBytes([]byte(answer))
+func finishLogin(server *webauthn.WebAuthn, p User, session webauthn.SessionData, response string) ([]Key, error) {
+	parsed, err := protocol.ParseCredentialRequestResponseBytes([]byte(response))
 	if err != nil {
 		return nil, err
 	}
 	for _, k := range p.Keys {
 		session.AllowedCredentialIDs = append(session.AllowedCredentialIDs, k.ID)
 	}
-	c, err := server.ValidateLogin(user(p), session, parsed)
+	c, err := server.ValidateLogin(webauthnUser(p), session, parsed)
 	if err != nil {
 		return nil, err
 	}
 	if c.Authenticator.CloneWarning {
-		return nil, ErrCopied
+		return nil, ErrCloned
 	}
 	keys := slices.Clone(p.Keys)
 	i := slices.IndexFunc(keys, func(k Key) bool { return string(k.ID) == string(c.ID) })
@@ -183,22 +185,22 @@ func used(server *webauthn.WebAuthn, p Person, session webauthn.SessionData, ans
 	return keys, nil
 }
 
-func (s Site) server() (*webauthn.WebAuthn, error) {
+func (s RelyingParty) server() (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID: s.ID, RPDisplayName: s.Name, RPOrigins: s.Origins, AttestationPreference: protocol.PreferNoAttestation,
 		AuthenticatorSelection: protocol.AuthenticatorSelection{ResidentKey: protocol.ResidentKeyRequirementPreferred, UserVerification: protocol.VerificationPreferred},
-		// Some password managers answer more than they were asked for.
+		// Some password managers return extension outputs that were not requested.
 		ExtensionsUnsolicitedOutputPolicy: protocol.UnsolicitedOutputPolicyIgnore,
 	})
 }
 
-// user is a Person as the library takes it.
-type user Person
+// webauthnUser adapts a User to the webauthn.User interface.
+type webauthnUser User
 
-func (u user) WebAuthnID() []byte          { return []byte(u.ID) }
-func (u user) WebAuthnName() string        { return u.Name }
-func (u user) WebAuthnDisplayName() string { return u.Name }
-func (u user) WebAuthnCredentials() []webauthn.Credential {
+func (u webauthnUser) WebAuthnID() []byte          { return []byte(u.ID) }
+func (u webauthnUser) WebAuthnName() string        { return u.Name }
+func (u webauthnUser) WebAuthnDisplayName() string { return u.Name }
+func (u webauthnUser) WebAuthnCredentials() []webauthn.Credential {
 	var all []webauthn.Credential
 	for _, k := range u.Keys {
 		c := webauthn.Credential{ID: k.ID, PublicKey: k.Public, Flags: webauthn.NewCredentialFlags(protocol.AuthenticatorFlags(k.Flags)), Authenticator: webauthn.Authenticator{SignCount: k.Count}}

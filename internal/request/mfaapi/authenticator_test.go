@@ -12,10 +12,10 @@ import (
 
 const authenticators = "identity/mfa/authenticators/"
 
-// signIn returns a token of ada, and waits until her app shows an unused code.
+// signIn logs ada in and returns her token. It then waits until her app shows an unused code.
 func (p *person) signIn() string {
 	p.t.Helper()
-	resp, err := p.validate(p.begin(), p.method, p.code(0))
+	resp, err := p.validate(p.beginLogin(), p.method, p.code(0))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func (p *person) signIn() string {
 	return resp.Auth.ClientToken
 }
 
-// newApp returns ada with a proposed secret for method.
+// newApp returns a copy of p whose app has a newly proposed secret for method.
 func (p *person) newApp(token, method string) *person {
 	p.t.Helper()
 	u, err := url.Parse(activetest.Data(p.t, p.s.Must(token, engine.Update, authenticators+method, `{}`))["url"].(string))
@@ -55,15 +55,15 @@ func TestReplaceAuthenticator(t *testing.T) {
 		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
 		s.Fails(engine.Invalid, "code is invalid", token, engine.Update, path, fmt.Sprintf(`{"secret":%q,"code":"1","current_code":%q}`, app.secret, old.code(0)))
 		s.Fails(engine.Invalid, "20 bytes in base32", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
-		s.Fails(engine.Invalid, "in use already", token, engine.Update, path, old.setup("", old.code(0)))
+		s.Fails(engine.Invalid, "already in use", token, engine.Update, path, old.setup("", old.code(0)))
 		old.allowSelfEnrolment(false)
 		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, app.setup("", old.code(0)))
 		old.allowSelfEnrolment(true)
 
 		s.Must(token, engine.Update, path, app.setup("", old.code(0)))
-		app.refuses("used already", app.begin(), app.method, app.code(0))
+		app.wantDenied("already used", app.beginLogin(), app.method, app.code(0))
 		time.Sleep(time.Minute)
-		old.refuses("invalid", old.begin(), old.method, old.code(0))
+		old.wantDenied("invalid", old.beginLogin(), old.method, old.code(0))
 		app.signIn()
 	})
 }
@@ -73,7 +73,7 @@ func TestATokenAloneAddsNoAuthenticator(t *testing.T) {
 		s, token := p.s, p.signIn()
 		p.allowSelfEnrolment(true)
 		second := p.newApp(token, p.create("identity/mfa/method/totp", `{"issuer":"second","enable_self_enrollment":true}`, "method_id"))
-		s.Fails(engine.Denied, "has a second factor already", token, engine.Update, authenticators+second.method, second.setup("", ""))
+		s.Fails(engine.Denied, "already has a second factor (method", token, engine.Update, authenticators+second.method, second.setup("", ""))
 		s.Must(token, engine.Update, authenticators+second.method, second.setup(p.method, p.code(0)))
 		time.Sleep(time.Minute)
 
@@ -115,7 +115,7 @@ func TestFirstAuthenticator(t *testing.T) {
 	})
 }
 
-// A job's token, or one that leaked later, must not choose the person's second factor.
+// A job's child token, or a token that leaks long after the login, must not be able to set up the user's second factor.
 func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		s, token := p.s, p.signIn()
@@ -125,7 +125,7 @@ func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
 		app := p.newApp(token, p.method)
 		for _, kind := range []string{"service", "batch"} {
 			child, _ := s.Create(token, "create", `{"type":"`+kind+`"}`)
-			s.Fails(engine.Denied, "another token created", child, engine.Update, authenticators+p.method, app.setup("", ""))
+			s.Fails(engine.Denied, "created by another token", child, engine.Update, authenticators+p.method, app.setup("", ""))
 		}
 		time.Sleep(15 * time.Minute)
 		s.Fails(engine.Denied, "last 15 minutes", token, engine.Update, authenticators+p.method, app.setup("", ""))

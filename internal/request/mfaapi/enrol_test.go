@@ -28,7 +28,7 @@ func (p *person) reset() {
 	p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
 }
 
-// storeSecret writes a TOTP record as an earlier release left it, and sets up the app with its secret.
+// storeSecret writes a TOTP record in the format of an earlier release, and gives the secret to p's app.
 func (p *person) storeSecret(entity, secret, more string) {
 	p.t.Helper()
 	tx := storage.Begin(p.s.Store)
@@ -39,19 +39,20 @@ func (p *person) storeSecret(entity, secret, more string) {
 	p.secret = secret
 }
 
-// Earlier releases stored an unfinished enrolment with the person. It is not a factor, and does not block enrolment.
+// Earlier releases stored unfinished enrolments with the user. Such a record is not a factor, and does not block enrolment.
 func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.storeSecret(p.entity, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", `,"unproved":true`)
-		p.refuses("no secret", p.begin(), p.method, p.code(0))
+		p.wantDenied("no secret", p.beginLogin(), p.method, p.code(0))
 		p.enrol()
-		if _, err := p.validate(p.begin(), p.method, p.code(0)); err != nil {
+		if _, err := p.validate(p.beginLogin(), p.method, p.code(0)); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// Earlier releases left the factor of a merged entity in storage, and let the person enrol again. The newer one takes precedence, and a reset deletes both.
+// Earlier releases left a merged entity's factor in storage, and let the user enrol again. The newer factor takes precedence, and
+// a reset deletes both.
 func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		old := p.code(0)
@@ -59,14 +60,14 @@ func TestStoredFactorOfAMergedEntity(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":"`+p.entity+`","to_entity_id":"`+to+`"}`)
 		p.entity = to
 		p.storeSecret(to, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", "")
-		if resp, err := p.validate(p.begin(), p.method, old); err == nil {
+		if resp, err := p.validate(p.beginLogin(), p.method, old); err == nil {
 			t.Errorf("the older secret gives %+v", resp.Auth)
 		}
-		if _, err := p.validate(p.begin(), p.method, p.code(0)); err != nil {
+		if _, err := p.validate(p.beginLogin(), p.method, p.code(0)); err != nil {
 			t.Error(err)
 		}
 		p.reset()
-		p.refuses("no secret", p.begin(), p.method, old)
+		p.wantDenied("no secret", p.beginLogin(), p.method, old)
 	})
 }
 
@@ -77,17 +78,17 @@ func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":"`+from+`","to_entity_id":"`+to+`"}`)
 		p.entity = to
 		p.storeSecret(from, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", "")
-		p.refuses("no secret", p.begin(), p.method, p.code(0))
+		p.wantDenied("no secret", p.beginLogin(), p.method, p.code(0))
 		p.enrol()
 	})
 }
 
-// A person who has a factor generates another secret only with a code of it.
+// A user who has a factor must send its code to generate another secret.
 func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/mfa/method/totp/generate" { capabilities = ["update"] }`)+`}`)
 		used := p.code(0)
-		resp, err := p.header("app:" + used)
+		resp, err := p.loginWithHeader("app:" + used)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,34 +97,34 @@ func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 			return p.s.Serve(t.Context(), &gateway.Request{ID: "id", Token: resp.Auth.ClientToken, Operation: engine.Update, Path: "identity/mfa/method/totp/generate",
 				Body: body, Header: http.Header{"X-Vault-Mfa": {header}}})
 		}
-		for header, want := range map[string]string{"": "has a second factor already", "app:1": "the code is", "app:" + used: "used already"} {
+		for header, want := range map[string]string{"": "already has a second factor (method", "app:1": "the code is", "app:" + used: "already used"} {
 			if _, err := generate(header); engine.KindOf(err) != engine.Denied || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q: got %v, want %q", header, err, want)
 			}
 		}
 		time.Sleep(30 * time.Second)
-		if made, err := generate("app:" + p.code(0)); err != nil || made.Data == nil {
-			t.Errorf("with a code: %+v, %v", made, err)
+		if generated, err := generate("app:" + p.code(0)); err != nil || generated.Data == nil {
+			t.Errorf("with a code: %+v, %v", generated, err)
 		}
-		p.refuses("used already", p.begin(), p.method, p.code(0))
+		p.wantDenied("already used", p.beginLogin(), p.method, p.code(0))
 	})
 }
 
-// Of several logins that complete a first enrolment at the same time, one succeeds.
+// If several logins complete a first enrolment concurrently, exactly one succeeds.
 func TestConcurrentFirstEnrolments(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.reset()
 		p.usePasskeys("")
-		answers := map[string]string{}
+		responses := map[string]string{}
 		for range 4 {
-			id := p.begin()
-			answers[id] = inText((&passkeytest.Device{Origin: site}).Make(t, p.asked("self-enroll", id)))
+			id := p.beginLogin()
+			responses[id] = escapeJSON((&passkeytest.Device{Origin: site}).Make(t, p.requestChallenge("self-enroll", id)))
 		}
 		var wg sync.WaitGroup
 		var tokens atomic.Int32
-		for id, answer := range answers {
+		for id, response := range responses {
 			wg.Go(func() {
-				if _, err := p.validate(id, p.method, answer); err == nil {
+				if _, err := p.validate(id, p.method, response); err == nil {
 					tokens.Add(1)
 				}
 			})
@@ -135,16 +136,16 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 	})
 }
 
-// Every route below a method's type that takes a method ID refuses one of the other type, and leaves the method alone.
+// Every route for one method type rejects the ID of a method of the other type, and leaves that method unchanged.
 func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/*" { capabilities = ["create", "read", "update", "delete"] }`)+`}`)
-		resp, err := p.header("app:" + p.code(0))
+		resp, err := p.loginWithHeader("app:" + p.code(0))
 		if err != nil {
 			t.Fatal(err)
 		}
 		keys := p.create("identity/mfa/method/webauthn", `{"origins":"`+site+`"}`, "method_id")
-		request, tried := p.begin(), 0
+		request, tried := p.beginLogin(), 0
 		for _, r := range mfaapi.New(mfa.NewGuard()).Routes() {
 			wrong := keys
 			if strings.HasPrefix(r.Path, "mfa/method/webauthn/") || r.Path == "mfa/passkeys" {
@@ -181,14 +182,14 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		const own = "identity/mfa/passkeys"
 		p.reset()
 		p.usePasskeys("")
-		stolen, id := &passkeytest.Device{Origin: site}, p.begin()
-		resp, err := p.validate(id, p.method, inText(stolen.Make(t, p.asked("self-enroll", id))))
+		stolen, id := &passkeytest.Device{Origin: site}, p.beginLogin()
+		resp, err := p.validate(id, p.method, escapeJSON(stolen.Make(t, p.requestChallenge("self-enroll", id))))
 		if err != nil {
 			t.Fatal(err)
 		}
 		token := resp.Auth.ClientToken
-		body := func(answer string) string {
-			return `{"method_id":"` + p.method + `","answer":"` + inText(answer) + `"}`
+		body := func(response string) string {
+			return `{"method_id":"` + p.method + `","answer":"` + escapeJSON(response) + `"}`
 		}
 		ask := func(answer string) object {
 			return activetest.Data(t, p.s.Must(token, engine.Update, own, body(answer)))["publicKey"].(object)
@@ -197,6 +198,6 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		p.s.Must(token, engine.Update, own, newKey())
 		late := newKey()
 		p.s.Must(token, engine.Delete, own+"/"+activetest.Data(t, p.s.Must(token, engine.List, own, ""))["keys"].([]any)[0].(string), "")
-		p.s.Fails(engine.Invalid, "nobody waits for this answer", token, engine.Update, own, late)
+		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, late)
 	})
 }

@@ -9,28 +9,28 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// checkTargets refuses a type, group or entity that does not exist: after such a typo, logins would need no second factor.
-// Targets that the enforcement already had may stay, so that deleting an entity does not block later updates.
+// checkTargets rejects an auth type, group or entity that does not exist, because a typo would leave logins without MFA. Targets
+// that the enforcement already had are not checked, so that deleting an entity does not block later updates.
 func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
 	for _, list := range []struct {
-		name, advice string
-		had, has     []string
-		exists       func(p *call.Place, value string) (bool, error)
+		name, advice      string
+		previous, current []string
+		exists            func(p *call.Place, value string) (bool, error)
 	}{
-		{"auth_method_types", `use a type as "vault auth enable" takes it`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
+		{"auth_method_types", `use a type that "vault auth enable" accepts`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
 			return p.Routing.IsAuthType(kind), nil
 		}},
-		{"identity_group_ids", "give a group's ID, not its name", before.Groups, e.Groups, func(p *call.Place, id string) (bool, error) {
+		{"identity_group_ids", "use the group's ID, not its name", before.Groups, e.Groups, func(p *call.Place, id string) (bool, error) {
 			g, err := p.Identities.Group(ctx, c.Tx, id)
 			return g != nil, err
 		}},
-		{"identity_entity_ids", "give an entity's ID, not its name", before.Entities, e.Entities, func(p *call.Place, id string) (bool, error) {
+		{"identity_entity_ids", "use the entity's ID, not its name", before.Entities, e.Entities, func(p *call.Place, id string) (bool, error) {
 			entity, err := p.Identities.Entity(ctx, c.Tx, id)
 			return entity != nil, err
 		}},
 	} {
-		for _, value := range list.has {
-			if slices.Contains(list.had, value) {
+		for _, value := range list.current {
+			if slices.Contains(list.previous, value) {
 				continue
 			}
 			found, err := existsHereOrBelow(ctx, c, func(p *call.Place) (bool, error) { return list.exists(p, value) })
@@ -45,7 +45,7 @@ func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement)
 	return nil
 }
 
-// existsHereOrBelow calls exists for the request's namespace and those below it, until it reports true.
+// existsHereOrBelow reports whether exists returns true for the request's namespace or one of its descendants.
 func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Place) (bool, error)) (bool, error) {
 	if found, err := exists(&c.Place); found || err != nil {
 		return found, err

@@ -1,4 +1,4 @@
-// Package oidcapi owns the API at identity/oidc/, which tells other systems who the callers of this one are
+// Package oidcapi serves identity/oidc/, which issues tokens that identify this server's users to other systems
 // (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token).
 package oidcapi
 
@@ -18,56 +18,56 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// API serves identity/oidc/ in all namespaces. Safe for concurrent use.
+// API serves identity/oidc/ in all namespaces. It is safe for concurrent use.
 type API struct {
 	keyring
-	origin
+	serverAddress
 }
 
-// origin is the URL at which clients reach this node: the issuer, unless one is configured.
-type origin struct{ addr string }
+// serverAddress is the URL at which clients reach this node. It is the default issuer.
+type serverAddress struct{ addr string }
 
-// New makes the API of a node that clients reach at addr, a URL; "": nobody knows.
+// New returns the API for a node that clients reach at the URL addr. addr is empty if the URL is unknown.
 func New(addr string) *API {
-	return &API{keyring{oidc.NewKeys()}, origin{strings.TrimSuffix(addr, "/")}}
+	return &API{keyring{oidc.NewKeyCache()}, serverAddress{strings.TrimSuffix(addr, "/")}}
 }
 
-// Routes are relative to identity/.
+// Routes returns the API's routes, relative to identity/.
 func (a *API) Routes() []engine.Route {
 	return slices.Concat(a.configRoutes(), a.keyRoutes(), a.roleRoutes(), a.tokenRoutes(), a.providerRoutes(), a.clientRoutes(), a.flowRoutes(), a.exchangeRoutes())
 }
 
-// documents are the stored records of one kind, by their names.
-type documents[T any] struct {
-	folder string // in the storage of a namespace, with a slash at the end
-	what   string // in errors
+// collection is a set of stored records of one type, keyed by name.
+type collection[T any] struct {
+	prefix string // key prefix in the namespace's storage, with a trailing slash
+	kind   string // name of the record type, for error messages
 }
 
-// load returns the document of that name; nil if there is none.
-func (d documents[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
+// load returns the named record, or nil if it does not exist.
+func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
 	t := new(T)
-	if found, err := storage.GetJSON(ctx, v, d.folder+name, t); err != nil || !found {
+	if found, err := storage.GetJSON(ctx, v, d.prefix+name, t); err != nil || !found {
 		return nil, err
 	}
 	return t, nil
 }
 
-// need is load for a document that something else names.
-func (d documents[T]) need(ctx context.Context, v storage.View, name string) (*T, error) {
+// require is like load, but returns an error if the record does not exist.
+func (d collection[T]) require(ctx context.Context, v storage.View, name string) (*T, error) {
 	t, err := d.load(ctx, v, name)
 	if err == nil && t == nil {
-		err = engine.Invalidf("there is no %s %q", d.what, name)
+		err = engine.Invalidf("there is no %s %q", d.kind, name)
 	}
 	return t, err
 }
 
-func (d documents[T]) put(v storage.View, name string, t *T) error {
-	return storage.PutJSON(v, d.folder+name, t)
+func (d collection[T]) put(v storage.View, name string, t *T) error {
+	return storage.PutJSON(v, d.prefix+name, t)
 }
 
-// all yields every document until f returns an error.
-func (d documents[T]) all(ctx context.Context, v storage.View, f func(name string, t *T) error) error {
-	names, err := v.List(ctx, d.folder, "", 0)
+// forEach calls f for every record, and stops at the first error.
+func (d collection[T]) forEach(ctx context.Context, v storage.View, f func(name string, t *T) error) error {
+	names, err := v.List(ctx, d.prefix, "", 0)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (d documents[T]) all(ctx context.Context, v storage.View, f func(name strin
 	return nil
 }
 
-func (d documents[T]) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (d collection[T]) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	t, err := d.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
@@ -94,17 +94,17 @@ func (d documents[T]) read(ctx context.Context, req *engine.Request) (*engine.Re
 	return &engine.Response{Data: param.Show(t)}, nil
 }
 
-func (d documents[T]) list(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, d.folder, "", 0)
-	return listed(names, err)
+func (d collection[T]) list(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	names, err := req.Storage.List(ctx, d.prefix, "", 0)
+	return listResponse(names, err)
 }
 
-func (d documents[T]) exists(ctx context.Context, req *engine.Request) (bool, error) {
-	version, err := req.Storage.Version(ctx, d.folder+req.Data.String("name"))
+func (d collection[T]) exists(ctx context.Context, req *engine.Request) (bool, error) {
+	version, err := req.Storage.Version(ctx, d.prefix+req.Data.String("name"))
 	return version != 0, err
 }
 
-func listed(names []string, err error) (*engine.Response, error) {
+func listResponse(names []string, err error) (*engine.Response, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -117,26 +117,26 @@ func listed(names []string, err error) (*engine.Response, error) {
 // sortedSet returns the sorted list without duplicates, as Vault stores it.
 func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-func checkName(what, name string) error {
+func checkName(kind, name string) error {
 	if !call.ValidName(name) {
-		return engine.Invalidf("the name of a %s has 1 to 128 letters, digits, '_', '-' and '.', and neither '-' nor '.' at its ends", what)
+		return engine.Invalidf("the %s name must be 1 to 128 letters, digits, '_', '-' or '.', and must not start or end with '-' or '.'", kind)
 	}
 	return nil
 }
 
-func named(help string, more ...engine.Field) []engine.Field {
+func withNameField(help string, more ...engine.Field) []engine.Field {
 	return append([]engine.Field{{Name: "name", Help: help}}, more...)
 }
 
-// config is what is configured of the issuer of identity tokens.
+// config is the issuer configuration for identity tokens.
 type config struct {
-	Issuer string `json:"issuer" help:"URL at which others reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node."`
+	Issuer string `json:"issuer" help:"URL at which verifiers reach this server, such as https://vault.example.com:8200. Defaults to the active node's api_addr."`
 }
 
 const configKey = "oidc/config"
 
 func (a *API) configRoutes() []engine.Route {
-	return []engine.Route{{Path: "oidc/config", Help: "The issuer of identity tokens.", Fields: param.Fields[config](), AnyNode: true,
+	return []engine.Route{{Path: "oidc/config", Help: "Configure the issuer of identity tokens.", Fields: param.Fields[config](), AnyNode: true,
 		Answers: engine.Answers{engine.Read: param.Answer[config]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}}, Read: readConfig, Write: writeConfig}}
 }
 
@@ -163,53 +163,54 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	return &engine.Response{Warnings: []string{"Verifiers must now expect this issuer, and fetch the keys from it. Tokens with another issuer no longer pass introspection."}}, nil
 }
 
-// cleanIssuer is issuer without a slash at its end, or says what is wrong with it.
+// cleanIssuer validates issuer and removes its trailing slash.
 func cleanIssuer(issuer string) (string, error) {
 	if issuer == "" {
 		return "", nil
 	}
 	u, err := url.Parse(issuer)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.ForceQuery || strings.Contains(issuer, "#") {
-		return "", engine.Invalidf("issuer must be a URL such as https://vault.example.com:8200, without a query and a fragment")
+		return "", engine.Invalidf("issuer must be a URL such as https://vault.example.com:8200, without a query or fragment")
 	}
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// base is the URL of the API of c's namespace, at configured, or where clients reach this node.
-func (a origin) base(c *call.Call, configured string) (string, error) {
+// baseURL returns the URL of identity/oidc in c's namespace. It starts with configured, or with this node's address if configured
+// is empty.
+func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr
 	}
 	if configured == "" {
-		return "", engine.Errorf(engine.Unavailable, "nobody knows the address of this server: set issuer, or api_addr in its configuration")
+		return "", engine.Errorf(engine.Unavailable, "the address of this server is unknown: set issuer, or set api_addr in the server configuration")
 	}
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }
 
-// issuer is that of identity tokens.
-func (a origin) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
+// issuer returns the issuer of identity tokens.
+func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
 	conf := new(config)
 	if _, err := storage.GetJSON(ctx, req.Storage, configKey, conf); err != nil {
 		return "", err
 	}
-	return a.base(c, conf.Issuer)
+	return a.baseURL(c, conf.Issuer)
 }
 
-// caller is who asks, as an entity of the request's own namespace.
-func caller(c *call.Call) (*identity.Caller, error) {
+// callerIdentity returns the caller's identity. The entity must belong to the request's namespace.
+func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	switch {
 	case c.Identity == nil:
-		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token stands for nobody)")
+		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token has no entity)")
 	case c.Home.Here != c.Here:
-		return nil, engine.Invalidf("the entity of the token is of another namespace: ask there, or log in here")
+		return nil, engine.Invalidf("the token's entity belongs to another namespace: send the request to that namespace, or log in to this one")
 	}
 	return c.Identity, nil
 }
 
-// bare is a JSON document without the usual envelope.
-func bare(status int, v any) (*engine.Response, error) {
+// jsonResponse returns v as a JSON response without the usual envelope.
+func jsonResponse(status int, v any) (*engine.Response, error) {
 	body, err := json.Marshal(v)
 	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Body: body}}, err
 }
 
-func ok(v any) (*engine.Response, error) { return bare(http.StatusOK, v) }
+func okResponse(v any) (*engine.Response, error) { return jsonResponse(http.StatusOK, v) }

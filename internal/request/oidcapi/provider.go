@@ -15,53 +15,54 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// provider is an OpenID provider: an issuer to which applications send people
+// provider is an OpenID provider, which signs users in to applications
 // (https://developer.hashicorp.com/vault/docs/concepts/oidc-provider).
 type provider struct {
-	Issuer         string   `json:"issuer" help:"URL at which applications and browsers reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node."`
-	AllowedClients []string `json:"allowed_client_ids" help:"Client IDs of the applications that may use it; \"*\": all."`
-	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may ask for, besides openid."`
+	Issuer         string   `json:"issuer" help:"URL at which applications and browsers reach this server, such as https://vault.example.com:8200. Defaults to the active node's api_addr."`
+	AllowedClients []string `json:"allowed_client_ids" help:"Client IDs of the applications that may use the provider. \"*\" allows all."`
+	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may request, in addition to openid."`
 
-	// ID tells the provider from a deleted one of the same name. It is empty for the built-in provider, and for those of earlier releases.
+	// ID distinguishes the provider from a deleted one with the same name. It is empty for the built-in provider and for
+	// providers that earlier releases created.
 	ID string `json:"id,omitempty" param:"-"`
 }
 
-// scope is a set of claims that applications ask for by its name.
+// scope is a set of claims that applications request by name.
 type scope struct {
-	Template    string `json:"template" help:"Its claims: a JSON object with parameters, or that in base64."`
-	Description string `json:"description" help:"What it tells of people."`
+	Template    string `json:"template" help:"Claims of the scope, as a JSON object with template parameters. May be base64-encoded."`
+	Description string `json:"description" help:"Description of the user data that the scope reveals."`
 }
 
 var (
-	providers = documents[provider]{"oidc/provider/", "provider"}
-	scopes    = documents[scope]{"oidc/scope/", "scope"}
+	providers = collection[provider]{"oidc/provider/", "provider"}
+	scopes    = collection[scope]{"oidc/scope/", "scope"}
 )
 
 const (
-	defaultProvider = "default" // every namespace has it; it is stored once it is changed
+	defaultProvider = "default" // exists in every namespace; stored on its first update
 	openid          = "openid"  // the scope that every provider has
 )
 
 func (a *API) providerRoutes() []engine.Route {
-	provided, scoped := named("Name of the provider.", param.Fields[provider]()...), named("Name of the scope.", param.Fields[scope]()...)
-	only := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
+	providerFields, scopeFields := withNameField("Name of the provider.", param.Fields[provider]()...), withNameField("Name of the scope.", param.Fields[scope]()...)
+	clientFilter := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
 	return []engine.Route{
-		{Path: "oidc/provider", Help: "All providers.", Fields: []engine.Field{only}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
-		{Path: "oidc/provider/{name}", Help: "An issuer to which applications send people.", Fields: provided, AnyNode: true,
+		{Path: "oidc/provider", Help: "List the providers.", Fields: []engine.Field{clientFilter}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
+		{Path: "oidc/provider/{name}", Help: "An OpenID provider, which signs users in to applications.", Fields: providerFields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: param.Answer[provider]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
-		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "What applications need to know of the provider.", Public: true, Fields: named("Name of the provider."),
+		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "OpenID discovery document of the provider.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}}, Read: call.Handle(a.discoverProvider)},
-		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: named("Name of the provider."),
+		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: a.providerKeys},
-		{Path: "oidc/scope", Help: "The names of all scopes.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: scopes.list},
-		{Path: "oidc/scope/{name}", Help: "Claims that applications ask for by name.", Fields: scoped, AnyNode: true, Exists: scopes.exists,
+		{Path: "oidc/scope", Help: "List the scopes.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: scopes.list},
+		{Path: "oidc/scope/{name}", Help: "A scope: a set of claims that applications request by name.", Fields: scopeFields, AnyNode: true, Exists: scopes.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[scope]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    scopes.read, Write: writeScope, Delete: deleteScope},
 	}
 }
 
-// loadProvider returns the provider of that name; nil if there is none.
+// loadProvider returns the named provider, or nil if it does not exist.
 func loadProvider(ctx context.Context, v storage.View, name string) (*provider, error) {
 	p, err := providers.load(ctx, v, name)
 	if err == nil && p == nil && name == defaultProvider {
@@ -70,8 +71,8 @@ func loadProvider(ctx context.Context, v storage.View, name string) (*provider, 
 	return p, err
 }
 
-// needProvider is loadProvider for what cannot do without.
-func needProvider(ctx context.Context, req *engine.Request) (*provider, error) {
+// requireProvider returns the provider in the request's path, or an error if it does not exist.
+func requireProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
 	if err == nil && p == nil {
 		err = engine.Errorf(engine.NotFound, "there is no provider %q", req.Data.String("name"))
@@ -90,7 +91,7 @@ func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Reques
 	return &engine.Response{Data: a.showProvider(c, p, req.Data.String("name"))}, nil
 }
 
-// showProvider shows p with the issuer that its tokens have, as Vault does.
+// showProvider returns p's API fields. As in Vault, issuer is the full issuer URL that appears in tokens.
 func (a *API) showProvider(c *call.Call, p *provider, name string) map[string]any {
 	info := param.Show(p)
 	if issuer, err := a.providerIssuer(c, p, name); err == nil {
@@ -121,9 +122,9 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	}
 	p.AllowedClients = sortedSet(p.AllowedClients)
 	p.Scopes = slices.DeleteFunc(sortedSet(p.Scopes), func(s string) bool { return s == openid })
-	claimed, warnings := map[string]string{}, []string(nil)
+	scopeByClaim, warnings := map[string]string{}, []string(nil)
 	for _, name := range p.Scopes {
-		s, err := scopes.need(ctx, req.Storage, name)
+		s, err := scopes.require(ctx, req.Storage, name)
 		if err != nil {
 			return nil, err
 		}
@@ -131,11 +132,11 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		if err != nil {
 			return nil, err
 		}
-		for _, claim := range template.Names() {
-			if other, taken := claimed[claim]; taken && other != name {
-				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both have the claim %q. Applications that ask for both get that of the one they name last.", other, name, claim))
+		for _, claim := range template.ClaimNames() {
+			if other, taken := scopeByClaim[claim]; taken && other != name {
+				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both, the scope that it lists last takes precedence.", other, name, claim))
 			}
-			claimed[claim] = name
+			scopeByClaim[claim] = name
 		}
 	}
 	if err := providers.put(req.Storage, name, p); err != nil || len(warnings) == 0 {
@@ -147,14 +148,14 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 func deleteProvider(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == defaultProvider {
-		return nil, engine.Invalidf("the provider %q is part of the server, and cannot be deleted", name)
+		return nil, engine.Invalidf("the provider %q is built in and cannot be deleted", name)
 	}
-	req.Storage.Delete(providers.folder + name)
+	req.Storage.Delete(providers.prefix + name)
 	return nil, nil
 }
 
 func (a *API) listProviders(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, providers.folder, "", 0)
+	names, err := req.Storage.List(ctx, providers.prefix, "", 0)
 	if err != nil {
 		return nil, err
 	}
@@ -183,12 +184,12 @@ func (p *provider) allows(client string) bool {
 	return slices.Contains(p.AllowedClients, "*") || slices.Contains(p.AllowedClients, client)
 }
 
-func (a origin) providerIssuer(c *call.Call, p *provider, name string) (string, error) {
-	base, err := a.base(c, p.Issuer)
+func (a serverAddress) providerIssuer(c *call.Call, p *provider, name string) (string, error) {
+	base, err := a.baseURL(c, p.Issuer)
 	return base + "/provider/" + name, err
 }
 
-// metadata is what applications read of a provider (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
+// metadata is a provider's discovery document (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
 type metadata struct {
 	Issuer         string   `json:"issuer"`
 	KeysURI        string   `json:"jwks_uri"`
@@ -198,7 +199,7 @@ type metadata struct {
 	RequestObject  bool     `json:"request_parameter_supported"`
 	RequestURI     bool     `json:"request_uri_parameter_supported"`
 	Claims         bool     `json:"claims_parameter_supported"`
-	NamesIssuer    bool     `json:"authorization_response_iss_parameter_supported"`
+	IssParameter   bool     `json:"authorization_response_iss_parameter_supported"`
 	Algorithms     []string `json:"id_token_signing_alg_values_supported"`
 	Responses      []string `json:"response_types_supported"`
 	ResponseModes  []string `json:"response_modes_supported"`
@@ -210,7 +211,7 @@ type metadata struct {
 }
 
 func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	p, err := needProvider(ctx, req)
+	p, err := requireProvider(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -224,37 +225,37 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 	if !c.Here.Root() {
 		page += "?namespace=" + url.QueryEscape(strings.TrimSuffix(c.Here.Path, "/"))
 	}
-	return ok(metadata{Issuer: issuer, KeysURI: issuer + "/.well-known/keys", Authorization: page, Token: issuer + "/token", UserInfo: issuer + "/userinfo", NamesIssuer: true,
+	return okResponse(metadata{Issuer: issuer, KeysURI: issuer + "/.well-known/keys", Authorization: page, Token: issuer + "/token", UserInfo: issuer + "/userinfo", IssParameter: true,
 		Algorithms: oidc.Algorithms(), Responses: []string{"code"}, ResponseModes: []string{"query"}, Scopes: slices.Concat(p.Scopes, []string{openid}),
 		SubjectTypes: []string{"public"}, Grants: []string{"authorization_code"}, Authentication: []string{"none", "client_secret_basic", "client_secret_post"},
 		Challenges: []string{"plain", "S256"}})
 }
 
-// providerKeys are those of the clients that may use the provider.
+// providerKeys returns the public keys for all clients that may use the provider.
 func (a keyring) providerKeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	p, err := needProvider(ctx, req)
+	p, err := requireProvider(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	used := map[string]bool{}
-	err = clients.all(ctx, req.Storage, func(_ string, c *client) error {
+	err = clients.forEach(ctx, req.Storage, func(_ string, c *client) error {
 		used[c.Key] = used[c.Key] || p.allows(c.ID)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	keys, err := a.published(ctx, req, func(name string) bool { return used[name] })
+	keys, err := a.publishedKeys(ctx, req, func(name string) bool { return used[name] })
 	if err != nil {
 		return nil, err
 	}
-	return ok(keys)
+	return okResponse(keys)
 }
 
 func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == openid {
-		return nil, engine.Invalidf("the scope %q is part of every provider, and cannot be changed", openid)
+		return nil, engine.Invalidf("the scope %q is part of every provider and cannot be changed", openid)
 	}
 	if err := checkName("scope", name); err != nil {
 		return nil, err
@@ -272,17 +273,17 @@ func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, err
 	if _, err := oidc.ParseTemplate(s.Template); err != nil {
 		return nil, err
 	}
-	s.Template = oidc.PlainTemplate(s.Template)
+	s.Template = oidc.DecodeTemplate(s.Template)
 	return nil, scopes.put(req.Storage, name, s)
 }
 
 func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if name == openid {
-		return nil, engine.Invalidf("the scope %q is part of every provider, and cannot be deleted", openid)
+		return nil, engine.Invalidf("the scope %q is part of every provider and cannot be deleted", openid)
 	}
 	var users []string
-	err := providers.all(ctx, req.Storage, func(user string, p *provider) error {
+	err := providers.forEach(ctx, req.Storage, func(user string, p *provider) error {
 		if slices.Contains(p.Scopes, name) {
 			users = append(users, user)
 		}
@@ -292,8 +293,8 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 		return nil, err
 	}
 	if len(users) > 0 {
-		return nil, engine.Invalidf("the scope %q cannot be deleted: the providers %s have it", name, strings.Join(users, ", "))
+		return nil, engine.Invalidf("the scope %q cannot be deleted: it is used by these providers: %s", name, strings.Join(users, ", "))
 	}
-	req.Storage.Delete(scopes.folder + name)
+	req.Storage.Delete(scopes.prefix + name)
 	return nil, nil
 }

@@ -16,20 +16,20 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// role says what the tokens are like that callers get for themselves.
+// role configures the identity tokens that callers request for themselves.
 type role struct {
 	Key      string `json:"key" help:"Key that signs the tokens."`
-	Template string `json:"template" help:"Claims besides the usual ones: a JSON object with parameters, or that in base64."`
-	ClientID string `json:"client_id" help:"Whom the tokens are for (aud); a random ID by default."`
-	TTL      int64  `json:"ttl" param:",seconds" default:"24h" help:"Time that the tokens live." answer:"Seconds."`
+	Template string `json:"template" help:"Additional claims, as a JSON object with template parameters. May be base64-encoded."`
+	ClientID string `json:"client_id" help:"Audience (aud) of the tokens. Defaults to a random ID."`
+	TTL      int64  `json:"ttl" param:",seconds" default:"24h" help:"Lifetime of the tokens." answer:"Seconds."`
 }
 
-var roles = documents[role]{"oidc/role/", "role"}
+var roles = collection[role]{"oidc/role/", "role"}
 
 func (a *API) roleRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "oidc/role", Help: "The names of all roles.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: roles.list},
-		{Path: "oidc/role/{name}", Help: "What identity tokens are like.", Fields: named("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
+		{Path: "oidc/role", Help: "List the roles.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: roles.list},
+		{Path: "oidc/role/{name}", Help: "A role, which sets the key, claims and lifetime of identity tokens.", Fields: withNameField("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[role]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    roles.read, Write: a.writeRole, Delete: deleteRole},
 	}
@@ -56,62 +56,63 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	if r.Key == "" {
 		return nil, engine.Invalidf("the key parameter is required: it names the key that signs the tokens")
 	}
-	k, err := a.use(ctx, req, r.Key)
+	k, err := a.ensureKey(ctx, req, r.Key)
 	if err != nil {
 		return nil, err
 	}
-	if err := fits("ttl", r.TTL, k); err != nil {
+	if err := checkTokenTTL("ttl", r.TTL, k); err != nil {
 		return nil, err
 	}
 	if _, err := oidc.ParseTemplate(r.Template); err != nil {
 		return nil, err
 	}
-	r.Template = oidc.PlainTemplate(r.Template)
+	r.Template = oidc.DecodeTemplate(r.Template)
 	return nil, roles.put(req.Storage, name, r)
 }
 
-// Recoveries lists what can be read in a loaded snapshot: roles, and no keys or clients.
+// Recoveries lists the paths that can be read from a loaded snapshot. Roles can be read, but keys and clients cannot.
 func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole recovers a role whose key still exists and fits it, as a write demands.
+// recoverRole recovers a role. As for a write, the role's key must exist and its verification TTL must cover the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
-	result, err := from.CopyEntry(ctx, roles.folder+name, req, roles.folder+name)
+	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
 	if err != nil || !result.Writes() {
 		return result, err
 	}
-	r, err := roles.need(ctx, req.Storage, name)
+	r, err := roles.require(ctx, req.Storage, name)
 	if err != nil {
 		return result, err
 	}
-	k, err := a.use(ctx, req, r.Key)
+	k, err := a.ensureKey(ctx, req, r.Key)
 	if err != nil {
 		return result, err
 	}
-	return result, fits("ttl", r.TTL, k)
+	return result, checkTokenTTL("ttl", r.TTL, k)
 }
 
 func deleteRole(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	req.Storage.Delete(roles.folder + req.Data.String("name"))
+	req.Storage.Delete(roles.prefix + req.Data.String("name"))
 	return nil, nil
 }
 
-// issued is an identity token.
+// issued is the response that carries an identity token.
 type issued struct {
 	ClientID string `json:"client_id"`
 	Token    string `json:"token"`
 	TTL      int64  `json:"ttl" help:"Seconds."`
 }
 
-// activity is what introspection says of a token.
+// activity is the introspection response.
 type activity struct {
 	Active bool   `json:"active"`
-	Error  string `json:"error,omitempty" help:"Why it is not."`
+	Error  string `json:"error,omitempty" help:"Why the token is not active."`
 }
 
-// discovery is what verifiers read of the issuer (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
+// discovery is the discovery document for identity tokens
+// (https://openid.net/specs/openid-connect-discovery-1_0.html#ProviderMetadata).
 type discovery struct {
 	Issuer       string   `json:"issuer"`
 	KeysURI      string   `json:"jwks_uri"`
@@ -127,11 +128,11 @@ type keySet struct {
 
 func (a *API) tokenRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "oidc/token/{name}", Help: "A signed token that says who asks.", Fields: named("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
-		{Path: "oidc/introspect", Help: "Whether an identity token is valid, and whom it is about still active.",
-			Fields:  []engine.Field{{Name: "token", Help: "The token."}, {Name: "client_id", Help: "Whom it must be for."}},
+		{Path: "oidc/token/{name}", Help: "Issue a signed identity token for the caller.", Fields: withNameField("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
+		{Path: "oidc/introspect", Help: "Check that an identity token is valid and that its entity is still active.",
+			Fields:  []engine.Field{{Name: "token", Help: "Identity token to check."}, {Name: "client_id", Help: "Audience that the token must have."}},
 			Answers: engine.Answers{engine.Update: engine.Bare{Data: activity{}}}, Write: call.Handle(a.introspect)},
-		{Path: "oidc/.well-known/openid-configuration", Help: "What verifiers need to know of the issuer of identity tokens.", Public: true,
+		{Path: "oidc/.well-known/openid-configuration", Help: "OpenID discovery document for identity tokens.", Public: true,
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: discovery{}}}, Read: call.Handle(a.discover)},
 		{Path: "oidc/.well-known/keys", Help: "The public keys that verify identity tokens.", Public: true,
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: call.Handle(a.publicKeys)},
@@ -139,15 +140,15 @@ func (a *API) tokenRoutes() []engine.Route {
 }
 
 func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	r, err := roles.need(ctx, req.Storage, req.Data.String("name"))
+	r, err := roles.require(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
-	who, err := caller(c)
+	caller, err := callerIdentity(c)
 	if err != nil {
 		return nil, err
 	}
-	k, err := a.needKey(ctx, req, r.Key)
+	k, err := a.requireKey(ctx, req, r.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -164,8 +165,8 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	}
 	now := time.Now()
 	claims := map[string]any{}
-	template.Fill(claims, who, now)
-	standard(claims, issuer, who.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
+	template.Fill(claims, caller, now)
+	setStandardClaims(claims, issuer, caller.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
 	token, err := k.Sign(claims)
 	if err != nil {
 		return nil, err
@@ -173,57 +174,59 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: issued{r.ClientID, token, r.TTL}}, nil
 }
 
-// standard sets the claims of every token, last, so that no template has its way with them.
-func standard(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
+// setStandardClaims sets the claims that every token has. Call it after filling templates, so that they cannot override these
+// claims.
+func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
 	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+ttl
 }
 
 func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	text := strings.TrimSpace(req.Data.String("token"))
-	if text == "" {
+	rawToken := strings.TrimSpace(req.Data.String("token"))
+	if rawToken == "" {
 		return nil, engine.Invalidf("the token parameter is required")
 	}
 	issuer, err := a.issuer(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	claims, fault, err := a.verify(ctx, req, text)
+	claims, reason, err := a.verify(ctx, req, rawToken)
 	if err != nil {
 		return nil, err
 	}
-	if fault == "" {
+	if reason == "" {
 		expected := jwt.Expected{Issuer: issuer, Time: time.Now()}
 		if client := req.Data.String("client_id"); client != "" {
 			expected.AnyAudience = jwt.Audience{client}
 		}
 		if err := claims.ValidateWithLeeway(expected, 0); err != nil {
-			fault = "the token is not valid: " + err.Error()
+			reason = "the token is not valid: " + err.Error()
 		}
 	}
-	if fault == "" {
-		who, err := c.Identities.Entity(ctx, c.Tx, claims.Subject)
+	if reason == "" {
+		entity, err := c.Identities.Entity(ctx, c.Tx, claims.Subject)
 		if err != nil {
 			return nil, err
 		}
-		if who == nil || who.Disabled {
-			fault = "the entity is gone or disabled"
+		if entity == nil || entity.Disabled {
+			reason = "the entity was deleted or is disabled"
 		}
 	}
-	return ok(activity{fault == "", fault})
+	return okResponse(activity{reason == "", reason})
 }
 
-// verify returns the claims of a token that one of the namespace's keys has signed, or what is wrong with it.
-func (a keyring) verify(ctx context.Context, req *engine.Request, text string) (claims jwt.Claims, fault string, err error) {
+// verify checks the token's signature against the namespace's keys. It returns the claims, or the reason why the token is
+// invalid.
+func (a keyring) verify(ctx context.Context, req *engine.Request, rawToken string) (claims jwt.Claims, reason string, err error) {
 	var algorithms []jose.SignatureAlgorithm
 	for _, name := range oidc.Algorithms() {
 		algorithms = append(algorithms, jose.SignatureAlgorithm(name))
 	}
-	token, err := jwt.ParseSigned(text, algorithms)
+	token, err := jwt.ParseSigned(rawToken, algorithms)
 	if err != nil {
 		return claims, "this is not a signed token", nil
 	}
-	keys, err := a.published(ctx, req, func(string) bool { return true })
+	keys, err := a.publishedKeys(ctx, req, func(string) bool { return true })
 	if err != nil {
 		return claims, "", err
 	}
@@ -232,7 +235,7 @@ func (a keyring) verify(ctx context.Context, req *engine.Request, text string) (
 			return claims, "", nil
 		}
 	}
-	return claims, "no key of this namespace has signed the token", nil
+	return claims, "no key in this namespace matches the token's signature", nil
 }
 
 func (a *API) discover(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -240,36 +243,36 @@ func (a *API) discover(ctx context.Context, c *call.Call, req *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
-	return ok(discovery{issuer, issuer + "/.well-known/keys", []string{"id_token"}, []string{"public"}, oidc.Algorithms()})
+	return okResponse(discovery{issuer, issuer + "/.well-known/keys", []string{"id_token"}, []string{"public"}, oidc.Algorithms()})
 }
 
 func (a *API) publicKeys(ctx context.Context, _ *call.Call, req *engine.Request) (*engine.Response, error) {
-	keys, err := a.published(ctx, req, func(string) bool { return true })
+	keys, err := a.publishedKeys(ctx, req, func(string) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	return ok(keys)
+	return okResponse(keys)
 }
 
-// published are the public halves of the keys that which names.
-func (a keyring) published(ctx context.Context, req *engine.Request, which func(name string) bool) (*jose.JSONWebKeySet, error) {
+// publishedKeys returns the public keys of the named keys for which include returns true.
+func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
-	names, err := oidc.Names(ctx, req.Storage)
+	names, err := oidc.ListKeys(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
-		if !which(name) {
+		if !include(name) {
 			continue
 		}
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 		if err != nil {
 			return nil, err
 		}
-		if k == nil { // deleted just now
+		if k == nil { // deleted concurrently
 			return nil, storage.ErrConflict
 		}
-		public, err := k.Public(time.Now())
+		public, err := k.PublicKeys(time.Now())
 		if err != nil {
 			return nil, err
 		}

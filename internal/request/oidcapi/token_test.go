@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 )
 
-// start is a server with a user ada, who may ask for tokens of all roles, and the key "k".
+// start starts a server with the key "k" and the user ada, who may request tokens for all roles.
 func start(t testing.TB) (s *activetest.Server, ada, entity string) {
 	t.Helper()
 	s, _ = activetest.StartMethods(t)
@@ -26,8 +26,8 @@ func start(t testing.TB) (s *activetest.Server, ada, entity string) {
 	return s, login.Auth.ClientToken, login.Auth.EntityID
 }
 
-// raw decodes an answer without an envelope.
-func raw[T any](t testing.TB, s *activetest.Server, token string, op engine.Operation, path, body string) T {
+// rawResponse sends a request and decodes a response that has no envelope.
+func rawResponse[T any](t testing.TB, s *activetest.Server, token string, op engine.Operation, path, body string) T {
 	t.Helper()
 	var v T
 	if err := json.Unmarshal(s.Must(token, op, path, body).Raw.Body, &v); err != nil {
@@ -36,15 +36,15 @@ func raw[T any](t testing.TB, s *activetest.Server, token string, op engine.Oper
 	return v
 }
 
-// token asks for one of role, and returns it with its claims, which the published keys verify.
-func token(t testing.TB, s *activetest.Server, who, role string) (string, map[string]any) {
+// issueToken requests a token for role, verifies it against the published keys, and returns it with its claims.
+func issueToken(t testing.TB, s *activetest.Server, callerToken, role string) (string, map[string]any) {
 	t.Helper()
-	got := activetest.Data(t, s.Must(who, engine.Read, "identity/oidc/token/"+role, ""))["token"].(string)
+	got := activetest.Data(t, s.Must(callerToken, engine.Read, "identity/oidc/token/"+role, ""))["token"].(string)
 	parsed, err := jwt.ParseSigned(got, []jose.SignatureAlgorithm{jose.ES256, jose.RS256, jose.EdDSA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	set := raw[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "")
+	set := rawResponse[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "")
 	keys := set.Key(parsed.Headers[0].KeyID)
 	claims := map[string]any{}
 	if len(keys) != 1 || parsed.Claims(keys[0].Key, &claims) != nil {
@@ -60,7 +60,7 @@ type activity struct {
 
 func introspect(t testing.TB, s *activetest.Server, token, more string) activity {
 	t.Helper()
-	return raw[activity](t, s, s.Root, engine.Update, "identity/oidc/introspect", `{"token":"`+token+`"`+more+`}`)
+	return rawResponse[activity](t, s, s.Root, engine.Update, "identity/oidc/introspect", `{"token":"`+token+`"`+more+`}`)
 }
 
 func TestIdentityTokens(t *testing.T) {
@@ -68,7 +68,7 @@ func TestIdentityTokens(t *testing.T) {
 	s, ada, entity := start(t)
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+entity, `{"name":"Ada","metadata":{"team":"core"}}`)
 	s.Must(s.Root, engine.Update, "identity/oidc/role/app", `{"key":"k","ttl":"1h","client_id":"app","template":`+activetest.Quote(`{"user":{{identity.entity.name}},"team":{{identity.entity.metadata.team}}}`)+`}`)
-	text, claims := token(t, s, ada, "app")
+	text, claims := issueToken(t, s, ada, "app")
 	want := map[string]any{"iss": "https://vault.example.com:8200/v1/identity/oidc", "sub": entity, "aud": "app", "user": "Ada", "team": "core", "namespace": "root"}
 	for name, v := range want {
 		if claims[name] != v {
@@ -95,12 +95,12 @@ func TestIdentityTokens(t *testing.T) {
 	}
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+entity, `{"disabled":false}`)
 
-	// Another issuer, as a load balancer has it.
+	// Change the issuer, as for a load balancer.
 	s.Must(s.Root, engine.Update, "identity/oidc/config", `{"issuer":"https://lb.example.com/"}`)
-	if _, claims := token(t, s, ada, "app"); claims["iss"] != "https://lb.example.com/v1/identity/oidc" {
+	if _, claims := issueToken(t, s, ada, "app"); claims["iss"] != "https://lb.example.com/v1/identity/oidc" {
 		t.Errorf("issuer: %v", claims["iss"])
 	}
-	d := raw[map[string]any](t, s, "", engine.Read, "identity/oidc/.well-known/openid-configuration", "")
+	d := rawResponse[map[string]any](t, s, "", engine.Read, "identity/oidc/.well-known/openid-configuration", "")
 	if d["issuer"] != "https://lb.example.com/v1/identity/oidc" || d["jwks_uri"] != "https://lb.example.com/v1/identity/oidc/.well-known/keys" {
 		t.Errorf("discovery: %v", d)
 	}
@@ -109,14 +109,14 @@ func TestIdentityTokens(t *testing.T) {
 	}
 }
 
-// Tokens outlive the rotation of their key, unless that says otherwise.
+// Tokens stay valid after their key is rotated, unless the rotation sets verification_ttl=0.
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	s, ada, _ := start(t)
 	s.Must(s.Root, engine.Update, "identity/oidc/role/app", `{"key":"k"}`)
-	old, _ := token(t, s, ada, "app")
+	old, _ := issueToken(t, s, ada, "app")
 	s.Must(s.Root, engine.Update, "identity/oidc/key/k/rotate", "{}")
-	now, _ := token(t, s, ada, "app")
+	now, _ := issueToken(t, s, ada, "app")
 	if !introspect(t, s, old, "").Active || !introspect(t, s, now, "").Active {
 		t.Error("a rotation ends tokens")
 	}
@@ -125,12 +125,12 @@ func TestRotate(t *testing.T) {
 		t.Error("verification_ttl=0 does not end what the key signed, or more than that")
 	}
 	s.Must(s.Root, engine.Update, "identity/oidc/key/k", `{"algorithm":"EdDSA"}`)
-	if other, _ := token(t, s, ada, "app"); !introspect(t, s, other, "").Active || !introspect(t, s, old, "").Active {
+	if other, _ := issueToken(t, s, ada, "app"); !introspect(t, s, other, "").Active || !introspect(t, s, old, "").Active {
 		t.Error("another algorithm ends tokens")
 	}
 	for range 100 {
 		if _, err := s.Do(s.Root, engine.Update, "identity/oidc/key/k/rotate", "{}"); err != nil {
-			if !strings.Contains(err.Error(), "former key pairs") {
+			if !strings.Contains(err.Error(), "retired key pairs") {
 				t.Error(err)
 			}
 			return
@@ -139,14 +139,14 @@ func TestRotate(t *testing.T) {
 	t.Error("a key has more than a hundred former pairs")
 }
 
-// The active node rotates keys by itself, and forgets public ones that verify no more.
+// The active node rotates keys automatically, and removes expired public keys.
 func TestKeysRotateByThemselves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
 		defer func() { s.Session.Close() }()
 		s.Must(s.Root, engine.Update, "identity/oidc/key/k", `{"algorithm":"ES256","rotation_period":"1h","verification_ttl":"90m"}`)
 		ids := func() (ids []string) {
-			for _, k := range raw[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "").Keys {
+			for _, k := range rawResponse[jose.JSONWebKeySet](t, s, "", engine.Read, "identity/oidc/.well-known/keys", "").Keys {
 				ids = append(ids, k.KeyID)
 			}
 			return ids
@@ -155,7 +155,7 @@ func TestKeysRotateByThemselves(t *testing.T) {
 		for hour := 1; hour <= 4; hour++ {
 			time.Sleep(time.Hour + 5*time.Second)
 			synctest.Wait()
-			now := ids() // the pair that signs, the next one, and former ones
+			now := ids() // the current pair, the next pair, then the retired pairs
 			if now[0] != last[1] || slices.Contains(last, now[1]) || now[len(now)-1] != last[0] || len(now) != min(2+hour, 4) {
 				t.Fatalf("after %d hours there are %v, before %v", hour, now, last)
 			}
@@ -178,7 +178,7 @@ func TestBadInputOfTokens(t *testing.T) {
 		{"key/k2", `{"algorithm":"none"}`, "unknown signing algorithm"},
 		{"key/k2", `{"rotation_period":"30s"}`, "at least one minute"},
 		{"key/k2", `{"rotation_period":"1h","verification_ttl":"11h"}`, "10 times"},
-		{"key/-a", `{}`, "the name of a key"},
+		{"key/-a", `{}`, "the key name must"},
 		{"key/none/rotate", `{}`, `there is no key "none"`},
 		{"role/r", `{}`, "key parameter is required"},
 		{"role/r", `{"key":"none"}`, `there is no key "none"`},
@@ -191,8 +191,8 @@ func TestBadInputOfTokens(t *testing.T) {
 		s.Fails(engine.Invalid, c.want, s.Root, engine.Update, "identity/oidc/"+c.path, c.body)
 	}
 	s.Must(s.Root, engine.Update, "identity/oidc/role/r", `{"key":"k"}`)
-	s.Fails(engine.Invalid, "role r use it", s.Root, engine.Delete, "identity/oidc/key/k", "")
-	s.Fails(engine.Invalid, "the ttl of the role r", s.Root, engine.Update, "identity/oidc/key/k", `{"verification_ttl":"1h"}`)
+	s.Fails(engine.Invalid, "used by role r", s.Root, engine.Delete, "identity/oidc/key/k", "")
+	s.Fails(engine.Invalid, "the ttl of role r", s.Root, engine.Update, "identity/oidc/key/k", `{"verification_ttl":"1h"}`)
 	s.Fails(engine.Invalid, "no entity", s.Root, engine.Read, "identity/oidc/token/r", "")
 	s.Fails(engine.Invalid, `there is no role "none"`, ada, engine.Read, "identity/oidc/token/none", "")
 	s.Must(s.Root, engine.Update, "identity/oidc/key/k", `{"allowed_client_ids":"other"}`)
