@@ -18,21 +18,23 @@ import (
 // Vault and OpenBao store of a secret id only HMAC-SHA256(role's key, secret id). That is stored here under a hash of its own, so that
 // whoever learns it cannot log in with it.
 
-// oldHash is what the old server knows text by: a secret id, or a role's name.
-func oldHash(key, text string) string {
+// vaultHash is what the old server knows text by: a secret id, or a role's name.
+func vaultHash(key, value string) string {
 	h := hmac.New(sha256.New, []byte(key))
-	h.Write([]byte(text))
+	h.Write([]byte(value))
 	return hex.EncodeToString(h.Sum(nil))
 }
 
 // importedHash is hash for a secret id of which only the old hash is known.
-func importedHash(key []byte, uid, old string) string { return hash(key, uid+"/imported", old) }
+func importedHash(key []byte, uid, vaultHMAC string) string {
+	return hash(key, uid+"/imported", vaultHMAC)
+}
 
-// oldSecretID is a secret id as the old server stores it.
-type oldSecretID struct {
+// vaultSecretID is a secret id as the old server stores it.
+type vaultSecretID struct {
 	Accessor   string            `json:"secret_id_accessor"`
 	Uses       int64             `json:"secret_id_num_uses"`
-	OlderUses  int64             `json:"SecretIDNumUses"`
+	LegacyUses int64             `json:"SecretIDNumUses"`
 	TTL        time.Duration     `json:"secret_id_ttl"`
 	Created    time.Time         `json:"creation_time"`
 	Updated    time.Time         `json:"last_updated_time"`
@@ -49,17 +51,17 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 		return err
 	}
 	err = takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		key, ids, hashed := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/"), name
+		key, idPrefix, nameToHash := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/"), name
 		if r.Blank("lower_case_role_name") {
-			hashed = cmp.Or(spellings[name], name)
+			nameToHash = cmp.Or(spellings[name], name)
 		}
-		r.Set("local_secret_ids", ids == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name")
+		r.Set("local_secret_ids", idPrefix == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name")
 		// Two older forms of secret_id_bound_cidrs: a list, and before that a string with commas.
 		r.Token("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
 		if stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period")); err != nil || !stored {
 			return err
 		}
-		return m.importSecretIDs(ctx, from, into, name, key, ids+oldHash(key, hashed)+"/")
+		return m.importSecretIDs(ctx, from, into, name, key, idPrefix+vaultHash(key, nameToHash)+"/")
 	})
 	if err != nil {
 		return err
@@ -85,28 +87,28 @@ func mixedCaseNames(ctx context.Context, from takeover.Foreign) (map[string]stri
 }
 
 // importSecretIDs takes over the secret ids of a role, which are stored below a folder.
-func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, into takeover.Target, name, key, folder string) error {
+func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, into takeover.Target, name, hmacKey, prefix string) error {
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		r, err := m.roles.Load(ctx, req, name)
 		if err != nil {
 			return err
 		}
 		next := *r
-		next.OldKey = auth.Secret(key)
+		next.OldKey = auth.Secret(hmacKey)
 		return m.roles.Put(req, name, &next)
 	})
 	if err != nil {
 		return err
 	}
-	for at, err := range from.Keys(folder) {
+	for storageKey, err := range from.Keys(prefix) {
 		if err != nil {
 			return err
 		}
-		value, err := from.Get(at)
+		value, err := from.Get(storageKey)
 		if err != nil {
 			return err
 		}
-		var old oldSecretID
+		var old vaultSecretID
 		unknown, err := takeover.Decode(value, &old)
 		if err != nil {
 			return takeover.Malformed("a secret ID of the role %q", name)
@@ -116,7 +118,7 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, int
 			continue
 		}
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-			return m.importSecretID(ctx, req, name, strings.TrimPrefix(at, folder), &old)
+			return m.importSecretID(ctx, req, name, strings.TrimPrefix(storageKey, prefix), &old)
 		}); err != nil {
 			return err
 		}
@@ -124,14 +126,14 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, int
 	return nil
 }
 
-func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, hashed string, old *oldSecretID) error {
+func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, vaultHMAC string, old *vaultSecretID) error {
 	r, err := m.roles.Load(ctx, req, name)
 	if err != nil {
 		return err
 	}
 	uses := old.Uses
-	if old.OlderUses > 0 && (uses == 0 || old.OlderUses < uses) {
-		uses = old.OlderUses
+	if old.LegacyUses > 0 && (uses == 0 || old.LegacyUses < uses) {
+		uses = old.LegacyUses
 	}
 	s := &secretID{Accessor: old.Accessor, Created: old.Created.UnixNano(), Updated: old.Updated.UnixNano(), TTL: int64(old.TTL / time.Second), Uses: uses,
 		CIDRs: old.CIDRs, TokenCIDRs: old.TokenCIDRs, Metadata: old.Metadata}
@@ -145,7 +147,7 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, 
 	if err != nil {
 		return err
 	}
-	h := importedHash(key, r.UID, hashed)
+	h := importedHash(key, r.UID, vaultHMAC)
 	req.Storage.Put(accessorKey(r.UID, s.Accessor), []byte(h))
 	if s.Expires != 0 {
 		req.Due.Add(s.Expires, dueSecretID(r.UID, h))

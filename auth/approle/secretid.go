@@ -268,7 +268,7 @@ func (r *role) exactSecretID(ctx context.Context, req *engine.Request, key []byt
 	if err != nil || f.secretID != nil || r.OldKey == "" {
 		return f, err
 	}
-	return loadSecretID(ctx, req, r.UID, importedHash(key, r.UID, oldHash(string(r.OldKey), secret)))
+	return loadSecretID(ctx, req, r.UID, importedHash(key, r.UID, vaultHash(string(r.OldKey), secret)))
 }
 
 // finder finds the secret id that a request is about.

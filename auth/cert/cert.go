@@ -24,13 +24,13 @@ type Method struct {
 	configs *storage.Cache[*config]
 	roles   *auth.Stored[role]
 	crls    *storage.Cache[*crl]
-	asker   *asker
+	ocsp    *ocspChecker
 }
 
 // Factory makes the method for a mount.
 func Factory(env engine.Env) (engine.Engine, error) {
 	return &Method{
-		mount: env.Mount, configs: storage.NewCache[*config](1), roles: auth.NewStored(roleFolder, "name", decodeRole), crls: storage.NewCache[*crl](16), asker: newAsker(),
+		mount: env.Mount, configs: storage.NewCache[*config](1), roles: auth.NewStored(roleFolder, "name", decodeRole), crls: storage.NewCache[*crl](16), ocsp: newOCSPChecker(),
 	}, nil
 }
 

@@ -16,6 +16,6 @@ func TestStored(t *testing.T) {
 			URIs: []string{"spiffe://example.com/*"}, Units: []string{"shop"}, RequiredExtensions: []string{"1.2.3.4:web*"}, MetadataExtensions: []string{"1.2.3.5"},
 			Token: auth.Token{Policies: []string{"app"}, BoundCIDRs: []string{}, Type: "default"},
 		},
-		&role{Certificate: "PEM", ocspRule: ocspRule{Enabled: true, CAs: "PEM", Servers: []string{"http://ocsp.example.com"}, FailOpen: true, QueryAll: true, MaxAge: 60, Retries: 4}},
+		&role{Certificate: "PEM", ocspConfig: ocspConfig{Enabled: true, CAs: "PEM", Servers: []string{"http://ocsp.example.com"}, FailOpen: true, QueryAll: true, MaxAge: 60, Retries: 4}},
 		&crl{Serials: []string{"1", "10", "2"}})
 }

@@ -32,12 +32,12 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 			into.Alert("certs/"+name, "not imported: it would accept revoked certificates, because a CRL of this auth method cannot be imported in full. Write the CRL, then the role")
 			return nil
 		}
-		return into.Write(ctx, "certs/"+name, importedRole(r))
+		return into.Write(ctx, "certs/"+name, convertRole(r))
 	})
 }
 
-// importedRole converts a stored role into the parameters of a request.
-func importedRole(r takeover.Record) takeover.Record {
+// convertRole converts a stored role into the parameters of a request.
+func convertRole(r takeover.Record) takeover.Record {
 	r.Drop("Name").Rename("Certificate", "certificate", "DisplayName", "display_name", "AllowedNames", "allowed_names", "AllowedCommonNames", "allowed_common_names",
 		"AllowedDNSSANs", "allowed_dns_sans", "AllowedEmailSANs", "allowed_email_sans", "AllowedURISANs", "allowed_uri_sans",
 		"AllowedOrganizations", "allowed_organizations", "AllowedOrganizationalUnits", "allowed_organizational_units", "RequiredExtensions", "required_extensions",

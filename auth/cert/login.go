@@ -88,7 +88,7 @@ func (m *Method) match(ctx context.Context, req *engine.Request, only string) (s
 			continue
 		}
 		if r.Enabled {
-			if err := m.asker.check(ctx, r, chains[i], req.Peer, c.OCSPCache); err != nil {
+			if err := m.ocsp.check(ctx, r, chains[i], req.Peer, c.OCSPCache); err != nil {
 				refusal = err
 				continue
 			}

@@ -21,15 +21,15 @@ import (
 )
 
 const (
-	ocspCache  = 100              // answers that are kept, unless ocsp_cache_size says otherwise
-	ocspTime   = 5 * time.Second  // for one question
-	ocspAll    = 20 * time.Second // for all of a login
-	ocspAnswer = 64 << 10         // bytes
-	clockSkew  = 5 * time.Minute
+	defaultOCSPCacheSize = 100              // answers that are kept, unless ocsp_cache_size says otherwise
+	ocspRequestTimeout   = 5 * time.Second  // for one question
+	ocspTotalTimeout     = 20 * time.Second // for all of a login
+	maxOCSPResponseSize  = 64 << 10         // bytes
+	clockSkew            = 5 * time.Minute
 )
 
-// ocspRule says how a role asks OCSP servers whether a certificate has been revoked.
-type ocspRule struct {
+// ocspConfig says how a role asks OCSP servers whether a certificate has been revoked.
+type ocspConfig struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
 	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"PEM." help:"More CAs that may sign OCSP responses, in PEM."`
 	Servers  []string `json:"ocsp_servers_override,omitempty" help:"URLs of OCSP servers, instead of those that the certificate names."`
@@ -42,7 +42,7 @@ type ocspRule struct {
 }
 
 // compile checks and parses the rule.
-func (r *ocspRule) compile() error {
+func (r *ocspConfig) compile() error {
 	r.signers = nil
 	if r.CAs != "" {
 		var err error
@@ -51,7 +51,7 @@ func (r *ocspRule) compile() error {
 		}
 	}
 	for _, s := range r.Servers {
-		if !isHTTP(s) {
+		if !isHTTPURL(s) {
 			return fmt.Errorf("ocsp_servers_override: %q is not a URL that begins with http:// or https://", s)
 		}
 	}
@@ -61,54 +61,54 @@ func (r *ocspRule) compile() error {
 	return nil
 }
 
-func isHTTP(text string) bool {
-	u, err := url.Parse(text)
+func isHTTPURL(rawURL string) bool {
+	u, err := url.Parse(rawURL)
 	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 }
 
-// asker asks OCSP servers, and keeps their answers as long as these say. Safe for concurrent use.
-type asker struct {
+// ocspChecker asks OCSP servers, and keeps their answers as long as these say. Safe for concurrent use.
+type ocspChecker struct {
 	client *http.Client
 
-	mu   sync.Mutex
-	kept map[question]verdict
+	mu    sync.Mutex
+	cache map[ocspCacheKey]ocspResult
 }
 
-// question is whether a certificate is good by the rules of a role, of which each version is another.
-type question struct {
-	role *role
-	cert string // its fingerprint
+// ocspCacheKey is whether a certificate is good by the rules of a role, of which each version is another.
+type ocspCacheKey struct {
+	role        *role
+	fingerprint string // its fingerprint
 }
 
-type verdict struct {
+type ocspResult struct {
 	revoked bool
-	until   time.Time
+	expires time.Time
 }
 
-func newAsker() *asker {
-	return &asker{kept: map[question]verdict{}, client: &http.Client{Timeout: ocspTime, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
+func newOCSPChecker() *ocspChecker {
+	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: &http.Client{Timeout: ocspRequestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("it redirects") }}}
 }
 
 // Close implements engine.Closer.
-func (m *Method) Close() { m.asker.client.CloseIdleConnections() }
+func (m *Method) Close() { m.ocsp.client.CloseIdleConnections() }
 
 // check refuses the first certificate of chain unless OCSP servers say that it is good. peer is what the client showed.
-func (a *asker) check(ctx context.Context, r *role, chain, peer []*x509.Certificate, size int64) error {
+func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Certificate, cacheSize int64) error {
 	leaf := chain[0]
-	q := question{r, proof(leaf)}
+	key := ocspCacheKey{r, proof(leaf)}
 	a.mu.Lock()
-	v, known := a.kept[q]
+	v, cached := a.cache[key]
 	a.mu.Unlock()
-	if !known || time.Now().After(v.until) {
+	if !cached || time.Now().After(v.expires) {
 		var err error
-		if v, err = a.ask(ctx, r, leaf, issuerOf(leaf, slices.Concat(chain[1:], peer[1:], r.signers))); err != nil {
+		if v, err = a.queryServers(ctx, r, leaf, findIssuer(leaf, slices.Concat(chain[1:], peer[1:], r.signers))); err != nil {
 			if r.FailOpen {
 				return nil
 			}
 			return &engine.Error{Kind: engine.Upstream, Text: "whether the client certificate has been revoked is unknown: " + err.Error(), Err: err}
 		}
-		a.keep(q, v, int(cmp.Or(size, ocspCache)))
+		a.cacheResult(key, v, int(cmp.Or(cacheSize, defaultOCSPCacheSize)))
 	}
 	if v.revoked {
 		return engine.Invalidf("the client certificate has been revoked")
@@ -116,22 +116,22 @@ func (a *asker) check(ctx context.Context, r *role, chain, peer []*x509.Certific
 	return nil
 }
 
-// keep remembers a verdict, and forgets others if there are too many.
-func (a *asker) keep(q question, v verdict, size int) {
+// cacheResult remembers a verdict, and forgets others if there are too many.
+func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for old := range a.kept {
-		if len(a.kept) < size {
+	for old := range a.cache {
+		if len(a.cache) < size {
 			break
 		}
-		delete(a.kept, old)
+		delete(a.cache, old)
 	}
-	a.kept[q] = v
+	a.cache[key] = v
 }
 
-// issuerOf is the certificate among others that signed c; nil if it is not there.
-func issuerOf(c *x509.Certificate, others []*x509.Certificate) *x509.Certificate {
-	for _, o := range others {
+// findIssuer is the certificate among others that signed c; nil if it is not there.
+func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
+	for _, o := range candidates {
 		if c.CheckSignatureFrom(o) == nil {
 			return o
 		}
@@ -139,9 +139,9 @@ func issuerOf(c *x509.Certificate, others []*x509.Certificate) *x509.Certificate
 	return nil
 }
 
-// ask asks the servers one after the other, until one knows the certificate, or all.
-func (a *asker) ask(ctx context.Context, r *role, leaf, issuer *x509.Certificate) (verdict, error) {
-	ctx, cancel := context.WithTimeout(ctx, ocspAll)
+// queryServers asks the servers one after the other, until one knows the certificate, or all.
+func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x509.Certificate) (ocspResult, error) {
+	ctx, cancel := context.WithTimeout(ctx, ocspTotalTimeout)
 	defer cancel()
 	servers := r.Servers
 	if len(servers) == 0 {
@@ -149,35 +149,35 @@ func (a *asker) ask(ctx context.Context, r *role, leaf, issuer *x509.Certificate
 	}
 	switch {
 	case issuer == nil:
-		return verdict{}, errors.New("its issuer is not known: add it to ocsp_ca_certificates")
+		return ocspResult{}, errors.New("its issuer is not known: add it to ocsp_ca_certificates")
 	case len(servers) == 0:
-		return verdict{}, errors.New("it names no OCSP server: set ocsp_servers_override")
+		return ocspResult{}, errors.New("it names no OCSP server: set ocsp_servers_override")
 	}
 	body, err := ocsp.CreateRequest(leaf, issuer, nil)
 	if err != nil {
-		return verdict{}, err
+		return ocspResult{}, err
 	}
-	var good *verdict
-	var failed error
+	var good *ocspResult
+	var lastErr error
 	for _, server := range servers {
-		v, err := a.askServer(ctx, r, server, body, leaf, issuer)
+		v, err := a.queryServer(ctx, r, server, body, leaf, issuer)
 		switch {
 		case err != nil:
-			failed = fmt.Errorf("%s: %w", server, err)
+			lastErr = fmt.Errorf("%s: %w", server, err)
 		case v.revoked || !r.QueryAll:
 			return v, nil
-		case good == nil || v.until.Before(good.until):
+		case good == nil || v.expires.Before(good.expires):
 			good = &v
 		}
 	}
-	if failed != nil {
-		return verdict{}, failed
+	if lastErr != nil {
+		return ocspResult{}, lastErr
 	}
 	return *good, nil
 }
 
-// askServer asks one server, and again if it does not answer.
-func (a *asker) askServer(ctx context.Context, r *role, server string, body []byte, leaf, issuer *x509.Certificate) (v verdict, err error) {
+// queryServer asks one server, and again if it does not answer.
+func (a *ocspChecker) queryServer(ctx context.Context, r *role, server string, body []byte, leaf, issuer *x509.Certificate) (v ocspResult, err error) {
 	for n := range r.Retries + 1 {
 		if n > 0 {
 			select {
@@ -186,16 +186,16 @@ func (a *asker) askServer(ctx context.Context, r *role, server string, body []by
 			case <-time.After(100 * time.Millisecond << n):
 			}
 		}
-		var answer []byte
-		if answer, err = a.post(ctx, server, body); err == nil {
-			return r.judge(answer, leaf, issuer)
+		var der []byte
+		if der, err = a.post(ctx, server, body); err == nil {
+			return r.verifyResponse(der, leaf, issuer)
 		}
 	}
 	return v, err
 }
 
-func (a *asker) post(ctx context.Context, server string, body []byte) ([]byte, error) {
-	if !isHTTP(server) {
+func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]byte, error) {
+	if !isHTTPURL(server) {
 		return nil, errors.New("it is not asked by HTTP")
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, server, bytes.NewReader(body))
@@ -214,37 +214,37 @@ func (a *asker) post(ctx context.Context, server string, body []byte) ([]byte, e
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("it answers %s", resp.Status)
 	}
-	return io.ReadAll(io.LimitReader(resp.Body, ocspAnswer))
+	return io.ReadAll(io.LimitReader(resp.Body, maxOCSPResponseSize))
 }
 
-// judge reads an answer that the issuer, a responder of its, or another authority of the role has signed.
-func (r *ocspRule) judge(answer []byte, leaf, issuer *x509.Certificate) (verdict, error) {
-	var got *ocsp.Response
+// verifyResponse reads an answer that the issuer, a responder of its, or another authority of the role has signed.
+func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
+	var resp *ocsp.Response
 	var err error
-	for _, by := range slices.Concat([]*x509.Certificate{issuer}, r.signers) {
-		if got, err = ocsp.ParseResponseForCert(answer, leaf, by); err != nil {
+	for _, signer := range slices.Concat([]*x509.Certificate{issuer}, r.signers) {
+		if resp, err = ocsp.ParseResponseForCert(der, leaf, signer); err != nil {
 			continue
 		}
-		if c := got.Certificate; c == nil || c.Equal(by) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(c.NotAfter) {
+		if c := resp.Certificate; c == nil || c.Equal(signer) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(c.NotAfter) {
 			break
 		}
 		err = errors.New("its answer is signed by a certificate that may not sign answers")
 	}
 	if err != nil {
-		return verdict{}, err
+		return ocspResult{}, err
 	}
 	now := time.Now()
 	switch {
-	case got.Status != ocsp.Good && got.Status != ocsp.Revoked:
-		return verdict{}, errors.New("it does not know the certificate")
-	case got.ThisUpdate.After(now.Add(clockSkew)) || !got.NextUpdate.IsZero() && now.After(got.NextUpdate.Add(clockSkew)):
-		return verdict{}, errors.New("its answer is out of date")
-	case r.MaxAge > 0 && now.Sub(got.ThisUpdate) > time.Duration(r.MaxAge)*time.Second:
-		return verdict{}, errors.New("its answer is older than ocsp_this_update_max_age")
+	case resp.Status != ocsp.Good && resp.Status != ocsp.Revoked:
+		return ocspResult{}, errors.New("it does not know the certificate")
+	case resp.ThisUpdate.After(now.Add(clockSkew)) || !resp.NextUpdate.IsZero() && now.After(resp.NextUpdate.Add(clockSkew)):
+		return ocspResult{}, errors.New("its answer is out of date")
+	case r.MaxAge > 0 && now.Sub(resp.ThisUpdate) > time.Duration(r.MaxAge)*time.Second:
+		return ocspResult{}, errors.New("its answer is older than ocsp_this_update_max_age")
 	}
-	v := verdict{got.Status == ocsp.Revoked, got.NextUpdate}
-	if limit := got.ThisUpdate.Add(time.Duration(r.MaxAge) * time.Second); r.MaxAge > 0 && limit.Before(v.until) {
-		v.until = limit
+	v := ocspResult{resp.Status == ocsp.Revoked, resp.NextUpdate}
+	if limit := resp.ThisUpdate.Add(time.Duration(r.MaxAge) * time.Second); r.MaxAge > 0 && limit.Before(v.expires) {
+		v.expires = limit
 	}
 	return v, nil
 }

@@ -17,15 +17,15 @@ import (
 
 // responder is an OCSP server on loopback that answers as sign says; nil: not at all.
 type responder struct {
-	url   string
-	asked atomic.Int64
-	sign  func(*ocsp.Request) []byte
+	url      string
+	requests atomic.Int64
+	sign     func(*ocsp.Request) []byte
 }
 
-func respond(t *testing.T) *responder {
+func newResponder(t *testing.T) *responder {
 	r := &responder{}
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		r.asked.Add(1)
+		r.requests.Add(1)
 		body, _ := io.ReadAll(req.Body)
 		q, err := ocsp.ParseRequest(body)
 		if err != nil || r.sign == nil || req.Header.Get("Content-Type") != "application/ocsp-request" {
@@ -39,17 +39,17 @@ func respond(t *testing.T) *responder {
 	return r
 }
 
-// says has an authority, or who is called by, answer with a status.
-func (r *responder) says(t *testing.T, status int, ca, by identity, edit func(*ocsp.Response)) {
+// setResponse has an authority, or who is called by, answer with a status.
+func (r *responder) setResponse(t *testing.T, status int, ca, signer identity, edit func(*ocsp.Response)) {
 	r.sign = func(q *ocsp.Request) []byte {
 		a := ocsp.Response{Status: status, SerialNumber: q.SerialNumber, ThisUpdate: time.Now(), NextUpdate: time.Now().Add(time.Hour), RevokedAt: time.Now()}
-		if !by.Equal(ca.Certificate) {
-			a.Certificate = by.Certificate
+		if !signer.Equal(ca.Certificate) {
+			a.Certificate = signer.Certificate
 		}
 		if edit != nil {
 			edit(&a)
 		}
-		der, err := ocsp.CreateResponse(ca.Certificate, by.Certificate, a, by.key)
+		der, err := ocsp.CreateResponse(ca.Certificate, signer.Certificate, a, signer.key)
 		if err != nil {
 			t.Error(err)
 		}
@@ -59,35 +59,35 @@ func (r *responder) says(t *testing.T, status int, ca, by identity, edit func(*o
 
 func TestOCSP(t *testing.T) {
 	ca, other := authority(t, nil, 1, "ca"), authority(t, nil, 2, "other")
-	one, two := respond(t), respond(t)
+	one, two := newResponder(t), newResponder(t)
 	client := issue(t, &ca, 10, func(c *x509.Certificate) { c.OCSPServer = []string{one.url} })
 	delegate := issue(t, &ca, 11, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning} })
-	for what, c := range map[string]struct {
+	for name, c := range map[string]struct {
 		role object
 		set  func()
 		want string // "": the client logs in
 	}{
-		"good":                {nil, func() { one.says(t, ocsp.Good, ca, ca, nil) }, ""},
-		"good, by a delegate": {nil, func() { one.says(t, ocsp.Good, ca, delegate, nil) }, ""},
-		"good, by a client":   {nil, func() { one.says(t, ocsp.Good, ca, client, nil) }, "may not sign answers"},
-		"good, by a stranger": {nil, func() { one.says(t, ocsp.Good, ca, other, nil) }, "unknown"},
-		"good, by who may":    {object{"ocsp_ca_certificates": other.pem()}, func() { one.says(t, ocsp.Good, ca, other, nil) }, ""},
-		"revoked":             {nil, func() { one.says(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
-		"revoked, if open":    {object{"ocsp_fail_open": true}, func() { one.says(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
-		"unknown":             {nil, func() { one.says(t, ocsp.Unknown, ca, ca, nil) }, "does not know the certificate"},
-		"unknown, if open":    {object{"ocsp_fail_open": true}, func() { one.says(t, ocsp.Unknown, ca, ca, nil) }, ""},
+		"good":                {nil, func() { one.setResponse(t, ocsp.Good, ca, ca, nil) }, ""},
+		"good, by a delegate": {nil, func() { one.setResponse(t, ocsp.Good, ca, delegate, nil) }, ""},
+		"good, by a client":   {nil, func() { one.setResponse(t, ocsp.Good, ca, client, nil) }, "may not sign answers"},
+		"good, by a stranger": {nil, func() { one.setResponse(t, ocsp.Good, ca, other, nil) }, "unknown"},
+		"good, by who may":    {object{"ocsp_ca_certificates": other.pem()}, func() { one.setResponse(t, ocsp.Good, ca, other, nil) }, ""},
+		"revoked":             {nil, func() { one.setResponse(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
+		"revoked, if open":    {object{"ocsp_fail_open": true}, func() { one.setResponse(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
+		"unknown":             {nil, func() { one.setResponse(t, ocsp.Unknown, ca, ca, nil) }, "does not know the certificate"},
+		"unknown, if open":    {object{"ocsp_fail_open": true}, func() { one.setResponse(t, ocsp.Unknown, ca, ca, nil) }, ""},
 		"out of date": {nil, func() {
-			one.says(t, ocsp.Good, ca, ca, func(a *ocsp.Response) { a.NextUpdate = time.Now().Add(-time.Hour) })
+			one.setResponse(t, ocsp.Good, ca, ca, func(a *ocsp.Response) { a.NextUpdate = time.Now().Add(-time.Hour) })
 		}, "out of date"},
 		"older than it may be": {object{"ocsp_this_update_max_age": "10m"}, func() {
-			one.says(t, ocsp.Good, ca, ca, func(a *ocsp.Response) { a.ThisUpdate = time.Now().Add(-time.Hour) })
+			one.setResponse(t, ocsp.Good, ca, ca, func(a *ocsp.Response) { a.ThisUpdate = time.Now().Add(-time.Hour) })
 		}, "max_age"},
 		"no answer":             {nil, func() { one.sign = nil }, "503"},
 		"no answer, if open":    {object{"ocsp_fail_open": true}, func() { one.sign = nil }, ""},
-		"another server":        {object{"ocsp_servers_override": two.url}, func() { one.sign = nil; two.says(t, ocsp.Good, ca, ca, nil) }, ""},
-		"the next server":       {object{"ocsp_servers_override": one.url + "," + two.url}, func() { one.sign = nil; two.says(t, ocsp.Good, ca, ca, nil) }, ""},
-		"all servers":           {object{"ocsp_servers_override": one.url + "," + two.url, "ocsp_query_all_servers": true}, func() { one.says(t, ocsp.Good, ca, ca, nil); two.says(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
-		"all servers, one gone": {object{"ocsp_servers_override": one.url + "," + two.url, "ocsp_query_all_servers": true}, func() { one.sign = nil; two.says(t, ocsp.Good, ca, ca, nil) }, "503"},
+		"another server":        {object{"ocsp_servers_override": two.url}, func() { one.sign = nil; two.setResponse(t, ocsp.Good, ca, ca, nil) }, ""},
+		"the next server":       {object{"ocsp_servers_override": one.url + "," + two.url}, func() { one.sign = nil; two.setResponse(t, ocsp.Good, ca, ca, nil) }, ""},
+		"all servers":           {object{"ocsp_servers_override": one.url + "," + two.url, "ocsp_query_all_servers": true}, func() { one.setResponse(t, ocsp.Good, ca, ca, nil); two.setResponse(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
+		"all servers, one gone": {object{"ocsp_servers_override": one.url + "," + two.url, "ocsp_query_all_servers": true}, func() { one.sign = nil; two.setResponse(t, ocsp.Good, ca, ca, nil) }, "503"},
 	} {
 		f := mount(t)
 		role := object{"certificate": ca.pem(), "ocsp_enabled": true, "ocsp_max_retries": 0}
@@ -97,30 +97,30 @@ func TestOCSP(t *testing.T) {
 		f.must(engine.Create, "certs/r", role)
 		c.set()
 		if _, err := f.login("r", client); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %q", what, err, c.want)
+			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
 }
 
 // An answer is kept as long as it says, and a server that does not answer is asked again.
 func TestOCSPAnswersAreKept(t *testing.T) {
-	f, ca, server := mount(t), authority(t, nil, 1, "ca"), respond(t)
+	f, ca, server := mount(t), authority(t, nil, 1, "ca"), newResponder(t)
 	client := issue(t, &ca, 10, nil)
 	f.must(engine.Create, "certs/r", object{"certificate": ca.pem(), "ocsp_enabled": true, "ocsp_servers_override": server.url, "ocsp_max_retries": 1})
-	if _, err := f.login("r", client); err == nil || server.asked.Load() != 2 {
-		t.Errorf("after %d questions: %v", server.asked.Load(), err)
+	if _, err := f.login("r", client); err == nil || server.requests.Load() != 2 {
+		t.Errorf("after %d questions: %v", server.requests.Load(), err)
 	}
-	server.says(t, ocsp.Good, ca, ca, nil)
+	server.setResponse(t, ocsp.Good, ca, ca, nil)
 	for range 3 {
 		if _, err := f.login("r", client); err != nil {
 			t.Error(err)
 		}
 	}
-	if n := server.asked.Load(); n != 3 {
+	if n := server.requests.Load(); n != 3 {
 		t.Errorf("the server was asked %d times", n)
 	}
 	f.must(engine.Update, "certs/r", object{"display_name": "new"})
-	server.says(t, ocsp.Revoked, ca, ca, nil)
+	server.setResponse(t, ocsp.Revoked, ca, ca, nil)
 	if _, err := f.login("r", client); err == nil {
 		t.Error("an answer outlives the role that it was for")
 	}

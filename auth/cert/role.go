@@ -33,7 +33,7 @@ type role struct {
 	Organizations      []string `json:"allowed_organizations,omitempty" api:"null" help:"Organizations, one of which the certificate must have."`
 	RequiredExtensions []string `json:"required_extensions" help:"Extensions that the certificate must have, all of them: oid:pattern, or hex:oid:pattern."`
 	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"OIDs of the extensions to copy into the token's metadata."`
-	ocspRule
+	ocspConfig
 	Token auth.Token `json:"token" old:"policies,ttl,max_ttl,period,bound_cidrs"`
 
 	roots      *x509.CertPool      // the authorities of Certificate
@@ -66,7 +66,7 @@ func (r *role) compile() error {
 			r.themselves = append(r.themselves, c)
 		}
 	}
-	if err := r.ocspRule.compile(); err != nil {
+	if err := r.ocspConfig.compile(); err != nil {
 		return err
 	}
 	r.extensions = nil

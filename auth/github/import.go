@@ -47,8 +47,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 // ImportProof implements takeover.ProofImporter. Vault stores the GitHub token of a login with its lease.
 func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
 	c, err := m.loadConfig(ctx, req)
-	token, malformed := parseToken(internal.Text("token"))
-	if err != nil || c == nil || malformed != nil {
+	token, parseErr := parseToken(internal.Text("token"))
+	if err != nil || c == nil || parseErr != nil {
 		return "", err
 	}
 	return encryptProof(ctx, req, c, token)

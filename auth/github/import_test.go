@@ -15,18 +15,18 @@ import (
 )
 
 func TestImport(t *testing.T) {
-	vault, standIn := vaultdata.Load(t, "github"), githubtest.New(t)
+	vault, fakeGitHub := vaultdata.Load(t, "github"), githubtest.New(t)
 	vault.Run(t, func(t *testing.T, s *activetest.Server) {
 		s.Session.Close()
-		s.Types["github"] = mount.Type{Factory: github.FactoryServedBy(standIn), Auth: true} // the recorded port is gone
+		s.Types["github"] = mount.Type{Factory: github.FactoryServedBy(fakeGitHub), Auth: true} // the recorded port is gone
 		s.Reopen()
 		defer s.Session.Close()
 		var lost []string
 		for _, l := range vault.Import(t, s).Lost {
 			lost = append(lost, l.Path[:min(len(l.Path), 20)])
 		}
-		if slices.Sort(lost); fmt.Sprint(lost) != "[auth/token/accessors auth/withheld/config auth/withheld/map/te]" || len(standIn.Requests()) > 0 {
-			t.Errorf("lost %q, and called %v", lost, standIn.Requests())
+		if slices.Sort(lost); fmt.Sprint(lost) != "[auth/token/accessors auth/withheld/config auth/withheld/map/te]" || len(fakeGitHub.Requests()) > 0 {
+			t.Errorf("lost %q, and called %v", lost, fakeGitHub.Requests())
 		}
 		for path, want := range map[string]string{"config": vault.Value(t, "config"), "map/teams/dev": `{"key":"Dev","value":"dev, Build"}`} {
 			if got, _ := json.Marshal(activetest.Data(t, s.Must(s.Root, engine.Read, "auth/github/"+path, ""))); string(got) != want {
@@ -38,13 +38,13 @@ func TestImport(t *testing.T) {
 		s.Must(ada, engine.Update, renewPath, "")
 		s.Must(bob, engine.Update, renewPath, "")
 		body := fmt.Sprintf(`{"token":%q}`, githubtest.Ada)
-		was, is := lookUp(s, ada), lookUp(s, s.Must("", engine.Update, loginPath, body).Auth.ClientToken)
+		before, after := lookUp(s, ada), lookUp(s, s.Must("", engine.Update, loginPath, body).Auth.ClientToken)
 		for _, name := range []string{"entity_id", "policies", "identity_policies", "meta", "display_name"} {
-			if was[name] == nil || fmt.Sprint(was[name]) != fmt.Sprint(is[name]) {
-				t.Errorf("%s is %v, and was %v in Vault", name, is[name], was[name])
+			if before[name] == nil || fmt.Sprint(before[name]) != fmt.Sprint(after[name]) {
+				t.Errorf("%s is %v, and was %v in Vault", name, after[name], before[name])
 			}
 		}
-		standIn.Edit(func(d *githubtest.Data) { d.Users[2].Orgs = nil })
+		fakeGitHub.Edit(func(d *githubtest.Data) { d.Users[2].Orgs = nil })
 		s.Fails(engine.Invalid, "not part of", bob, engine.Update, renewPath, "")
 
 		s.Fails(engine.Invalid, "not configured", "", engine.Update, "auth/withheld/login", body)

@@ -59,8 +59,8 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 		return err
 	}
 	c, err := given(d)
-	if refused, ok := errors.AsType[*engine.Error](err); ok {
-		into.Lost("config", "not imported, so nobody can log in: "+refused.Error())
+	if configErr, ok := errors.AsType[*engine.Error](err); ok {
+		into.Lost("config", "not imported, so nobody can log in: "+configErr.Error())
 		return nil
 	}
 	if err != nil {

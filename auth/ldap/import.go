@@ -13,7 +13,7 @@ import (
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	caseSensitive := false
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		r = importedConfig(r, into)
+		r = convertConfig(r, into)
 		caseSensitive = !r.Blank("case_sensitive_names")
 		return r
 	}); err != nil {
@@ -62,18 +62,18 @@ func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
 }
 
-// importedConfig converts the stored configuration into the parameters of a request.
-func importedConfig(r takeover.Record, into takeover.Target) takeover.Record {
+// convertConfig converts the stored configuration into the parameters of a request.
+func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 	if r.Text("schema") != openLDAP {
-		dropRotation(r, into, "schema")
+		dropRotationSettings(r, into, "schema")
 	}
-	dropRotation(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
+	dropRotationSettings(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
 	return ldapconn.ImportServer(r).Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names",
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").Token()
 }
 
-// dropRotation drops settings that affect only the rotation of bindpass, and never a login.
-func dropRotation(r takeover.Record, into takeover.Target, names ...string) {
+// dropRotationSettings drops settings that affect only the rotation of bindpass, and never a login.
+func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.Blank(name) {
 			into.Lost("config", name+" is not supported. Logins work; check that config/rotate-root suits your directory before you call it")

@@ -20,11 +20,11 @@ type Lock struct {
 
 // PutImported stores locks for LoadImported.
 func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
-	var earlier []Lock
-	if _, err := storage.GetJSON(ctx, tx, importedKey, &earlier); err != nil {
+	var existing []Lock
+	if _, err := storage.GetJSON(ctx, tx, importedKey, &existing); err != nil {
 		return err
 	}
-	return storage.PutJSON(tx, importedKey, append(earlier, locks...))
+	return storage.PutJSON(tx, importedKey, append(existing, locks...))
 }
 
 // LoadImported moves what PutImported has stored into g. From then on they are locks like any other.
@@ -35,8 +35,8 @@ func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 		return err
 	}
 	for _, l := range locks {
-		if left := time.Until(l.Until); left > 0 {
-			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: left})
+		if remaining := time.Until(l.Until); remaining > 0 {
+			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: remaining})
 		}
 	}
 	tx.Delete(importedKey)

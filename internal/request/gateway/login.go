@@ -70,7 +70,7 @@ func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
 	if spec.EntityID, err = bind(ctx, v, out.Grant); err != nil {
 		return err
 	}
-	if held, err := l.second(ctx, v, out, spec); err != nil || held {
+	if held, err := l.enforceMFA(ctx, v, out, spec); err != nil || held {
 		return err
 	}
 	t, raw, warnings, err := v.Realm.Tokens.Issue(ctx, v.Tx, spec)

@@ -12,46 +12,46 @@ import (
 	"github.com/strongroom/strongroom/internal/request/openapi"
 )
 
-// second has the second factors proved that a login needs: spec is what it gets. The codes may come with the request. Otherwise the login is held,
+// enforceMFA has the enforceMFA factors proved that a login needs: spec is what it gets. The codes may come with the request. Otherwise the login is held,
 // without a token, until sys/mfa/validate brings them.
-func (l *logins) second(ctx context.Context, v *visit, out *Response, spec token.Spec) (held bool, err error) {
-	line := v.Line()
-	if any, err := l.factors.Any(ctx, v.Tx, line); err != nil || !any {
+func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec token.Spec) (pending bool, err error) {
+	namespaces := v.Line()
+	if enforced, err := l.factors.Any(ctx, v.Tx, namespaces); err != nil || !enforced {
 		return false, err
 	}
-	who, err := v.Realm.Identities.Caller(ctx, v.Tx, spec.EntityID)
+	caller, err := v.Realm.Identities.Caller(ctx, v.Tx, spec.EntityID)
 	if err != nil {
 		return false, err
 	}
-	needs, err := l.factors.Needs(ctx, v.Tx, line, mfa.Login{Accessor: v.Mount.Entry.Accessor, Type: v.Mount.Entry.Type, Who: who})
-	if err != nil || len(needs) == 0 {
+	requirements, err := l.factors.Needs(ctx, v.Tx, namespaces, mfa.Login{Accessor: v.Mount.Entry.Accessor, Type: v.Mount.Entry.Type, Who: caller})
+	if err != nil || len(requirements) == 0 {
 		return false, err
 	}
 	if codes := mfa.HeaderCodes(v.req.Header); len(codes) > 0 {
-		err := l.factors.Check(ctx, v.Person(who.Entity), needs, codes, nil)
+		err := l.factors.Check(ctx, v.Person(caller.Entity), requirements, codes, nil)
 		if engine.KindOf(err) == engine.Denied { // clients match the phrase
 			err = &engine.Error{Kind: engine.Denied, Err: err, Text: "permission denied: " + err.Error()}
 		}
 		return false, err
 	}
-	identities, ok := v.Routing.All()["identity/"]
+	identityMount, ok := v.Routing.All()["identity/"]
 	if !ok {
 		return false, engine.Errorf(engine.Internal, "nothing is mounted at identity/")
 	}
-	p := &mfa.Pending{Mount: v.Mount.Entry.UUID, Path: spec.Path, Entity: who.Entity.ID, Grant: spec.Grant, Expires: time.Now().Add(mfa.PendingLife).Unix()}
+	p := &mfa.Pending{Mount: v.Mount.Entry.UUID, Path: spec.Path, Entity: caller.Entity.ID, Grant: spec.Grant, Expires: time.Now().Add(mfa.PendingLife).Unix()}
 	id := uuid.NewString()
-	if err := p.Put(EngineRequest(v.Tx, v.Namespace, identities), id); err != nil {
+	if err := p.Put(EngineRequest(v.Tx, v.Namespace, identityMount), id); err != nil {
 		return false, err
 	}
-	out.MFA, out.Empty = required(id, needs), false
+	out.MFA, out.Empty = newMFARequirement(id, requirements), false
 	out.Warnings = append(out.Warnings, "This login needs a second factor: send its code to sys/mfa/validate.")
 	return true, nil
 }
 
-// required describes the needs of a waiting login to the client.
-func required(id string, needs []mfa.Need) *openapi.MFARequirement {
+// newMFARequirement describes the needs of a waiting login to the client.
+func newMFARequirement(id string, requirements []mfa.Need) *openapi.MFARequirement {
 	out := &openapi.MFARequirement{RequestID: id, Constraints: map[string]openapi.MFAConstraint{}}
-	for _, n := range needs {
+	for _, n := range requirements {
 		c := openapi.MFAConstraint{Any: []openapi.MFAMethod{}}
 		for _, o := range n.Options { // clients offer the first
 			c.Any = append(c.Any, openapi.MFAMethod{Type: o.Type(), ID: o.ID, UsesPasscode: o.TOTP != nil, Name: o.Name, SelfEnrol: o.CanEnrol})
