@@ -28,9 +28,9 @@ type Token struct {
 	ExplicitMaxTTL  int64    `json:"explicit_max_ttl" param:"token_explicit_max_ttl,seconds" help:"Hard limit on the token's lifetime, even for a periodic token. 0 sets no limit."`
 	Period          int64    `json:"period" param:"token_period,seconds" old:"period" help:"Makes the token periodic: each renewal resets its lifetime to this, with no maximum."`
 	NoDefaultPolicy bool     `json:"no_default_policy" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
-	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Number of requests that the token allows. 0 is unlimited." answer:"0: no limit."`
+	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Number of requests that the token allows. 0 is unlimited." answer:"Number of uses. 0 is unlimited."`
 	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may log in and use the token, in CIDR notation. Empty allows all."`
-	Type            string   `json:"type" param:"token_type" enum:"default,service,batch,default-service,default-batch" help:"\"service\", \"batch\", or \"default\" for the mount's."`
+	Type            string   `json:"type" param:"token_type" enum:"default,service,batch,default-service,default-batch" help:"Token type: \"service\", \"batch\", or \"default\" to use the mount's setting."`
 
 	AliasMetadata map[string]string `json:"alias_metadata,omitempty" help:"Custom metadata for the alias that a first login creates. Templated policies can use it. Existing aliases do not change."`
 
@@ -101,11 +101,11 @@ func (t *Token) validate() error {
 	case !slices.Contains([]string{"default", "service", "batch", "default-service", "default-batch"}, t.Type):
 		return engine.Invalidf("invalid 'token_type' value %q; it must be \"default\", \"service\" or \"batch\"", t.Type)
 	case t.Type == "batch" && t.NumUses > 0:
-		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_num_uses': batch tokens are not counted")
+		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_num_uses': batch tokens cannot have a use limit")
 	case t.Type == "batch" && t.Period > 0:
-		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_period': batch tokens are not renewed")
+		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_period': batch tokens cannot be renewed")
 	case slices.Contains(FoldPolicies(t.Policies), "root"):
-		return engine.Invalidf("a role cannot grant the policy \"root\"; write a policy of its own for it")
+		return engine.Invalidf("a role cannot grant the policy \"root\"; write a dedicated policy instead")
 	}
 	if err := CheckMetadata("alias_metadata", t.AliasMetadata); err != nil {
 		return err
@@ -117,10 +117,10 @@ func (t *Token) validate() error {
 func (t *Token) Warnings(mount engine.Mount, before Token) []string {
 	var out []string
 	if limit := int64(mount.MaxTTL / time.Second); limit > 0 && max(t.TTL, t.MaxTTL) > limit {
-		out = append(out, fmt.Sprintf("The role's TTLs exceed the mount's maximum of %v; tokens live no longer than that.", mount.MaxTTL))
+		out = append(out, fmt.Sprintf("The role's TTLs exceed the mount's maximum of %v, so tokens expire after that maximum.", mount.MaxTTL))
 	}
 	if existed := before.Type != ""; existed && !maps.Equal(t.AliasMetadata, before.AliasMetadata) {
-		out = append(out, "The new alias_metadata applies only to callers who have never logged in. For the others, write custom_metadata at identity/entity-alias/id/ID.")
+		out = append(out, "The new alias_metadata applies only to callers who have never logged in. For existing aliases, write custom_metadata at identity/entity-alias/id/ID.")
 	}
 	return out
 }
@@ -168,7 +168,7 @@ func (t *Token) Renewed(granted *engine.Grant) (*engine.Grant, error) {
 	slices.Sort(now)
 	had := slices.Sorted(slices.Values(granted.Policies))
 	if !slices.Equal(slices.Compact(now), slices.Compact(had)) {
-		return nil, engine.Invalidf("policies have changed, not renewing: log in again")
+		return nil, engine.Invalidf("cannot renew the token because its policies have changed: log in again")
 	}
 	return t.Grant(), nil
 }
@@ -176,8 +176,8 @@ func (t *Token) Renewed(granted *engine.Grant) (*engine.Grant, error) {
 // ListFields are the paging parameters of List.
 func ListFields() []engine.Field {
 	return []engine.Field{
-		{Name: "after", Help: "List only names after this one."},
-		{Name: "limit", Type: engine.Int, Help: "List so many names at most; 0: all."},
+		{Name: "after", Help: "List only the names that sort after this name."},
+		{Name: "limit", Type: engine.Int, Help: "Maximum number of names to list. 0 lists all."},
 	}
 }
 

@@ -19,7 +19,7 @@ func ParseCIDR(text string) (netip.Prefix, error) {
 func CheckCIDRs(name string, networks []string) error {
 	for _, c := range networks {
 		if _, err := ParseCIDR(c); err != nil {
-			return engine.Invalidf("'%s': %q is neither an address nor a network such as 10.0.0.0/8", name, c)
+			return engine.Invalidf("'%s': %q is not an IP address or a CIDR block such as 10.0.0.0/8", name, c)
 		}
 	}
 	return nil

@@ -16,7 +16,7 @@ func CheckMetadata(name string, m map[string]string) error {
 	}
 	for k, v := range m {
 		if k == "" || len(k) > maxKey || len(v) > maxValue {
-			return engine.Invalidf("%s: a key has 1 to %d bytes, and a value at most %d", name, maxKey, maxValue)
+			return engine.Invalidf("%s: keys must be 1 to %d bytes long, and values at most %d bytes", name, maxKey, maxValue)
 		}
 	}
 	return nil

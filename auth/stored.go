@@ -134,7 +134,7 @@ func RenewByRole[T any](ctx context.Context, req *engine.Request, roles *Stored[
 		return nil, err
 	}
 	if r == nil {
-		return nil, engine.Invalidf("role %q does not exist during renewal", name)
+		return nil, engine.Invalidf("cannot renew the token because role %q no longer exists", name)
 	}
 	return token(r).Grant(), nil
 }

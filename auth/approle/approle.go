@@ -44,21 +44,21 @@ func (m *Method) Routes() []engine.Route {
 	routes := []engine.Route{
 		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "role/{role_name}", Help: "Who may log in as this role, and what token they get.",
+			Path: "role/{role_name}", Help: "Manage a role, which defines who can log in and what token they get.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.roles.Read, Write: m.writeRole, Delete: m.deleteRole,
 		},
 		{
-			Path: "login", Help: "Log in with a role id and a secret id.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
+			Path: "login", Help: "Log in with a role ID and a secret ID.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
 			Fields: []engine.Field{
-				{Name: "role_id", Help: "Says which role logs in."},
-				{Name: "secret_id", Help: "Proves it, if the role's bind_secret_id is set."},
+				{Name: "role_id", Help: "ID of the role to log in with."},
+				{Name: "secret_id", Help: "A secret ID of the role. Required if the role has bind_secret_id set."},
 			},
 			Write: m.login,
 			Login: func(req *engine.Request) string { return strings.TrimSpace(req.Data.String("role_id")) },
 			Role:  m.loginRole,
 		},
-		{Path: "tidy/secret-id", Help: "Delete what ended secret ids left behind: nothing, as they end whole.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: tidy},
+		{Path: "tidy/secret-id", Help: "Does nothing, because expired secret IDs are deleted together with their accessors.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: tidy},
 	}
 	routes = append(routes, m.secrets.routes()...)
 	return append(routes, m.propertyRoutes()...)

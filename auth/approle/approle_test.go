@@ -113,8 +113,8 @@ func TestRoleErrors(t *testing.T) {
 		{object{"secret_id_bound_cidrs": "nonsense"}, "'secret_id_bound_cidrs'"},
 		{object{"secret_id_num_uses": -1}, "cannot be negative"},
 		{object{"token_policies": "root"}, "root"},
-		{object{"role_id": ""}, "role_id must have"},
-		{object{"role_id": strings.Repeat("x", 513)}, "role_id must have"},
+		{object{"role_id": ""}, "role_id must be 1 to"},
+		{object{"role_id": strings.Repeat("x", 513)}, "role_id must be 1 to"},
 		{object{"role_id": "one-id"}, "already in use"},
 	} {
 		f.fails(engine.Create, "role/two", c.body, c.want)
@@ -205,7 +205,7 @@ func TestLogin(t *testing.T) {
 		t.Errorf("got %+v\nwant %+v", g, want)
 	}
 	for remote, want := range map[string]string{
-		"192.0.2.9:1": "restrictions on the secret ID", "[::ffff:192.0.2.1]:1": "",
+		"192.0.2.9:1": "the secret ID's CIDR restrictions", "[::ffff:192.0.2.1]:1": "",
 	} {
 		f.remote = remote
 		if _, err := f.login(id, s["secret_id"]); (want == "") != (err == nil) || want != "" && !strings.Contains(err.Error(), want) {
@@ -213,7 +213,7 @@ func TestLogin(t *testing.T) {
 		}
 	}
 	wide := f.secretID("r", nil)["secret_id"]
-	for remote, want := range map[string]string{"192.0.3.1:1": "permission denied", "203.0.113.1:1": "restrictions on the role"} {
+	for remote, want := range map[string]string{"192.0.3.1:1": "permission denied", "203.0.113.1:1": "the role's CIDR restrictions"} {
 		f.remote = remote
 		if _, err := f.login(id, wide); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("from %s: %v", remote, err)

@@ -56,7 +56,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 			return nil, errInvalid()
 		}
 		if !auth.Within(f.CIDRs, req.Remote.Addr()) {
-			return nil, engine.Invalidf("source address unauthorized by CIDR restrictions on the secret ID")
+			return nil, engine.Invalidf("the secret ID's CIDR restrictions do not allow this source address")
 		}
 		if err := f.use(req); err != nil {
 			return nil, err
@@ -68,7 +68,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		}
 	}
 	if !auth.Within(r.SecretIDCIDRs, req.Remote.Addr()) {
-		return nil, engine.Invalidf("source address unauthorized by CIDR restrictions on the role")
+		return nil, engine.Invalidf("the role's CIDR restrictions do not allow this source address")
 	}
 	if !auth.Within(g.BoundCIDRs, req.Remote.Addr()) {
 		return nil, engine.ErrDenied

@@ -33,7 +33,7 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 		return result, err
 	}
 	if live == nil && r.BindSecretID {
-		result.Warnings = []string{"The role has its old role ID, but no secret IDs: generate new ones."}
+		result.Warnings = []string{"The role was recovered with its role ID, but without its secret IDs. Generate new secret IDs."}
 	} else if live == nil {
 		result.Warnings = []string{"The role has a new role ID, because it needs no secret ID to log in. Read it at " + req.Mount.Path + req.Path + "/role-id."}
 	}

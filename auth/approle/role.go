@@ -26,8 +26,8 @@ type role struct {
 	BindSecretID    bool       `json:"bind_secret_id" default:"true" help:"Require a secret ID to log in."`
 	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks that may log in, in CIDR notation. Empty allows all."`
 	SecretIDNumUses int64      `json:"secret_id_num_uses" help:"Number of logins that one secret ID allows. 0 is unlimited."`
-	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, it never expires." answer:"Seconds; 0: no end."`
-	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility, as there is no replication; set at creation only."`
+	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, it never expires." answer:"Lifetime in seconds. 0 means that secret IDs never expire."`
+	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility, because there is no replication. It can only be set at creation."`
 	Token           auth.Token `json:"token" old:"policies,period"`
 	// OldKey is that of the hashes by which the server that the role was imported from knew its secret ids.
 	OldKey auth.Secret `json:"old_key,omitempty" param:"-"`
@@ -115,7 +115,7 @@ func (m *Method) saveRole(ctx context.Context, req *engine.Request, old, r *role
 	}
 	warnings := r.Token.Warnings(m.mount, before)
 	if limit := int64(m.mount.MaxTTL / time.Second); limit > 0 && r.SecretIDTTL > limit {
-		warnings = append(warnings, fmt.Sprintf("secret_id_ttl exceeds the mount's maximum of %v; secret ids live no longer than that.", m.mount.MaxTTL))
+		warnings = append(warnings, fmt.Sprintf("secret_id_ttl exceeds the mount's maximum of %v, so secret IDs expire after that maximum.", m.mount.MaxTTL))
 	}
 	return auth.Warn(warnings), m.roles.Put(req, name, r)
 }
@@ -134,7 +134,7 @@ func (r *role) update(d engine.Data) error {
 func (r *role) validate() error {
 	switch {
 	case r.RoleID == "" || len(r.RoleID) > maxName:
-		return engine.Invalidf("role_id must have 1 to %d bytes", maxName)
+		return engine.Invalidf("role_id must be 1 to %d bytes long", maxName)
 	case r.SecretIDNumUses < 0:
 		return engine.Invalidf("secret_id_num_uses cannot be negative; 0 sets no limit")
 	case !r.BindSecretID && len(r.SecretIDCIDRs) == 0 && len(r.Token.BoundCIDRs) == 0:

@@ -57,16 +57,16 @@ type secretIDs struct {
 
 // wanted is what the caller wants of a new secret id.
 type wanted struct {
-	Metadata   json.RawMessage `param:"metadata" help:"Texts that its tokens carry: an object of strings, as JSON text or as it is. Audit shows them in plain."`
-	CIDRs      []string        `param:"cidr_list" help:"Networks from which it can be used; within the role's."`
-	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks from which its tokens can be used; within the role's."`
-	Uses       *int64          `param:"num_uses" help:"Times that it can be used; by default, and at most, the role's."`
-	TTL        *int64          `param:"ttl,seconds" help:"Time that it lives; by default, and at most, the role's."`
+	Metadata   json.RawMessage `param:"metadata" help:"Metadata for the tokens that it issues: an object of strings, or that object as a JSON string. The audit log does not hash it."`
+	CIDRs      []string        `param:"cidr_list" help:"Networks that may use the secret ID. They must be within the role's networks."`
+	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks that may use the tokens that it issues. They must be within the role's networks."`
+	Uses       *int64          `param:"num_uses" help:"Number of logins that the secret ID allows. The role's value is the default and the maximum."`
+	TTL        *int64          `param:"ttl,seconds" help:"Lifetime of the secret ID. The role's value is the default and the maximum."`
 }
 
 func (ids *secretIDs) routes() []engine.Route {
-	secret := engine.Field{Name: "secret_id", Help: "The secret id."}
-	accessor := engine.Field{Name: "secret_id_accessor", Help: "Accessor of the secret id."}
+	secret := engine.Field{Name: "secret_id", Help: "The secret ID."}
+	accessor := engine.Field{Name: "secret_id_accessor", Help: "Accessor of the secret ID."}
 	params := append([]engine.Field{nameField()}, param.Fields[wanted]()...)
 	by := func(path, help string, f engine.Field, act engine.Handler, deletes bool) engine.Route {
 		r := engine.Route{Path: "role/{role_name}/" + path, Help: help, Fields: []engine.Field{nameField(), f}, Write: act,
@@ -77,14 +77,14 @@ func (ids *secretIDs) routes() []engine.Route {
 		return r
 	}
 	return []engine.Route{
-		{Path: "role/{role_name}/secret-id", Help: "Make a secret id, or list the accessors of all.", Fields: append(params, auth.ListFields()...),
+		{Path: "role/{role_name}/secret-id", Help: "Generate a secret ID, or list the accessors of the role's secret IDs.", Fields: append(params, auth.ListFields()...),
 			Answers: engine.Answers{engine.Update: secretMade{}, engine.List: engine.Keys{}}, Write: ids.generate, List: ids.listAccessors},
-		{Path: "role/{role_name}/custom-secret-id", Help: "Give the role a secret id of the caller's choice.", Fields: append(params[:len(params):len(params)], secret),
+		{Path: "role/{role_name}/custom-secret-id", Help: "Add a secret ID that the caller chooses to the role.", Fields: append(params[:len(params):len(params)], secret),
 			Answers: engine.Answers{engine.Update: secretMade{}}, Write: ids.custom},
-		by("secret-id/lookup", "What a secret id is good for.", secret, lookup(ids.bySecret), false),
-		by("secret-id/destroy", "End a secret id.", secret, destroy(ids.bySecret), true),
-		by("secret-id-accessor/lookup", "What the secret id with an accessor is good for.", accessor, lookup(ids.byAccessor), false),
-		by("secret-id-accessor/destroy", "End the secret id with an accessor.", accessor, destroy(ids.byAccessor), true),
+		by("secret-id/lookup", "Look up a secret ID.", secret, lookup(ids.bySecret), false),
+		by("secret-id/destroy", "Destroy a secret ID.", secret, destroy(ids.bySecret), true),
+		by("secret-id-accessor/lookup", "Look up a secret ID by its accessor.", accessor, lookup(ids.byAccessor), false),
+		by("secret-id-accessor/destroy", "Destroy a secret ID by its accessor.", accessor, destroy(ids.byAccessor), true),
 	}
 }
 
@@ -95,7 +95,7 @@ func (ids *secretIDs) generate(ctx context.Context, req *engine.Request) (*engin
 func (ids *secretIDs) custom(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	secret := req.Data.String("secret_id")
 	if secret == "" || len(secret) > maxName {
-		return nil, engine.Invalidf("missing secret_id: give one of 1 to %d bytes", maxName)
+		return nil, engine.Invalidf("missing secret_id: it must be 1 to %d bytes long", maxName)
 	}
 	return ids.register(ctx, req, secret)
 }
@@ -132,7 +132,7 @@ func (ids *secretIDs) register(ctx context.Context, req *engine.Request, secret 
 	case err != nil:
 		return nil, err
 	case ok && !old.over(time.Now()):
-		return nil, engine.Invalidf("SecretID is already registered")
+		return nil, engine.Invalidf("the secret ID is already registered")
 	case ok:
 		found{r.UID, h, old}.end(req) // the sweeper has not come by yet
 	}
@@ -368,7 +368,7 @@ func (m *Method) Expire(ctx context.Context, req *engine.Request, at int64, id s
 	}
 	uid, h, ok := strings.Cut(strings.TrimPrefix(id, dueSecret), "/")
 	if !ok {
-		return fmt.Errorf("approle: malformed id in the due index")
+		return fmt.Errorf("approle: malformed ID in the expiry index")
 	}
 	s := &secretID{}
 	ok, err := storage.GetJSON(ctx, req.Storage, secretKey(uid, h), s)

@@ -37,27 +37,27 @@ func Factory(env engine.Env) (engine.Engine, error) {
 // Routes implements engine.Engine.
 func (m *Method) Routes() []engine.Route {
 	return []engine.Route{
-		{Path: "config", Help: "How the method works.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
+		{Path: "config", Help: "Configure the certificate auth method.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		{Path: "certs", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "certs/{name}", Help: "Whose certificates may log in, and what token they get.",
+			Path: "certs/{name}", Help: "Manage a role, which defines the certificates that can log in and what token they get.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
 		},
 		{Path: "crls", Help: "List the CRLs.", List: m.listCRLs, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "crls/{name}", Help: "Certificates, by serial number, that may not log in any more.",
+			Path: "crls/{name}", Help: "Manage a CRL. Certificates with the serial numbers that it lists cannot log in.",
 			Answers: engine.Answers{engine.Read: crlInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the CRL."},
-				{Name: "crl", Help: "The CRL, PEM."},
-				{Name: "url", Help: "Where the CRL is published; not supported: write the CRL itself, as often as it changes."},
+				{Name: "crl", Help: "The CRL, in PEM."},
+				{Name: "url", Help: "URL of the CRL. This is not supported: write the CRL itself whenever it changes."},
 			},
 			Read: m.readCRL, Write: m.writeCRL, Delete: m.deleteCRL,
 		},
 		{
-			Path: "login", Help: "Log in with the certificate of the connection.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
-			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "The only role to try; none: all."}},
+			Path: "login", Help: "Log in with the connection's TLS client certificate.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
+			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the role to log in with. If empty, all roles are tried."}},
 			Write:  m.login,
 		},
 	}

@@ -145,7 +145,7 @@ func TestRole(t *testing.T) {
 		{object{"certificate": ca.pem(), "ocsp_servers_override": "ftp://a"}, "ocsp_servers_override"},
 		{object{"certificate": ca.pem(), "ocsp_ca_certificates": "text"}, "ocsp_ca_certificates"},
 		{object{"certificate": ca.pem(), "ocsp_max_retries": 11}, "between 0 and 10"},
-		{object{"certificate": ca.pem(), "required_extensions": "1.2.3"}, "has not the form"},
+		{object{"certificate": ca.pem(), "required_extensions": "1.2.3"}, "must have the format"},
 		{object{"certificate": ca.pem(), "required_extensions": "x:y"}, "an OID such as"},
 		{object{"certificate": ca.pem(), "allowed_metadata_extensions": "x"}, "an OID such as"},
 	} {
@@ -185,7 +185,7 @@ func TestLogin(t *testing.T) {
 	}
 	check("with the authority between", "ca", "", below, between)
 	check("without it", "ca", untrusted, below)
-	check("no certificate", "ca", "client certificate must be supplied")
+	check("no certificate", "ca", "a client certificate is required")
 	check("an unknown role", "none", untrusted, direct)
 	check("signed by itself", "", untrusted, alone)
 	f.must(engine.Create, "certs/alone", object{"certificate": alone.pem()})

@@ -83,10 +83,10 @@ func (m *Method) readCRL(ctx context.Context, req *engine.Request) (*engine.Resp
 func (m *Method) writeCRL(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	text := req.Data.String("crl")
 	if text == "" && req.Data.String("url") != "" {
-		return nil, engine.Invalidf("url is not supported: this server fetches no CRL; write the CRL itself as crl, as often as it changes")
+		return nil, engine.Invalidf("url is not supported: this server does not fetch CRLs; write the CRL in the crl parameter whenever it changes")
 	}
 	if text == "" {
-		return nil, engine.Invalidf("missing crl: give the PEM CRL")
+		return nil, engine.Invalidf("missing crl: provide the CRL in PEM format")
 	}
 	c, err := parseCRL(text)
 	if err != nil {

@@ -29,7 +29,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	}
 	return takeover.Each(ctx, from, "cert/", func(name string, r takeover.Record) error {
 		if !complete { // every CRL applies to every role
-			into.Alert("certs/"+name, "not imported: it would accept revoked certificates, because a CRL of this auth method cannot be imported in full. Write the CRL, then the role")
+			into.Alert("certs/"+name, "not imported: a CRL of this auth method cannot be fully imported, so the role would accept revoked certificates. Write the CRL, then the role")
 			return nil
 		}
 		return into.Write(ctx, "certs/"+name, convertRole(r))

@@ -16,8 +16,8 @@ import (
 // login gives a token to whoever shows a certificate that a role takes.
 func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	if len(req.Peer) == 0 {
-		return nil, engine.Invalidf("client certificate must be supplied: connect with TLS and show one (-client-cert and -client-key), " +
-			"to a listener without tls_disable and tls_disable_client_certs")
+		return nil, engine.Invalidf("a client certificate is required: connect over TLS and present one (-client-cert and -client-key). " +
+			"The listener must not set tls_disable or tls_disable_client_certs")
 	}
 	name, r, err := m.match(ctx, req, req.Data.String("name"))
 	if err != nil {
@@ -117,7 +117,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 		return nil, err
 	}
 	if r == nil {
-		return nil, engine.Invalidf("the role is gone, not renewing")
+		return nil, engine.Invalidf("cannot renew the token because its role no longer exists")
 	}
 	if c.DisableBinding {
 		return r.Token.Renewed(g)

@@ -80,7 +80,7 @@ func parseExtension(text string) (extensionRule, error) {
 	rest, isHex := strings.CutPrefix(text, "hex:")
 	id, pattern, ok := strings.Cut(rest, ":")
 	if !ok {
-		return extensionRule{}, fmt.Errorf("required_extensions: %q has not the form oid:pattern or hex:oid:pattern", text)
+		return extensionRule{}, fmt.Errorf("required_extensions: %q must have the format oid:pattern or hex:oid:pattern", text)
 	}
 	oid, err := parseOID(id)
 	if err != nil {
@@ -97,12 +97,12 @@ func parseOID(text string) (asn1.ObjectIdentifier, error) {
 	for part := range strings.SplitSeq(strings.TrimSpace(text), ".") {
 		n, err := strconv.ParseUint(part, 10, 31)
 		if err != nil {
-			return nil, errors.New("an OID such as 2.1.1.1 is needed")
+			return nil, errors.New("expected an OID such as 2.1.1.1")
 		}
 		oid = append(oid, int(n))
 	}
 	if len(oid) < 2 {
-		return nil, errors.New("an OID such as 2.1.1.1 is needed")
+		return nil, errors.New("expected an OID such as 2.1.1.1")
 	}
 	return oid, nil
 }

@@ -31,11 +31,11 @@ const (
 // ocspConfig says how a role asks OCSP servers whether a certificate has been revoked.
 type ocspConfig struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
-	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"PEM." help:"More CAs that may sign OCSP responses, in PEM."`
-	Servers  []string `json:"ocsp_servers_override,omitempty" help:"URLs of OCSP servers, instead of those that the certificate names."`
-	FailOpen bool     `json:"ocsp_fail_open,omitempty" help:"Allow the login if no OCSP server responds or knows the certificate."`
-	QueryAll bool     `json:"ocsp_query_all_servers,omitempty" help:"Ask all servers; each must say that the certificate is good."`
-	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, only its own expiry applies."`
+	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"In PEM." help:"Additional CAs that may sign OCSP responses, in PEM."`
+	Servers  []string `json:"ocsp_servers_override,omitempty" help:"URLs of OCSP servers to use instead of those in the certificate."`
+	FailOpen bool     `json:"ocsp_fail_open,omitempty" help:"Allow the login if no OCSP server responds, or if the certificate's status is unknown."`
+	QueryAll bool     `json:"ocsp_query_all_servers,omitempty" help:"Query all OCSP servers, and require each to report the certificate as good."`
+	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, only the response's own expiry applies."`
 	Retries  int64    `json:"ocsp_max_retries,omitempty" default:"4" help:"Number of retries for a server that does not respond. The default is 4."`
 
 	signers []*x509.Certificate // of CAs
@@ -87,7 +87,7 @@ type ocspResult struct {
 
 func newOCSPChecker() *ocspChecker {
 	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: &http.Client{Timeout: ocspRequestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("it redirects") }}}
+		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") }}}
 }
 
 // Close implements engine.Closer.
@@ -106,7 +106,7 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 			if r.FailOpen {
 				return nil
 			}
-			return &engine.Error{Kind: engine.Upstream, Text: "whether the client certificate has been revoked is unknown: " + err.Error(), Err: err}
+			return &engine.Error{Kind: engine.Upstream, Text: "the revocation status of the client certificate is unknown: " + err.Error(), Err: err}
 		}
 		a.cacheResult(key, v, int(cmp.Or(cacheSize, defaultOCSPCacheSize)))
 	}
@@ -149,9 +149,9 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	}
 	switch {
 	case issuer == nil:
-		return ocspResult{}, errors.New("its issuer is not known: add it to ocsp_ca_certificates")
+		return ocspResult{}, errors.New("the certificate's issuer was not found: add it to ocsp_ca_certificates")
 	case len(servers) == 0:
-		return ocspResult{}, errors.New("it names no OCSP server: set ocsp_servers_override")
+		return ocspResult{}, errors.New("the certificate does not specify an OCSP server: set ocsp_servers_override")
 	}
 	body, err := ocsp.CreateRequest(leaf, issuer, nil)
 	if err != nil {
@@ -196,11 +196,11 @@ func (a *ocspChecker) queryServer(ctx context.Context, r *role, server string, b
 
 func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]byte, error) {
 	if !isHTTPURL(server) {
-		return nil, errors.New("it is not asked by HTTP")
+		return nil, errors.New("the OCSP server's URL must use http or https")
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, server, bytes.NewReader(body))
 	if err != nil {
-		return nil, errors.New("it has no valid URL")
+		return nil, errors.New("the OCSP server's URL is invalid")
 	}
 	req.Header.Set("Content-Type", "application/ocsp-request")
 	resp, err := a.client.Do(req)
@@ -212,7 +212,7 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("it answers %s", resp.Status)
+		return nil, fmt.Errorf("the OCSP server returned %s", resp.Status)
 	}
 	return io.ReadAll(io.LimitReader(resp.Body, maxOCSPResponseSize))
 }
@@ -228,7 +228,7 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 		if c := resp.Certificate; c == nil || c.Equal(signer) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(c.NotAfter) {
 			break
 		}
-		err = errors.New("its answer is signed by a certificate that may not sign answers")
+		err = errors.New("the OCSP response is signed by a certificate that is not authorized to sign responses")
 	}
 	if err != nil {
 		return ocspResult{}, err
@@ -236,11 +236,11 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	now := time.Now()
 	switch {
 	case resp.Status != ocsp.Good && resp.Status != ocsp.Revoked:
-		return ocspResult{}, errors.New("it does not know the certificate")
+		return ocspResult{}, errors.New("the OCSP server does not know the certificate")
 	case resp.ThisUpdate.After(now.Add(clockSkew)) || !resp.NextUpdate.IsZero() && now.After(resp.NextUpdate.Add(clockSkew)):
-		return ocspResult{}, errors.New("its answer is out of date")
+		return ocspResult{}, errors.New("the OCSP response is out of date")
 	case r.MaxAge > 0 && now.Sub(resp.ThisUpdate) > time.Duration(r.MaxAge)*time.Second:
-		return ocspResult{}, errors.New("its answer is older than ocsp_this_update_max_age")
+		return ocspResult{}, errors.New("the OCSP response is older than ocsp_this_update_max_age")
 	}
 	v := ocspResult{resp.Status == ocsp.Revoked, resp.NextUpdate}
 	if limit := resp.ThisUpdate.Add(time.Duration(r.MaxAge) * time.Second); r.MaxAge > 0 && limit.Before(v.expires) {

@@ -69,7 +69,7 @@ func TestOCSP(t *testing.T) {
 	}{
 		"good":                {nil, func() { one.setResponse(t, ocsp.Good, ca, ca, nil) }, ""},
 		"good, by a delegate": {nil, func() { one.setResponse(t, ocsp.Good, ca, delegate, nil) }, ""},
-		"good, by a client":   {nil, func() { one.setResponse(t, ocsp.Good, ca, client, nil) }, "may not sign answers"},
+		"good, by a client":   {nil, func() { one.setResponse(t, ocsp.Good, ca, client, nil) }, "not authorized to sign responses"},
 		"good, by a stranger": {nil, func() { one.setResponse(t, ocsp.Good, ca, other, nil) }, "unknown"},
 		"good, by who may":    {object{"ocsp_ca_certificates": other.pem()}, func() { one.setResponse(t, ocsp.Good, ca, other, nil) }, ""},
 		"revoked":             {nil, func() { one.setResponse(t, ocsp.Revoked, ca, ca, nil) }, "has been revoked"},
@@ -108,7 +108,7 @@ func TestOCSPAnswersAreKept(t *testing.T) {
 	client := issue(t, &ca, 10, nil)
 	f.must(engine.Create, "certs/r", object{"certificate": ca.pem(), "ocsp_enabled": true, "ocsp_servers_override": server.url, "ocsp_max_retries": 1})
 	if _, err := f.login("r", client); err == nil || server.requests.Load() != 2 {
-		t.Errorf("after %d questions: %v", server.requests.Load(), err)
+		t.Errorf("after %d requests: %v", server.requests.Load(), err)
 	}
 	server.setResponse(t, ocsp.Good, ca, ca, nil)
 	for range 3 {
@@ -117,11 +117,11 @@ func TestOCSPAnswersAreKept(t *testing.T) {
 		}
 	}
 	if n := server.requests.Load(); n != 3 {
-		t.Errorf("the server was asked %d times", n)
+		t.Errorf("the server got %d requests", n)
 	}
 	f.must(engine.Update, "certs/r", object{"display_name": "new"})
 	server.setResponse(t, ocsp.Revoked, ca, ca, nil)
 	if _, err := f.login("r", client); err == nil {
-		t.Error("an answer outlives the role that it was for")
+		t.Error("a cached response was used after the role changed")
 	}
 }

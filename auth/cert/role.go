@@ -22,16 +22,16 @@ const (
 
 // role says whose certificates may log in, as it is stored. All lists of what is allowed hold patterns; an empty one allows any.
 type role struct {
-	Certificate        string   `json:"certificate" answer:"PEM." help:"The CA that signs the client certificates, or the client certificates themselves, in PEM."`
+	Certificate        string   `json:"certificate" answer:"In PEM." help:"The CA that signs the client certificates, or the client certificates themselves, in PEM."`
 	DisplayName        string   `json:"display_name" help:"Display name of the tokens. The default is the role's name."`
 	Names              []string `json:"allowed_names" help:"Deprecated: common names, DNS names or email addresses that may log in. * is a wildcard."`
 	CommonNames        []string `json:"allowed_common_names" help:"Common names that may log in. * is a wildcard."`
-	DNSNames           []string `json:"allowed_dns_sans" help:"DNS names, one of which the certificate must have."`
-	Emails             []string `json:"allowed_email_sans" help:"Email addresses, one of which the certificate must have."`
-	URIs               []string `json:"allowed_uri_sans" help:"URIs, one of which the certificate must have."`
-	Units              []string `json:"allowed_organizational_units" help:"Organizational units, one of which the certificate must have."`
-	Organizations      []string `json:"allowed_organizations,omitempty" api:"null" help:"Organizations, one of which the certificate must have."`
-	RequiredExtensions []string `json:"required_extensions" help:"Extensions that the certificate must have, all of them: oid:pattern, or hex:oid:pattern."`
+	DNSNames           []string `json:"allowed_dns_sans" help:"The certificate must have one of these DNS names."`
+	Emails             []string `json:"allowed_email_sans" help:"The certificate must have one of these email addresses."`
+	URIs               []string `json:"allowed_uri_sans" help:"The certificate must have one of these URIs."`
+	Units              []string `json:"allowed_organizational_units" help:"The certificate must have one of these organizational units."`
+	Organizations      []string `json:"allowed_organizations,omitempty" api:"null" help:"The certificate must have one of these organizations."`
+	RequiredExtensions []string `json:"required_extensions" help:"The certificate must have all of these extensions. Each is oid:pattern or hex:oid:pattern."`
 	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"OIDs of the extensions to copy into the token's metadata."`
 	ocspConfig
 	Token auth.Token `json:"token" old:"policies,ttl,max_ttl,period,bound_cidrs"`

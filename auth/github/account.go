@@ -11,7 +11,7 @@ const accountPrefix = "account/" // + user name in lower case
 
 // account binds a user name to the GitHub account that first logged in with it.
 type account struct {
-	UserID         int64  `json:"user_id" help:"GitHub's ID of the account."`
+	UserID         int64  `json:"user_id" help:"GitHub's numeric ID for the account."`
 	OrganizationID int64  `json:"organization_id" param:"-"`
 	API            string `json:"api" param:"-"`
 }

@@ -25,8 +25,8 @@ const (
 
 // GitHub's refusals, worded for a login.
 var (
-	errUnauthorized = engine.BadLogin("GitHub rejects the token: it may be mistyped, expired or revoked")
-	errForbidden    = engine.Invalidf("GitHub does not let this token read its user's organizations and teams: use a personal access token with the scope read:org")
+	errUnauthorized = engine.BadLogin("GitHub rejected the token: it may be mistyped, expired or revoked")
+	errForbidden    = engine.Invalidf("the GitHub token cannot read the user's organizations and teams: use a personal access token with the read:org scope")
 	errSSO          = engine.Invalidf("the GitHub token is not authorized for the organization's single sign-on: authorize it in GitHub's token settings")
 )
 

@@ -89,7 +89,7 @@ func (c *config) complete() error {
 	case !validLogin(c.Organization):
 		return engine.Invalidf("organization must be the name in the organization's URL, such as \"acme\" for github.com/acme")
 	case c.OrganizationID < 0:
-		return engine.Invalidf("organization_id cannot be negative: omit it to have it looked up")
+		return engine.Invalidf("organization_id cannot be negative: omit it, and the server looks it up")
 	}
 	if c.BaseURL != "" {
 		u, err := url.Parse(c.BaseURL)
@@ -104,7 +104,7 @@ func (c *config) complete() error {
 func (c *config) warnings(mount engine.Mount, old *config) []string {
 	warnings := c.Token.Warnings(mount, old.Token)
 	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) { // a private server cannot confirm a rename
-		warnings = append(warnings, "organization changed but organization_id did not, so the same members can log in. Unless the organization was renamed, write the new one's ID.")
+		warnings = append(warnings, "organization changed but organization_id did not, so the same members can log in. Unless the organization was renamed, set organization_id to the new organization's ID.")
 	}
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
 		warnings = append(warnings, "base_url is not https: GitHub tokens cross the network unencrypted.")
@@ -129,7 +129,7 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 	case errors.Is(err, errUnauthorized) && given != 0: // a private server allows no anonymous lookup
 		return given, nil
 	case errors.Is(err, errUnauthorized), errors.Is(err, errForbidden):
-		return 0, engine.Invalidf("GitHub does not show an organization %q to this server: check the name and base_url, or set organization_id", c.Organization)
+		return 0, engine.Invalidf("this server cannot find the organization %q on GitHub: check the name and base_url, or set organization_id", c.Organization)
 	case err != nil:
 		return 0, err
 	case given != 0 && given != found:

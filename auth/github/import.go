@@ -35,7 +35,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	case err != nil:
 		return err
 	case !complete: // the missing policies could have denied something
-		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack its policies. Write that first, then the configuration")
+		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack its policies. Write that team or user first, then the configuration")
 	case r.Blank("organization_id"):
 		into.Alert("config", "not imported, so nobody can log in: it has no organization_id, and the name may have a new owner. Check the name, and write the configuration again")
 	default:

@@ -19,7 +19,7 @@ func parseToken(text string) (auth.Secret, error) {
 		return "", engine.Invalidf("missing token: give a GitHub personal access token with the scope read:org")
 	}
 	if len(text) > maxToken || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", engine.BadLogin("the token is malformed: give the GitHub token alone, on one line")
+		return "", engine.BadLogin("the token is malformed: provide only the GitHub token, on one line")
 	}
 	return auth.Secret(text), nil
 }
@@ -67,7 +67,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 		return nil, err
 	}
 	if !strings.EqualFold(who.user.Login, g.Metadata["username"]) { // the token's entity belongs to the old name
-		return nil, engine.Invalidf("the GitHub user has been renamed, not renewing: log in again")
+		return nil, engine.Invalidf("cannot renew the token because the GitHub user has been renamed: log in again")
 	}
 	params, err := m.authorize(ctx, req, c, who)
 	if err != nil {

@@ -28,7 +28,7 @@ func TestLogin(t *testing.T) {
 	f.must(engine.Update, "config", object{"token_policies": "c"})
 	f.grants(githubtest.Bob, "a", "b", "c")
 	f.fails(engine.Invalid, "not part of")(f.login(githubtest.Eve))
-	f.fails(engine.Invalid, "rejects the token")(f.login("stand-in-token-unknown"))
+	f.fails(engine.Invalid, "rejected the token")(f.login("stand-in-token-unknown"))
 	f.fails(engine.Invalid, "read:org")(f.login(githubtest.NoScope))
 	f.fails(engine.Invalid, "single sign-on")(f.login(githubtest.NoSSO))
 	f.github.Edit(func(d *githubtest.Data) { d.Tokens[githubtest.Bob].NoSSO = []int64{githubtest.OtherID} })

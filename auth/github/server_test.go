@@ -59,7 +59,7 @@ func TestRenewalChecksAgain(t *testing.T) {
 		{engine.Invalid, "not part of", func(d *githubtest.Data) { d.Users[1].Orgs = nil }},
 		{engine.Invalid, "policies have changed", func(d *githubtest.Data) { d.Users[1].Teams = nil }},
 		{engine.Invalid, "renamed", func(d *githubtest.Data) { d.Users[1].Login = "lovelace" }},
-		{engine.Invalid, "rejects the token", func(d *githubtest.Data) { delete(d.Tokens, githubtest.Ada) }},
+		{engine.Invalid, "rejected the token", func(d *githubtest.Data) { delete(d.Tokens, githubtest.Ada) }},
 		{engine.TooMany, "rate limit", func(d *githubtest.Data) { d.Tokens[githubtest.Ada].Limited = true }},
 		{engine.TooMany, "rate limit", func(d *githubtest.Data) { d.Tokens[githubtest.Ada].Throttled = true }},
 	} {

@@ -24,7 +24,7 @@ func decodeObject(b []byte) (map[string]any, error) {
 	d.UseNumber()
 	var out map[string]any
 	if err := d.Decode(&out); err != nil || out == nil {
-		return nil, errors.New("no JSON object")
+		return nil, errors.New("not a JSON object")
 	}
 	if _, err := d.Token(); err != io.EOF {
 		return nil, errors.New("more than one JSON value")
@@ -133,7 +133,7 @@ func (r *role) checkTimes(c claims, now time.Time) error {
 	}
 	exp, nbf, iat := at[0], at[1], at[2]
 	if exp == 0 && nbf == 0 && iat == 0 {
-		return denied("no issued at (iat), not before (nbf), or expiration time (exp) claims in token: one of them is needed")
+		return denied("the token must have an issued at (iat), not before (nbf) or expiration time (exp) claim")
 	}
 	if exp == 0 {
 		exp = max(nbf, iat) + r.ExpiryLeeway.or(150)
@@ -160,7 +160,7 @@ func (r *role) bind(c claims) error {
 	audiences := c.texts("aud")
 	switch {
 	case r.Type == typeJWT && len(audiences) > 0 && len(r.Audiences) == 0:
-		return denied("invalid audience (aud) claim: the token names an audience, so the role must list it in bound_audiences")
+		return denied("invalid audience (aud) claim: the token has an audience, so the role must list it in bound_audiences")
 	case len(r.Audiences) > 0 && !slices.ContainsFunc(audiences, func(a string) bool { return slices.Contains(r.Audiences, a) }):
 		return denied("invalid audience (aud) claim: audience claim does not match any bound audience")
 	case r.Subject != "" && c.text("sub") != r.Subject:
@@ -204,7 +204,7 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 			continue
 		}
 		if g.Metadata[as], ok = scalar(v); !ok {
-			return nil, denied("claim %q of claim_mappings is not a string", claim)
+			return nil, denied("claim %q in claim_mappings is not a string", claim)
 		}
 	}
 	if r.GroupsClaim == "" {
@@ -212,8 +212,8 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 	}
 	v, ok = c.get(r.GroupsClaim)
 	if elsewhere, _ := c["_claim_names"].(map[string]any); !ok && elsewhere[strings.TrimPrefix(r.GroupsClaim, "/")] != nil {
-		return nil, denied("the user is in more groups than the provider puts into a token (over 200 at Microsoft Entra), so claim %q is missing: "+
-			"have the application's registration emit only groups assigned to it, or use its roles with groups_claim=roles", r.GroupsClaim)
+		return nil, denied("claim %q is missing because the user is in more groups than the provider puts in a token (200 for Microsoft Entra): "+
+			"configure the app registration to emit only the groups assigned to it, or use app roles with groups_claim=roles", r.GroupsClaim)
 	}
 	if !ok {
 		return nil, denied("claim %q, the role's groups_claim, is missing", r.GroupsClaim)

@@ -61,7 +61,7 @@ type published struct {
 // response says how the provider answers.
 type response struct {
 	Mode  string   `json:"mode,omitempty" param:"oidc_response_mode" enum:",query,form_post" help:"How the provider returns its response: query (the default) or form_post."`
-	Types []string `json:"types,omitempty" param:"oidc_response_types" help:"code (the default) or id_token. id_token needs the response mode form_post."`
+	Types []string `json:"types,omitempty" param:"oidc_response_types" help:"Response types: code (the default) or id_token. id_token requires the response mode form_post."`
 }
 
 func (r *response) check() error {
@@ -69,7 +69,7 @@ func (r *response) check() error {
 	case r.Mode != "" && r.Mode != "query" && r.Mode != formPost:
 		return engine.Invalidf("invalid response_mode: %q; it must be \"query\" or \"form_post\"", r.Mode)
 	case slices.ContainsFunc(r.Types, func(t string) bool { return t != "code" && t != "id_token" }):
-		return engine.Invalidf("invalid response_types %q: they are \"code\" and \"id_token\"", r.Types)
+		return engine.Invalidf("invalid response_types %q: the supported types are \"code\" and \"id_token\"", r.Types)
 	case slices.Contains(r.Types, "id_token") && r.Mode != formPost:
 		return engine.Invalidf("must use 'form_post' response_mode if 'id_token' response_type is requested")
 	}
@@ -80,7 +80,7 @@ const formPost = "form_post"
 
 // fixed are the parameters that have no effect here.
 type fixed struct {
-	ProviderConfig   noProvider `param:"provider_config,object" help:"Not supported: nothing is done for particular providers."`
+	ProviderConfig   noProvider `param:"provider_config,object" help:"Not supported: there is no provider-specific handling."`
 	NamespaceInState bool       `param:"namespace_in_state" help:"Kept for compatibility."`
 }
 
@@ -147,14 +147,14 @@ func given(d engine.Data) (*config, error) {
 		return nil, err
 	}
 	if c.Published.CA != "" && c.Published.URL == "" {
-		return nil, engine.Invalidf("jwks_ca_pem is for the server of jwks_url, which is not given: leave it out, or put it into jwks_pairs")
+		return nil, engine.Invalidf("jwks_ca_pem requires jwks_url: omit it, or move it into jwks_pairs")
 	}
 	if c.Published.URL != "" {
 		c.JWKS = []jwks{{c.Published.URL, c.Published.CA}}
 	}
 	if len(c.Published.Pairs) > 0 {
 		if c.JWKS != nil {
-			return nil, engine.Invalidf("jwks_pairs cannot be used with jwks_url: give one")
+			return nil, engine.Invalidf("jwks_pairs cannot be used with jwks_url: set only one of them")
 		}
 		c.JWKS, c.Pairs = c.Published.Pairs, true
 	}
@@ -190,11 +190,11 @@ func (c *config) validate() error {
 		}
 	}
 	if c.ClientSecret != "" && c.ClientID == "" || c.ClientID != "" && c.DiscoveryURL == "" {
-		return engine.Invalidf("'oidc_client_id' must be set with 'oidc_client_secret', and needs 'oidc_discovery_url'")
+		return engine.Invalidf("'oidc_client_secret' requires 'oidc_client_id', and 'oidc_client_id' requires 'oidc_discovery_url'")
 	}
 	for _, a := range c.Algorithms {
 		if !slices.Contains(algorithms(), jose.SignatureAlgorithm(a)) {
-			return engine.Invalidf("unsupported signing algorithm: %q; one of %v is needed", a, algorithms())
+			return engine.Invalidf("unsupported signing algorithm: %q; it must be one of %v", a, algorithms())
 		}
 	}
 	var err error
@@ -210,7 +210,7 @@ func checkURL(name, text, ca string) error {
 		return engine.Invalidf("%s must be a URL such as \"https://login.example.com\", without a user or password", name)
 	}
 	if _, err := usertext.CertPool(ca, usertext.Servers); ca != "" && err != nil {
-		return engine.Invalidf("the CA for %s: %v", name, err)
+		return engine.Invalidf("invalid CA for %s: %v", name, err)
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func parseKeys(texts []string) ([]crypto.PublicKey, error) {
 	for i, text := range texts {
 		block, err := usertext.PublicKeyBlock(text)
 		if err != nil {
-			return nil, fmt.Errorf("entry %d is not one PEM block: %w", i+1, err)
+			return nil, fmt.Errorf("entry %d is not a single PEM block: %w", i+1, err)
 		}
 		key, err := parseKey(block)
 		if err != nil {
@@ -246,7 +246,7 @@ func parseKey(block *pem.Block) (crypto.PublicKey, error) {
 	case "PUBLIC KEY":
 		key, err = x509.ParsePKIXPublicKey(block.Bytes)
 	default:
-		return nil, fmt.Errorf("a PEM public key is needed, not a %q", block.Type)
+		return nil, fmt.Errorf("expected a PEM public key, got %q", block.Type)
 	}
 	if err != nil {
 		return nil, errors.New("the public key is malformed")
@@ -255,5 +255,5 @@ func parseKey(block *pem.Block) (crypto.PublicKey, error) {
 	case *rsa.PublicKey, *ecdsa.PublicKey, ed25519.PublicKey:
 		return key, nil
 	}
-	return nil, errors.New("a key for RSA, ECDSA or Ed25519 is needed")
+	return nil, errors.New("the key must be an RSA, ECDSA or Ed25519 key")
 }

@@ -60,7 +60,7 @@ func (f *flows) outcome(state, clientNonce string) (*engine.Grant, error) {
 	case fl == nil || fl.direct == nil || !now.Before(fl.ends):
 		return nil, errExpired()
 	case subtle.ConstantTimeCompare([]byte(fl.clientNonce), []byte(clientNonce)) != 1:
-		return nil, engine.Invalidf("invalid client_nonce: it is not that of oidc/auth_url")
+		return nil, engine.Invalidf("invalid client_nonce: it does not match the value sent to oidc/auth_url")
 	}
 	d := fl.direct
 	soon := now.Before(d.polled.Add(d.interval / 2)) // clocks and networks are not exact
@@ -80,7 +80,7 @@ func (m *Method) answerDirect(ctx context.Context, req *engine.Request, fl *flow
 	resp, err := m.complete(ctx, req, fl)
 	if err != nil {
 		m.flows.settle(fl, nil, err)
-		return page(http.StatusBadRequest, "The login failed: the terminal says why. You can close this window.\n"), nil
+		return page(http.StatusBadRequest, "The login failed. See your terminal for the reason. You can close this window.\n"), nil
 	}
 	m.flows.settle(fl, resp.Grant, nil)
 	return page(http.StatusOK, "You are signed in. Return to your terminal; this tab is no longer needed.\n"), nil

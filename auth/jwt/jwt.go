@@ -37,44 +37,44 @@ func Factory(env engine.Env) (engine.Engine, error) {
 // Routes implements engine.Engine.
 func (m *Method) Routes() []engine.Route {
 	callback := []engine.Field{
-		{Name: "state", Help: "As the provider was given it."},
-		{Name: "code", Help: "What the provider gives a token for."},
-		{Name: "nonce", Help: "Kept for compatibility; the token holds it."},
-		{Name: "id_token", Help: "The provider's token itself, where oidc_response_types has it."},
-		{Name: "client_nonce", Help: "As given to oidc/auth_url."},
-		{Name: "error", Help: "The provider's refusal."},
-		{Name: "error_description", Help: "The provider's reason."},
+		{Name: "state", Help: "The state parameter that was sent to the provider."},
+		{Name: "code", Help: "Authorization code from the provider."},
+		{Name: "nonce", Help: "Kept for compatibility. The nonce is read from the ID token."},
+		{Name: "id_token", Help: "ID token from the provider, if oidc_response_types includes id_token."},
+		{Name: "client_nonce", Help: "The client_nonce that was sent to oidc/auth_url."},
+		{Name: "error", Help: "Error code from the provider."},
+		{Name: "error_description", Help: "Error description from the provider."},
 	}
 	return []engine.Route{
-		{Path: "config", Help: "Who signs tokens, and where their keys are.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
+		{Path: "config", Help: "Configure the token issuer and the source of its public keys.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "role/{name}", Help: "Whose tokens may log in, and what token they get.",
+			Path: "role/{name}", Help: "Manage a role, which defines the JWTs that can log in and what token they get.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.readRole, Write: m.writeRole, Delete: m.roles.Delete,
 		},
 		{
 			Path: "login", Help: "Log in with a signed JWT.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
 			Fields: []engine.Field{
-				{Name: "role", Type: engine.Name, Help: "Name of the role to log in as; by default the configuration's default_role."},
-				{Name: "jwt", Help: "The signed token."},
+				{Name: "role", Type: engine.Name, Help: "Name of the role to log in with. The default is the configured default_role."},
+				{Name: "jwt", Help: "The signed JWT."},
 			},
 			Write: m.login,
 		},
 		{
-			Path: "oidc/auth_url", Help: "Begin a login by browser: where to send it.", Public: true, External: true, Answers: engine.Answers{engine.Update: authURL{}},
+			Path: "oidc/auth_url", Help: "Start a browser login, and return the provider's authorization URL.", Public: true, External: true, Answers: engine.Answers{engine.Update: authURL{}},
 			Fields: []engine.Field{
-				{Name: "role", Type: engine.Name, Help: "Name of the role to log in as; by default the configuration's default_role."},
-				{Name: "redirect_uri", Help: "Where the provider sends the browser back; one of the role's allowed_redirect_uris."},
-				{Name: "client_nonce", Help: "A secret of the client's, which it shows again at the callback."},
+				{Name: "role", Type: engine.Name, Help: "Name of the role to log in with. The default is the configured default_role."},
+				{Name: "redirect_uri", Help: "URL that the provider redirects the browser to. It must be in the role's allowed_redirect_uris."},
+				{Name: "client_nonce", Help: "A secret that the client chooses, and must send again with the callback."},
 			},
 			Write: m.authURL,
 		},
-		{Path: "oidc/callback", Help: "End a login by browser.", Public: true, External: true, Fields: callback, Answers: engine.Answers{engine.Read: nil, engine.Update: nil}, Read: m.callback, Write: m.callback},
+		{Path: "oidc/callback", Help: "Complete a browser login.", Public: true, External: true, Fields: callback, Answers: engine.Answers{engine.Read: nil, engine.Update: nil}, Read: m.callback, Write: m.callback},
 		{
-			Path: "oidc/poll", Help: "Ask whether a login in direct mode has ended.", Public: true, External: true,
+			Path: "oidc/poll", Help: "Check whether a login in direct mode has completed.", Public: true, External: true,
 			Answers: engine.Answers{engine.Read: engine.Envelope{}, engine.Update: engine.Envelope{}},
-			Fields:  []engine.Field{{Name: "state", Help: "As oidc/auth_url answered it."}, {Name: "client_nonce", Help: "As given to oidc/auth_url."}},
+			Fields:  []engine.Field{{Name: "state", Help: "The state that oidc/auth_url returned."}, {Name: "client_nonce", Help: "The client_nonce that was sent to oidc/auth_url."}},
 			Read:    m.poll, Write: m.poll,
 		},
 	}

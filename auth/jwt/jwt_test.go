@@ -31,12 +31,12 @@ func TestConfig(t *testing.T) {
 		{object{"jwks_url": "https://user:pw@x"}, "jwks_url must be a URL"},
 		{object{"jwks_url": "https://x", "jwks_ca_pem": "text"}, "no PEM certificate"},
 		{object{"jwks_pairs": "text"}, "jwks_pairs must be"},
-		{object{"jwt_validation_pubkeys": "text"}, "not one PEM block"},
-		{object{"jwt_validation_pubkeys": "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----"}, "a PEM public key is needed"},
+		{object{"jwt_validation_pubkeys": "text"}, "not a single PEM block"},
+		{object{"jwt_validation_pubkeys": "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----"}, "expected a PEM public key"},
 		{object{"jwt_validation_pubkeys": key.pem(t), "jwt_supported_algs": "HS256"}, "unsupported signing algorithm"},
 		{object{"jwt_validation_pubkeys": key.pem(t), "jwt_supported_algs": "none"}, "unsupported signing algorithm"},
-		{object{"jwt_validation_pubkeys": key.pem(t), "oidc_client_id": "x"}, "needs 'oidc_discovery_url'"},
-		{object{"oidc_discovery_url": p.URL, "oidc_client_secret": "x"}, "'oidc_client_id' must be set"},
+		{object{"jwt_validation_pubkeys": key.pem(t), "oidc_client_id": "x"}, "requires 'oidc_discovery_url'"},
+		{object{"oidc_discovery_url": p.URL, "oidc_client_secret": "x"}, "requires 'oidc_client_id'"},
 		{object{"oidc_discovery_url": p.URL}, "error checking oidc discovery URL"}, // its CA is not known
 		{object{"oidc_discovery_url": p.URL + "/elsewhere", "oidc_discovery_ca_pem": p.ca}, "status 404"},
 		{object{"jwks_url": p.URL + "/moved", "jwks_ca_pem": p.ca}, "status 302"},
@@ -86,12 +86,12 @@ func TestRole(t *testing.T) {
 		{object{"user_claim": "sub"}, "needs allowed_redirect_uris"},
 		{object{"role_type": "jwt", "user_claim": "sub"}, "would accept every token"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_claims": object{"a": object{}}}, "must be a string"},
-		{object{"role_type": "jwt", "user_claim": "sub", "bound_claims": object{"a": []string{}}}, "lists no value"},
+		{object{"role_type": "jwt", "user_claim": "sub", "bound_claims": object{"a": []string{}}}, "has an empty list of values"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_subject": "x", "bound_claims_type": "regexp"}, "invalid 'bound_claims_type'"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_subject": "x", "claim_mappings": object{"a": "x", "b": "x"}}, "claim_mappings"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_subject": "x", "claim_mappings": object{"a": "role"}}, "claim_mappings"},
 		{object{"role_type": "jwt", "user_claim": "sub", "bound_subject": "x", "clock_skew_leeway": "soon"}, "clock_skew_leeway"},
-		{object{"user_claim": "sub", "allowed_redirect_uris": "nowhere"}, "is no URL"},
+		{object{"user_claim": "sub", "allowed_redirect_uris": "nowhere"}, "is not a valid URL"},
 	} {
 		if _, err := f.Do(engine.Create, "role/bad", c.body); err == nil || engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: %v", c.want, err)
@@ -150,7 +150,7 @@ func TestLogin(t *testing.T) {
 			{"expired without skew", object{"clock_skew_leeway": -1}, object{"exp": now - 1}, "token is expired"},
 			{"not yet", nil, object{"nbf": now + 61}, "start time is in the future"},
 			{"from the future", nil, object{"iat": now + 61, "nbf": now}, "issued in the future"},
-			{"no times", nil, object{"exp": nil}, "one of them is needed"},
+			{"no times", nil, object{"exp": nil}, "must have an issued at (iat)"},
 			{"issue alone, young", nil, object{"exp": nil, "iat": now - 200}, ""}, // 150 s and the skew of 60
 			{"issue alone, old", nil, object{"exp": nil, "iat": now - 211}, "token is expired"},
 			{"issue alone, no leeway", object{"expiration_leeway": -1}, object{"exp": nil, "iat": now - 61}, "token is expired"},
@@ -276,7 +276,7 @@ func TestRenew(t *testing.T) {
 	if err := renew("dev"); err != nil || now.TTL != time.Hour {
 		t.Errorf("%+v, %v", now, err)
 	}
-	if err := renew("gone"); err == nil || !strings.Contains(err.Error(), "does not exist during renewal") {
+	if err := renew("gone"); err == nil || !strings.Contains(err.Error(), "no longer exists") {
 		t.Error(err)
 	}
 }

@@ -81,7 +81,7 @@ func TestProvidersWithOtherWays(t *testing.T) {
 	p.claims["_claim_names"] = object{"groups": "src1"}
 	p.mu.Unlock()
 	state, code, _ = p.authorize(t, f.begin("mine"))
-	if _, err := f.callback(state, code, "mine"); err == nil || !strings.Contains(err.Error(), "over 200 at Microsoft Entra") {
+	if _, err := f.callback(state, code, "mine"); err == nil || !strings.Contains(err.Error(), "200 for Microsoft Entra") {
 		t.Errorf("a user in too many groups: %v", err)
 	}
 }

@@ -23,7 +23,7 @@ func parse(text string, algs []jose.SignatureAlgorithm) (*jose.JSONWebSignature,
 	}
 	token, err := jose.ParseSignedCompact(text, algs)
 	if err != nil {
-		return nil, denied("the token is malformed, or signed with an algorithm that is not among jwt_supported_algs")
+		return nil, denied("the token is malformed, or signed with an algorithm that is not in jwt_supported_algs")
 	}
 	return token, nil
 }
@@ -76,7 +76,7 @@ func (m *Method) verify(ctx context.Context, c *config, text string, algs []jose
 	if down != nil {
 		return nil, down
 	}
-	return nil, denied("error verifying token signature: no known key successfully validated the token signature")
+	return nil, denied("error verifying token signature: the signature does not match any known key")
 }
 
 // candidates are the keys of a set that may have signed a token with that key id.
@@ -94,7 +94,7 @@ func candidates(set *jose.JSONWebKeySet, id string) []crypto.PublicKey {
 func signed(payload []byte) (claims, error) {
 	c, err := decodeObject(payload)
 	if err != nil {
-		return nil, denied("the token holds no claims")
+		return nil, denied("the token contains no claims")
 	}
 	return c, nil
 }
@@ -124,7 +124,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		return nil, err
 	}
 	if r.Type == typeOIDC {
-		return nil, engine.Invalidf("role with oidc role_type is not allowed: log in by browser, with -method=oidc")
+		return nil, engine.Invalidf("this role has role_type oidc, so it does not accept a JWT: log in through the browser with -method=oidc")
 	}
 	text := strings.TrimSpace(req.Data.String("jwt")) // jwt=@file keeps the file's last newline
 	if text == "" {
@@ -141,7 +141,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		return nil, err
 	}
 	if c.Issuer != "" && cl.text("iss") != c.Issuer {
-		return nil, denied("invalid issuer (iss) claim: it is not the configuration's bound_issuer")
+		return nil, denied("invalid issuer (iss) claim: it does not match the configured bound_issuer")
 	}
 	g, err := r.admit(name, cl)
 	if err != nil {

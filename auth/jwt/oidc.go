@@ -89,8 +89,8 @@ func random() string {
 // authURL is where to send the browser; empty if the role does not allow the way back.
 type authURL struct {
 	URL          string `json:"auth_url"`
-	State        string `json:"state,omitempty" help:"In direct mode: what to poll with."`
-	PollInterval int64  `json:"poll_interval,omitempty" help:"Seconds."`
+	State        string `json:"state,omitempty" help:"In direct mode, the state to send to oidc/poll."`
+	PollInterval int64  `json:"poll_interval,omitempty" help:"In seconds."`
 }
 
 // authURL begins a login by browser. A role or redirect_uri that is not allowed
@@ -108,7 +108,7 @@ func (m *Method) authURL(ctx context.Context, req *engine.Request) (*engine.Resp
 		return nil, err
 	}
 	if r.Type != typeOIDC || c.DiscoveryURL == "" || c.ClientID == "" {
-		return nil, engine.Invalidf("OIDC login is not configured for this mount: the configuration needs oidc_discovery_url and oidc_client_id, and the role the role_type oidc")
+		return nil, engine.Invalidf("OIDC login is not configured for this mount: set oidc_discovery_url and oidc_client_id in the configuration, and role_type=oidc on the role")
 	}
 	if !r.redirects(redirect) || !r.Token.Admits(req.Remote.Addr()) {
 		return &engine.Response{Data: map[string]any{"auth_url": ""}}, nil
@@ -119,7 +119,7 @@ func (m *Method) authURL(ctx context.Context, req *engine.Request) (*engine.Resp
 	}
 	to, err := url.Parse(p.AuthURL)
 	if err != nil || p.AuthURL == "" {
-		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url names no authorization_endpoint")
+		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url does not publish an authorization_endpoint")
 	}
 	state := random()
 	fl := &flow{role: name, redirect: redirect, nonce: random(), clientNonce: clientNonce, verifier: random(), ends: time.Now().Add(flowLife)}
@@ -151,7 +151,7 @@ func (m *Method) authURL(ctx context.Context, req *engine.Request) (*engine.Resp
 
 // errExpired: the state is not that of a login under way here.
 func errExpired() error {
-	return engine.Invalidf("Vault login failed. Expired or missing OAuth state: begin the login anew")
+	return engine.Invalidf("Vault login failed. Expired or missing OAuth state: start the login again")
 }
 
 // callback ends a login by browser: the provider's code becomes its token, and
@@ -168,7 +168,7 @@ func (m *Method) callback(ctx context.Context, req *engine.Request) (*engine.Res
 	// What was begun by another client is not ended by this one: a link to the
 	// callback, sent to somebody, is worth nothing.
 	if subtle.ConstantTimeCompare([]byte(fl.clientNonce), []byte(d.String("client_nonce"))) != 1 {
-		return nil, engine.Invalidf("invalid client_nonce: it is not that of oidc/auth_url")
+		return nil, engine.Invalidf("invalid client_nonce: it does not match the value sent to oidc/auth_url")
 	}
 	return m.complete(ctx, req, fl)
 }
@@ -177,7 +177,7 @@ func (m *Method) callback(ctx context.Context, req *engine.Request) (*engine.Res
 func (m *Method) complete(ctx context.Context, req *engine.Request, fl *flow) (*engine.Response, error) {
 	d := req.Data
 	if d.String("error") != "" {
-		return nil, engine.Invalidf("Vault login failed. The provider refused the login; its log says why")
+		return nil, engine.Invalidf("Vault login failed. The provider refused the login; see the provider's log for the reason")
 	}
 	c, err := m.needConfig(ctx, req)
 	if err != nil {
@@ -226,17 +226,17 @@ func (m *Method) finish(ctx context.Context, c *config, p *provider, r *role, fl
 		return nil, more
 	}
 	if r.Verbose { // names alone: values may be secret
-		m.logger.Debug("an OIDC provider answered", "role", fl.role, "claims", slices.Sorted(maps.Keys(cl)))
+		m.logger.Debug("received claims from the OIDC provider", "role", fl.role, "claims", slices.Sorted(maps.Keys(cl)))
 	}
 	g, err := r.admit(fl.role, cl)
 	if err != nil {
 		if more != nil { // the claim may be one that the provider did not tell
-			err = engine.Invalidf("%v; besides, the provider told nothing but the ID token: %v", err, more)
+			err = engine.Invalidf("%v; the provider's user info was also unavailable, so only the ID token was used: %v", err, more)
 		}
 		return nil, err
 	}
 	if more != nil {
-		m.logger.Warn("an OIDC provider told nothing of the user besides the ID token, which was enough", "role", fl.role, "error", more)
+		m.logger.Warn("the OIDC provider's user info was unavailable, but the ID token was enough to log in", "role", fl.role, "error", more)
 	}
 	return &engine.Response{Grant: g}, nil
 }
@@ -259,7 +259,7 @@ type tokens struct {
 func (m *Method) exchange(ctx context.Context, c *config, p *provider, fl *flow, code string) (tokens, error) {
 	var out tokens
 	if p.TokenURL == "" {
-		return out, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url names no token_endpoint")
+		return out, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url does not publish a token_endpoint")
 	}
 	form := url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {fl.redirect}, "code_verifier": {fl.verifier}}
 	inBody := c.ClientSecret != "" && !p.takesBasic()
@@ -271,7 +271,7 @@ func (m *Method) exchange(ctx context.Context, c *config, p *provider, fl *flow,
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.TokenURL, strings.NewReader(form.Encode()))
 	if err != nil {
-		return out, engine.Errorf(engine.Upstream, "the provider's token_endpoint is no URL")
+		return out, engine.Errorf(engine.Upstream, "the provider's token_endpoint is not a valid URL")
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	req.Header.Set("Accept", "application/json")
@@ -283,7 +283,7 @@ func (m *Method) exchange(ctx context.Context, c *config, p *provider, fl *flow,
 		return out, asInvalid("Vault login failed. Error exchanging oidc code", err)
 	}
 	if json.Unmarshal(body, &out) != nil || out.ID == "" {
-		return out, engine.Errorf(engine.Upstream, "No id_token found in response: the provider gave none for the code")
+		return out, engine.Errorf(engine.Upstream, "No id_token found in response: the provider did not return one for the authorization code")
 	}
 	return out, nil
 }
@@ -319,7 +319,7 @@ func (r *role) checkID(c *config, p *provider, fl *flow, cl claims, now time.Tim
 	case subtle.ConstantTimeCompare([]byte(cl.text("nonce")), []byte(fl.nonce)) != 1:
 		return denied("invalid id_token nonce")
 	case r.MaxAge > 0 && (authTime == 0 || t > authTime+float64(r.MaxAge)+skew):
-		return denied("the user was asked for their password longer ago than max_age")
+		return denied("the user last authenticated at the provider more than max_age ago")
 	}
 	return nil
 }
@@ -332,7 +332,7 @@ func (m *Method) addUserInfo(ctx context.Context, c *config, p *provider, access
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.UserInfo, nil)
 	if err != nil {
-		return engine.Errorf(engine.Upstream, "the provider's userinfo_endpoint is no URL")
+		return engine.Errorf(engine.Upstream, "the provider's userinfo_endpoint is not a valid URL")
 	}
 	req.Header.Set("Authorization", "Bearer "+access)
 	body, err := m.remote.do(req, c.DiscoveryCA)
@@ -341,10 +341,10 @@ func (m *Method) addUserInfo(ctx context.Context, c *config, p *provider, access
 	}
 	info, err := decodeObject(body)
 	if err != nil {
-		return engine.Errorf(engine.Upstream, "the provider's userinfo_endpoint does not answer with a JSON object")
+		return engine.Errorf(engine.Upstream, "the provider's userinfo_endpoint did not return a JSON object")
 	}
 	if claims(info).text("sub") != cl.text("sub") {
-		return &engine.Error{Kind: engine.Invalid, Text: "error validating token: the provider's user info is of somebody else", Err: errors.New("sub differs")}
+		return &engine.Error{Kind: engine.Invalid, Text: "error validating token: the provider's user info belongs to a different user", Err: errors.New("sub differs")}
 	}
 	for name, v := range info {
 		if _, ok := cl[name]; !ok {

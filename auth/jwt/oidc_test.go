@@ -89,7 +89,7 @@ func TestOIDCRefuses(t *testing.T) {
 		{"without an end", object{"exp": nil}, "mine", "expired"},
 		{"from the future", object{"iat": now + 100}, "mine", "in the future"},
 		{"a session that is old", object{"auth_time": now - 3700}, "mine", "max_age"},
-		{"somebody else's user info", object{"sub": "bob"}, "mine", "somebody else"},
+		{"somebody else's user info", object{"sub": "bob"}, "mine", "a different user"},
 	} {
 		p.claims = object{"auth_time": now}
 		maps.Copy(p.claims, c.claims)
@@ -106,7 +106,7 @@ func TestOIDCRefuses(t *testing.T) {
 	if _, err := f.callback(state, "", ""); err == nil || !strings.Contains(err.Error(), "code parameter not provided") {
 		t.Errorf("no code: %v", err)
 	}
-	if _, err := f.login("dev", "x"); err == nil || !strings.Contains(err.Error(), "oidc role_type is not allowed") {
+	if _, err := f.login("dev", "x"); err == nil || !strings.Contains(err.Error(), "has role_type oidc") {
 		t.Errorf("a token for an oidc role: %v", err)
 	}
 	f.must(engine.Create, "role/signed", object{"role_type": "jwt", "user_claim": "sub", "bound_subject": "x"})

@@ -64,7 +64,7 @@ func (r *remote) client(ca string) (*http.Client, error) {
 	if ca != "" {
 		pool, err := usertext.CertPool(ca, usertext.Servers)
 		if err != nil {
-			return nil, fmt.Errorf("jwt: the CA: %w", err)
+			return nil, fmt.Errorf("jwt: invalid CA: %w", err)
 		}
 		config.RootCAs = pool
 	}
@@ -90,15 +90,15 @@ func (r *remote) do(req *http.Request, ca string) ([]byte, error) {
 	what := req.URL.Scheme + "://" + req.URL.Host + req.URL.Path
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: fmt.Sprintf("%s cannot be asked: see that the URL and its CA are right and that this server may reach it", what)}
+		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: fmt.Sprintf("cannot reach %s: check the URL and its CA, and that this server can connect to it", what)}
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, engine.Errorf(engine.Upstream, "%s answered with status %d", what, resp.StatusCode)
+		return nil, engine.Errorf(engine.Upstream, "%s returned status %d", what, resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil || len(body) > maxAnswer {
-		return nil, engine.Errorf(engine.Upstream, "the answer of %s broke off or is larger than %d bytes", what, maxAnswer)
+		return nil, engine.Errorf(engine.Upstream, "the response from %s was interrupted or is larger than %d bytes", what, maxAnswer)
 	}
 	return body, nil
 }
@@ -166,7 +166,7 @@ func parseKeySet(body []byte) (*jose.JSONWebKeySet, error) {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(body, &raw); err != nil || raw.Keys == nil {
-		return nil, engine.Errorf(engine.Upstream, "the JWKS URL does not answer with a key set")
+		return nil, engine.Errorf(engine.Upstream, "the JWKS URL did not return a key set")
 	}
 	set := &jose.JSONWebKeySet{}
 	for _, text := range raw.Keys {
@@ -204,18 +204,18 @@ func (r *remote) discover(ctx context.Context, c *config) (*provider, error) {
 	}
 	p := &provider{}
 	if err := json.Unmarshal(body, p); err != nil {
-		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url does not describe itself in JSON")
+		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url did not return a JSON discovery document")
 	}
 	if strings.TrimSuffix(p.Issuer, "/") != strings.TrimSuffix(c.DiscoveryURL, "/") {
-		return nil, engine.Invalidf("oidc_discovery_url does not match the provider's issuer %q: use that", p.Issuer)
+		return nil, engine.Invalidf("oidc_discovery_url does not match the provider's issuer %q: set it to that value", p.Issuer)
 	}
 	for name, u := range map[string]string{"authorization_endpoint": p.AuthURL, "token_endpoint": p.TokenURL, "jwks_uri": p.JWKSURL} {
 		if u != "" && strings.HasPrefix(c.DiscoveryURL, "https:") && !strings.HasPrefix(u, "https:") {
-			return nil, engine.Errorf(engine.Upstream, "the provider's %s is not https, unlike itself", name)
+			return nil, engine.Errorf(engine.Upstream, "the provider's %s does not use https, although the provider itself does", name)
 		}
 	}
 	if p.JWKSURL == "" {
-		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url names no jwks_uri")
+		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url does not publish a jwks_uri")
 	}
 	return p, nil
 }

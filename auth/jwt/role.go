@@ -19,7 +19,7 @@ const (
 
 // role says whose tokens may log in, as it is stored.
 type role struct {
-	Type         string            `json:"role_type" enum:"jwt,oidc" help:"\"oidc\" (default) for logins by browser, or \"jwt\"."`
+	Type         string            `json:"role_type" enum:"jwt,oidc" help:"\"oidc\" (the default) for browser logins, or \"jwt\"."`
 	Audiences    []string          `json:"bound_audiences" help:"The token must have one of these audiences."`
 	Subject      string            `json:"bound_subject" help:"The subject that the token must have."`
 	Claims       boundClaims       `json:"bound_claims" param:",object" help:"Required claims, each with its allowed values. A name may be a JSON pointer."`
@@ -28,13 +28,13 @@ type role struct {
 	UserPointer  bool              `json:"user_claim_json_pointer" help:"Read the user claim as a JSON pointer."`
 	GroupsClaim  string            `json:"groups_claim" help:"The claim, or a JSON pointer to it, that lists the user's groups."`
 	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims to copy into the token's metadata, each with its metadata key. A name may be a JSON pointer."`
-	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 none."`
-	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"How long a JWT without an expiry is valid, for JWT roles. 0 means 150s, and -1 none."`
-	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"How early a JWT without a start time is valid, for JWT roles. 0 means 150s, and -1 none."`
-	Scopes       []string          `json:"oidc_scopes" help:"Scopes to ask for besides openid."`
+	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 disables it."`
+	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"How long a JWT without an expiry is valid, for JWT roles. 0 means 150s, and -1 disables it."`
+	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"How early a JWT without a start time is valid, for JWT roles. 0 means 150s, and -1 disables it."`
+	Scopes       []string          `json:"oidc_scopes" help:"Scopes to request in addition to openid."`
 	RedirectURIs []string          `json:"allowed_redirect_uris" help:"Callback URLs that the provider may redirect to."`
 	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"With client (the default), the browser returns to the client. With direct, it returns to this server: anyone who gets a user to open a link can then log in as that user."`
-	PollInterval int64             `json:"poll_interval,omitempty" param:",seconds,omitempty" answer:"Seconds, in direct mode." help:"How long to wait between polls in direct mode; 5s by default."`
+	PollInterval int64             `json:"poll_interval,omitempty" param:",seconds,omitempty" answer:"Polling interval in seconds, for direct mode." help:"How long to wait between polls in direct mode; 5s by default."`
 	MaxAge       int64             `json:"max_age" param:",seconds" help:"Maximum time since the user last authenticated at the provider."` // 0: any
 	Verbose      bool              `json:"verbose_oidc_logging" help:"Log which claims were received. Their values, and tokens, are never logged."`
 	Token        auth.Token        `json:"token"`
@@ -64,7 +64,7 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 		}
 		warnings := r.Token.Warnings(m.mount, before)
 		if r.Verbose {
-			warnings = append(warnings, "verbose_oidc_logging names received claims in the log at level debug. Their values, and tokens, are never logged.")
+			warnings = append(warnings, "verbose_oidc_logging logs the names of received claims at debug level. Their values, and tokens, are never logged.")
 		}
 		return warnings, nil
 	})
@@ -94,13 +94,13 @@ func (r *role) validate() error {
 	taken := map[string]bool{"role": true}
 	for claim, name := range r.Mappings {
 		if name == "" || taken[name] {
-			return engine.Invalidf("claim_mappings: the metadata of %q is called %q, which is empty or taken; give each claim a name of its own", claim, name)
+			return engine.Invalidf("claim_mappings: claim %q maps to the metadata key %q, which is empty or already in use; give each claim a unique key", claim, name)
 		}
 		taken[name] = true
 	}
 	for _, u := range r.RedirectURIs {
 		if p, err := url.Parse(u); err != nil || p.Scheme == "" || p.Fragment != "" {
-			return engine.Invalidf("allowed_redirect_uris: %q is no URL", u)
+			return engine.Invalidf("allowed_redirect_uris: %q is not a valid URL", u)
 		}
 	}
 	return nil

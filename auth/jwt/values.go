@@ -103,7 +103,7 @@ func (b *boundClaims) Take(given any) error {
 			out[name] = append(out[name], text)
 		}
 		if len(out[name]) == 0 {
-			return engine.Invalidf("bound_claims: %q lists no value, so no token could have one", name)
+			return engine.Invalidf("bound_claims: %q has an empty list of values, so no token can match", name)
 		}
 	}
 	*b = out
@@ -143,7 +143,7 @@ type noProvider struct{}
 // Take implements param.Value.
 func (*noProvider) Take(given any) error {
 	if strings.Trim(string(given.(json.RawMessage)), "{} \t\r\n") != "" {
-		return engine.Invalidf("provider_config is not supported: leave it out; groups come from the token's own claim (groups_claim)")
+		return engine.Invalidf("provider_config is not supported: omit it; groups are read from the token's claim that groups_claim names")
 	}
 	return nil
 }

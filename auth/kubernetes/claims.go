@@ -36,7 +36,7 @@ var algorithms = []jose.SignatureAlgorithm{
 // "kubernetes.io") or the old one of token Secrets, without trusting it.
 func parseClaims(text string) (*claims, error) {
 	if len(text) > maxJWT {
-		return nil, errors.New("too long for a token")
+		return nil, errors.New("the token is too long")
 	}
 	token, err := jwt.ParseSigned(text, algorithms)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *claims) check(conf *config, r *role, now time.Time) error {
 			want = defaultIssuer
 		}
 		if c.Issuer != want {
-			return engine.Errorf(engine.Denied, "permission denied: invalid issuer (iss) claim; set issuer to the cluster's, or disable_iss_validation=true")
+			return engine.Errorf(engine.Denied, "permission denied: invalid issuer (iss) claim; set issuer to the cluster's issuer, or set disable_iss_validation=true")
 		}
 	}
 	if r.Audience != "" && !slices.Contains(c.Audience, r.Audience) {
@@ -96,7 +96,7 @@ func (c *claims) check(conf *config, r *role, now time.Time) error {
 		return err
 	}
 	if len(conf.keys) > 0 && !slices.ContainsFunc(conf.keys, c.signedBy) {
-		return engine.Errorf(engine.Denied, "permission denied: none of pem_keys has signed the jwt")
+		return engine.Errorf(engine.Denied, "permission denied: the jwt is not signed by any key in pem_keys")
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func TestCheckClaims(t *testing.T) {
 		{"audience as text", config{DisableIssuer: true}, "vault", object{"aud": "vault"}, ""},
 		{"wrong audience", config{DisableIssuer: true}, "vault", nil, "invalid audience (aud) claim: audience claim does not match any expected audience"},
 		{"signed", config{DisableIssuer: true, keys: keys}, "", nil, ""},
-		{"signed by another", config{DisableIssuer: true, keys: keys[:1]}, "", nil, "none of pem_keys has signed"},
+		{"signed by another", config{DisableIssuer: true, keys: keys[:1]}, "", nil, "not signed by any key in pem_keys"},
 	} {
 		cl, err := parseClaims(s.token(t, "ns", "sa", c.claims))
 		if err != nil {

@@ -28,12 +28,12 @@ type config struct {
 	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the pod's ca.crt, or else the system's CAs."`
 	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that may create TokenReviews. The default is the pod's token, or else the caller's. The pod's token also replaces an expiring token of the same service account."`
 	PEMKeys          []string    `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks it."`
-	Issuer           string      `json:"issuer" help:"Issuer that tokens must have if disable_iss_validation is false; deprecated."`
-	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Do not check the token's issuer; deprecated, the API server checks it."`
+	Issuer           string      `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`
+	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Deprecated: do not check the token's issuer. The API server checks it."`
 	DisableLocal     bool        `json:"disable_local_ca_jwt" help:"Do not use the pod's own ca.crt and token."`
-	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"Keep annotations of the service account as alias metadata."`
+	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"Store the service account's annotations as alias metadata."`
 	// Local is shown where it is set: clients that compare what they wrote know nothing of it.
-	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Verify tokens with the cluster's public keys, without a TokenReview. This spares a busy or distant API server, but a deleted service account can log in until its token expires."`
+	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Verify tokens with the cluster's public keys, without a TokenReview. This avoids calls to a busy or distant API server, but a deleted service account can log in until its token expires."`
 
 	ReviewerSet bool               `json:"-" param:"token_reviewer_jwt_set,readonly"` // whether there is a ReviewerJWT
 	keys        []crypto.PublicKey // of PEMKeys
@@ -109,11 +109,11 @@ func (c *config) warnings(own auth.Secret) []string {
 		out = append(out, "kubernetes_host is not https: tokens cross the network in the clear.")
 	}
 	if c.AliasAnnotations {
-		out = append(out, "use_annotations_as_alias_metadata is kept, but has no effect yet.")
+		out = append(out, "use_annotations_as_alias_metadata is stored, but has no effect yet.")
 	}
 	if c.ReviewerJWT != "" && !outlives(own, c.ReviewerJWT) {
 		if cl, err := parseClaims(string(c.ReviewerJWT)); err == nil && cl.Expiry != nil {
-			out = append(out, fmt.Sprintf("token_reviewer_jwt expires at %s and logins fail from then on; leave it out to use the pod's own token, which Kubernetes renews.",
+			out = append(out, fmt.Sprintf("token_reviewer_jwt expires at %s, and logins will fail after that. Omit it to use the pod's own token, which Kubernetes renews.",
 				cl.Expiry.Time().UTC().Format(time.RFC3339)))
 		}
 	}
@@ -125,7 +125,7 @@ func parseKeys(texts []string) ([]crypto.PublicKey, error) {
 	for i, text := range texts {
 		block, err := usertext.PublicKeyBlock(text)
 		if err != nil {
-			return nil, fmt.Errorf("entry %d is not one PEM block: %w", i+1, err)
+			return nil, fmt.Errorf("entry %d is not a single PEM block: %w", i+1, err)
 		}
 		switch block.Type {
 		case "CERTIFICATE":

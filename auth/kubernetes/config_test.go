@@ -77,7 +77,7 @@ func TestConfigErrors(t *testing.T) {
 		{object{"kubernetes_host": "https://h", "kubernetes_ca_cert": pemOf("CERTIFICATE", []byte("x"))}, "certificate 1 is malformed"},
 		{object{"kubernetes_host": "https://h", "kubernetes_ca_cert": newAPIServer(t).ca() + "-----BEGIN CERT"}, "PEM block 2 is damaged"},
 		{object{"kubernetes_host": "https://h", "token_reviewer_jwt": "a b"}, "token_reviewer_jwt holds spaces"},
-		{object{"kubernetes_host": "https://h", "pem_keys": []string{"x"}}, "pem_keys: entry 1 is not one PEM block"},
+		{object{"kubernetes_host": "https://h", "pem_keys": []string{"x"}}, "pem_keys: entry 1 is not a single PEM block"},
 		{object{"kubernetes_host": "https://h", "pem_keys": []string{key}}, "pem_keys: entry 1 is a EC PRIVATE KEY"},
 		{object{"kubernetes_host": "https://h", "pem_keys": []string{pemOf("PUBLIC KEY", []byte("x"))}}, "pem_keys: entry 1"},
 	} {

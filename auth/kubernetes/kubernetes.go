@@ -54,13 +54,13 @@ func New(env engine.Env, pod kube.Pod) *Method {
 func (m *Method) Routes() []engine.Route {
 	return []engine.Route{
 		{
-			Path: "config", Help: "How to reach the Kubernetes API server that reviews tokens.",
+			Path: "config", Help: "Configure the connection to the Kubernetes API server that reviews tokens.",
 			Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}},
 			Fields:  param.Fields[config](), Read: m.readConfig, Write: m.writeConfig,
 		},
 		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "role/{name}", Help: "Which service accounts may log in, and what token they get.",
+			Path: "role/{name}", Help: "Manage a role, which defines the service accounts that can log in and what token they get.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
 		},

@@ -34,14 +34,14 @@ type published struct {
 // its pod are gone, shows only when the token ends; so one that never ends is refused.
 func (m *Method) verify(ctx context.Context, conf *config, version uint64, c *claims, r *role, now time.Time) (account, error) {
 	if c.Expiry == nil {
-		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt never expires, and local_token_verification takes none of those; log in with a token that Kubernetes renews")
+		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt never expires, and local_token_verification does not accept such tokens; log in with a token that Kubernetes renews")
 	}
 	if c.NotBefore != nil && now.Add(leeway).Before(c.NotBefore.Time()) {
 		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not valid before %s; check the clocks", c.NotBefore.Time().UTC().Format(time.RFC3339))
 	}
 	// The API server's own audience is its issuer, unless it was told otherwise (--api-audiences).
 	if r.Audience == "" && !slices.Contains(c.Audience, c.Issuer) {
-		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the jwt was made for somebody else than its issuer; give the role an audience")
+		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the jwt's audience is not its issuer; set an audience on the role")
 	}
 	if a, err := kube.ParseUsername(c.Subject); err != nil || a.Namespace != c.Namespace || a.Name != c.Name || c.UID == "" {
 		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not a service account token")
@@ -60,7 +60,7 @@ func (m *Method) verify(ctx context.Context, conf *config, version uint64, c *cl
 			}
 		}
 	}
-	return account{}, engine.Errorf(engine.Denied, "permission denied: none of the cluster's keys has signed the jwt; it may be forged, or of another cluster")
+	return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not signed by any of the cluster's keys; it may be forged, or from another cluster")
 }
 
 // published returns the cluster's keys, at most keysFresh old if it can be asked, or with again at most keysPause old. Logins at the same time share one question.
@@ -123,10 +123,10 @@ func (m *Method) askKeys(ctx context.Context, conf *config, version uint64, jwt 
 // explainKeys is explain for what askKeys asks.
 func (m *Method) explainKeys(host string, w whose, err error) error {
 	if refused, ok := errors.AsType[*kube.StatusError](err); ok && refused.Status == http.StatusForbidden {
-		return engine.Errorf(engine.Upstream, "lookup failed: %s does not let this server read the keys of service account tokens; %s, or give them as pem_keys", host, refused.Role)
+		return engine.Errorf(engine.Upstream, "lookup failed: %s does not let this server read the keys of service account tokens; %s, or set the keys in pem_keys", host, refused.Role)
 	}
 	if errors.Is(err, kube.ErrNotKube) {
-		return &engine.Error{Kind: engine.Upstream, Err: err, Text: "lookup failed: " + host + kube.KeysPath + " did not answer with keys; check that kubernetes_host is a Kubernetes API server"}
+		return &engine.Error{Kind: engine.Upstream, Err: err, Text: "lookup failed: " + host + kube.KeysPath + " did not return any keys; check that kubernetes_host is a Kubernetes API server"}
 	}
 	return m.explain(host, w, err)
 }

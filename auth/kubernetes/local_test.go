@@ -32,14 +32,14 @@ func TestLocalVerification(t *testing.T) {
 		what, jwt, want string
 	}{
 		{"another account", s.token(t, "longhorn-system", "other", nil), "not authorized"},
-		{"another audience", s.token(t, "longhorn-system", "default", object{"aud": "vault"}), "made for somebody else"},
+		{"another audience", s.token(t, "longhorn-system", "default", object{"aud": "vault"}), "audience is not its issuer"},
 		{"expired", s.token(t, "longhorn-system", "default", object{"exp": time.Now().Add(-time.Minute).Unix()}), "the jwt expired"},
 		{"endless", s.token(t, "longhorn-system", "default", object{"exp": nil}), "never expires"},
 		{"of tomorrow", s.token(t, "longhorn-system", "default", object{"nbf": time.Now().Add(time.Hour).Unix()}), "not valid before"},
 		{"two names", s.token(t, "longhorn-system", "default", object{"sub": "system:serviceaccount:longhorn-system:other"}), "not a service account token"},
 		{"no uid", s.token(t, "longhorn-system", "default", object{"kubernetes.io": object{"namespace": "longhorn-system", "serviceaccount": object{"name": "default"}}}), "not a service account token"},
-		{"forged", forged.token(t, "longhorn-system", "default", nil), "none of the cluster's keys"},
-		{"of another cluster", newSigner(t).token(t, "longhorn-system", "default", nil), "none of the cluster's keys"},
+		{"forged", forged.token(t, "longhorn-system", "default", nil), "not signed by any of the cluster's keys"},
+		{"of another cluster", newSigner(t).token(t, "longhorn-system", "default", nil), "not signed by any of the cluster's keys"},
 	} {
 		_, err := f.login(roleName, test.jwt)
 		wantError(t, test.what, err, engine.Denied, test.want)
@@ -63,7 +63,7 @@ func TestLocalVerificationOffline(t *testing.T) {
 		t.Error(err)
 	}
 	_, err := f.login(roleName, newSigner(t).token(t, "longhorn-system", "default", nil))
-	wantError(t, "forged", err, engine.Denied, "none of pem_keys")
+	wantError(t, "forged", err, engine.Denied, "not signed by any key in pem_keys")
 	if srv.asked+srv.askedKeys != 0 {
 		t.Error("the API server was asked")
 	}

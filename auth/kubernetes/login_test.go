@@ -138,11 +138,11 @@ func TestLoginJudgesTheAnswer(t *testing.T) {
 		{"no uid", "", status(object{"authenticated": true, "user": user(sa, "")}), engine.Denied, "does not belong to a service account"},
 		{"audience not confirmed", "vault", status(object{"authenticated": true, "user": user(sa, "u")}), engine.Denied, `did not confirm the role's audience "vault"`},
 		{"other audience", "vault", status(object{"authenticated": true, "user": user(sa, "u"), "audiences": []string{"x"}}), engine.Denied, "did not confirm"},
-		{"garbage", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { fmt.Fprint(w, "<html>") }, engine.Upstream, "did not answer with a TokenReview"},
+		{"garbage", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { fmt.Fprint(w, "<html>") }, engine.Upstream, "did not return a TokenReview"},
 		{"too long", "", func(w http.ResponseWriter, _ kube.ReviewSpec) {
 			fmt.Fprint(w, `{"x": "`+strings.Repeat("x", 1<<20)+`"}`)
-		}, engine.Upstream, "did not answer with a TokenReview"},
-		{"500", "", func(w http.ResponseWriter, spec kube.ReviewSpec) { send(w, 500, object{"message": spec.Token}) }, engine.Upstream, "answered with status 500"},
+		}, engine.Upstream, "did not return a TokenReview"},
+		{"500", "", func(w http.ResponseWriter, spec kube.ReviewSpec) { send(w, 500, object{"message": spec.Token}) }, engine.Upstream, "returned status 500"},
 		{"404", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 404, nil) }, engine.Upstream, "check that kubernetes_host is a Kubernetes API server"},
 		{"401", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 401, nil) }, engine.Upstream, "does not accept token_reviewer_jwt; it may have expired"},
 		{"403", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 403, nil) }, engine.Upstream, "does not let token_reviewer_jwt create TokenReviews; bind the cluster role system:auth-delegator"},
@@ -296,7 +296,7 @@ func TestReviewer(t *testing.T) {
 	wantError(t, "the pod's CA renewed", err, engine.Upstream, "unknown authority")
 	write("ca.crt", "nothing")
 	_, err = f.login(roleName, jwt)
-	wantError(t, "the pod's CA broken", err, engine.Upstream, "holds no certificate; set kubernetes_ca_cert")
+	wantError(t, "the pod's CA broken", err, engine.Upstream, "contains no certificate; set kubernetes_ca_cert")
 
 	// With the caller's own token the refusal is the caller's.
 	config(object{"disable_local_ca_jwt": true, "kubernetes_ca_cert": srv.ca()})

@@ -69,7 +69,7 @@ func (m *Method) ask(ctx context.Context, conf *config, version uint64, jwt, aud
 // judge takes the service account from the status, if it is one.
 func judge(s kube.Review, jwt, audience string) (account, error) {
 	if !s.Authenticated || s.Error != "" {
-		text := "service account unauthorized: Kubernetes rejects the token; log in with a fresh one"
+		text := "service account unauthorized: Kubernetes rejected the token; log in with a fresh one"
 		if s.Error != "" && !strings.Contains(s.Error, jwt) {
 			text = strings.ToValidUTF8(s.Error[:min(len(s.Error), 300)], "")
 		}
@@ -101,7 +101,7 @@ func (w whose) String() string {
 	return [...]string{
 		configured: "token_reviewer_jwt",
 		podsOwn:    "the token of the server's own pod",
-		callers:    "the jwt, which asks for its own review as no reviewer is configured",
+		callers:    "the login jwt (used as the reviewer token, because none is configured)",
 	}[w]
 }
 
@@ -190,12 +190,12 @@ func (m *Method) explain(host string, w whose, err error) error {
 	}
 	switch {
 	case errors.Is(err, kube.ErrURL):
-		return engine.Errorf(engine.Upstream, "lookup failed: kubernetes_host is not a URL; write the config anew")
+		return engine.Errorf(engine.Upstream, "lookup failed: kubernetes_host is not a URL; write the config again")
 	case errors.Is(err, kube.ErrNoCA):
-		return engine.Errorf(engine.Upstream, "lookup failed: the pod's CA file %s holds no certificate; set kubernetes_ca_cert", m.pod.CAFile)
+		return engine.Errorf(engine.Upstream, "lookup failed: the pod's CA file %s contains no certificate; set kubernetes_ca_cert", m.pod.CAFile)
 	case errors.Is(err, kube.ErrNotKube):
 		return &engine.Error{Kind: engine.Upstream, Err: err,
-			Text: "lookup failed: " + host + " did not answer with a TokenReview; check that kubernetes_host is a Kubernetes API server"}
+			Text: "lookup failed: " + host + " did not return a TokenReview; check that kubernetes_host is a Kubernetes API server"}
 	}
 	if _, ours := errors.AsType[*fs.PathError](err); ours {
 		return err
@@ -210,11 +210,11 @@ func judgeStatus(host string, status int, w whose) error {
 	case status == http.StatusUnauthorized && w == callers:
 		return engine.Errorf(kind, "permission denied: %s does not accept %s; it may be invalid, expired, or for another audience", host, subject)
 	case status == http.StatusUnauthorized:
-		return engine.Errorf(kind, "lookup failed: %s does not accept %s; it may have expired or belong to another cluster: write the config with a valid one, or leave it out to use the pod's own", host, subject)
+		return engine.Errorf(kind, "lookup failed: %s does not accept %s; it may have expired or belong to another cluster: write the config with a valid token, or omit it to use the pod's token", host, subject)
 	case status == http.StatusForbidden:
 		return engine.Errorf(kind, "lookup failed: %s does not let %s create TokenReviews; bind the cluster role system:auth-delegator to its service account", host, subject)
 	case status/100 == 3:
-		return engine.Errorf(engine.Upstream, "lookup failed: %s redirects (status %d), which is not followed; set kubernetes_host to the API server itself", host, status)
+		return engine.Errorf(engine.Upstream, "lookup failed: %s returned a redirect (status %d), which this server does not follow; set kubernetes_host to the API server itself", host, status)
 	}
-	return engine.Errorf(engine.Upstream, "lookup failed: %s answered with status %d; check that kubernetes_host is a Kubernetes API server and that it is healthy", host, status)
+	return engine.Errorf(engine.Upstream, "lookup failed: %s returned status %d; check that kubernetes_host is a Kubernetes API server and that it is healthy", host, status)
 }

@@ -23,7 +23,7 @@ const (
 type role struct {
 	Names       []string   `json:"bound_service_account_names" help:"Service accounts that may log in. * is a wildcard."`
 	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Kubernetes namespaces whose service accounts may log in. * is a wildcard."`
-	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Its namespaces may log in too. The reviewer's token needs the verb get on namespaces."`
+	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Service accounts in matching namespaces may also log in. The reviewer's token needs the verb get on namespaces."`
 	Audience    string     `json:"audience" param:",omitempty" help:"Audience that the token must have."` // "": the API server's own
 	AliasSource string     `json:"alias_name_source" enum:"serviceaccount_uid,serviceaccount_name" default:"serviceaccount_uid" help:"Source of the entity alias's name: serviceaccount_uid (the default) or serviceaccount_name."`
 	Token       auth.Token `json:"token"`
@@ -41,8 +41,8 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 		}
 		var warnings []string
 		if r.Audience == "" {
-			warnings = append(warnings, fmt.Sprintf("Role %q has no audience, so a token made for the API server itself can log in. "+
-				"Where the callers can ask for tokens with an audience, set it on the role.", req.Data.String("name")))
+			warnings = append(warnings, fmt.Sprintf("Role %q has no audience, so a token issued for the API server itself can log in. "+
+				"If the callers can request tokens with an audience, set that audience on the role.", req.Data.String("name")))
 		}
 		return append(warnings, r.Token.Warnings(m.mount, before)...), nil
 	})
@@ -60,13 +60,13 @@ func (r *role) update(d engine.Data) error {
 	}
 	switch {
 	case len(r.Names) == 0:
-		return engine.Invalidf("%q can not be empty; name the service accounts that may log in", "bound_service_account_names")
+		return engine.Invalidf("%q cannot be empty; name the service accounts that may log in", "bound_service_account_names")
 	case len(r.Namespaces) == 0 && r.Selector == "":
-		return engine.Invalidf("%q can not be empty; name the namespaces of these service accounts, or set bound_service_account_namespace_selector", "bound_service_account_namespaces")
+		return engine.Invalidf("%q cannot be empty; name the namespaces of these service accounts, or set bound_service_account_namespace_selector", "bound_service_account_namespaces")
 	case len(r.Names) > 1 && slices.Contains(r.Names, "*"):
-		return engine.Invalidf("bound_service_account_names: can not mix %q with values", "*")
+		return engine.Invalidf("bound_service_account_names: cannot mix %q with other values", "*")
 	case len(r.Namespaces) > 1 && slices.Contains(r.Namespaces, "*"):
-		return engine.Invalidf("bound_service_account_namespaces: can not mix %q with values", "*")
+		return engine.Invalidf("bound_service_account_namespaces: cannot mix %q with other values", "*")
 	case r.AliasSource != aliasByUID && r.AliasSource != aliasByName:
 		return engine.Invalidf("invalid alias_name_source %q; it must be %s or %s", r.AliasSource, aliasByUID, aliasByName)
 	}

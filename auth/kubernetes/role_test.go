@@ -65,10 +65,10 @@ func TestRoleErrors(t *testing.T) {
 		more object
 		want string
 	}{
-		{object{"bound_service_account_names": ""}, `"bound_service_account_names" can not be empty`},
-		{object{"bound_service_account_namespaces": []string{}}, `"bound_service_account_namespaces" can not be empty`},
-		{object{"bound_service_account_names": "*,a"}, `can not mix "*" with values`},
-		{object{"bound_service_account_namespaces": "a,*"}, `can not mix "*" with values`},
+		{object{"bound_service_account_names": ""}, `"bound_service_account_names" cannot be empty`},
+		{object{"bound_service_account_namespaces": []string{}}, `"bound_service_account_namespaces" cannot be empty`},
+		{object{"bound_service_account_names": "*,a"}, `cannot mix "*" with other values`},
+		{object{"bound_service_account_namespaces": "a,*"}, `cannot mix "*" with other values`},
 		{object{"bound_service_account_namespace_selector": `{"matchLabel":{"a":"b"}}`}, "no fields but matchLabels"},
 		{object{"alias_name_source": "name"}, `invalid alias_name_source "name"; it must be serviceaccount_uid or serviceaccount_name`},
 		{object{"token_type": "root"}, `invalid 'token_type' value "root"`},
@@ -78,7 +78,7 @@ func TestRoleErrors(t *testing.T) {
 		{object{"ttl": "2h", "max_ttl": "1h"}, "'token_ttl' cannot be greater than 'token_max_ttl'"},
 		{object{"ttl": "-1s"}, "cannot be negative"},
 		{object{"policies": "Root"}, `cannot grant the policy "root"`},
-		{object{"token_bound_cidrs": "10.0.0.0/33"}, "neither an address nor a network"},
+		{object{"token_bound_cidrs": "10.0.0.0/33"}, "not an IP address or a CIDR block"},
 	} {
 		body := object{"bound_service_account_names": "a", "bound_service_account_namespaces": "b"}
 		for k, v := range c.more {

@@ -26,12 +26,12 @@ type config struct {
 	ldapconn.Server
 	people
 	membership
-	Dereference   string     `json:"dereference_aliases" default:"never" param:",trim" enum:"never,finding,searching,always" help:"never (the default), finding, searching or always."`
+	Dereference   string     `json:"dereference_aliases" default:"never" param:",trim" enum:"never,finding,searching,always" help:"When to dereference aliases: never (the default), finding, searching or always."`
 	MaxPageSize   int64      `json:"max_page_size" help:"Page size of the group search. 0 or less turns paging off."`
 	UsernameAlias bool       `json:"username_as_alias" help:"Name the entity alias after the login name, not after the user attribute."`
 	CaseSensitive bool       `json:"case_sensitive_names" help:"Treat the names of users and groups as case-sensitive."`
 	DenyNullBind  bool       `json:"deny_null_bind" default:"true" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
-	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap: config/rotate-root uses LDAP's password change operation."`
+	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap is supported, because config/rotate-root uses LDAP's password change operation."`
 	Rotation      rotation   `json:"-"`
 	Token         auth.Token `json:"token" old:"-"`
 }
@@ -45,38 +45,38 @@ type people struct {
 	NextPass       auth.Secret `json:"next_bindpass,omitempty" param:"-"`
 	UserDN         string      `json:"userdn" param:",trim" help:"Base DN of the user search, such as ou=people,dc=example,dc=com."`
 	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute with the login name, such as uid or sAMAccountName. The default is cn. Users must not be able to change it."`
-	UserFilter     string      `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user, by {{.UserAttr}} and {{.Username}}; by default ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
+	UserFilter     string      `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user. It can use {{.UserAttr}} and {{.Username}}. The default is ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
 	UPNDomain      string      `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames, to form the userPrincipalName."`
 	SAMAccountName bool        `json:"enable_samaccountname_login" help:"With a UPN domain, accept sAMAccountName as well as userPrincipalName."`
-	DiscoverDN     bool        `json:"discoverdn" help:"Search for users without logging in to the directory."`
+	DiscoverDN     bool        `json:"discoverdn" help:"Search for users with an anonymous bind."`
 }
 
 // membership is how a user's groups are found.
 type membership struct {
-	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, there is no such search, but token groups still apply."`
-	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups, by {{.UserDN}} and {{.Username}}; by default memberUid, member and uniqueMember."`
+	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, groups are not searched for, but token groups still apply."`
+	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups. It can use {{.UserDN}} and {{.Username}}. The default matches memberUid, member and uniqueMember."`
 	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the value is a DN, as in memberOf, its cn is used."`
-	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups without logging in to the directory."`
-	TokenGroups    bool   `json:"use_token_groups" help:"Take groups from Active Directory's tokenGroups, nested ones too. Off by default."`
+	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups with an anonymous bind."`
+	TokenGroups    bool   `json:"use_token_groups" help:"Read groups, including nested groups, from Active Directory's tokenGroups. Off by default."`
 }
 
 // rotation has the parameters that are not supported: of a rotation by time, and of an old way to name groups.
 type rotation struct {
-	Schedule string `param:"rotation_schedule,writeonly" help:"Not supported: call config/rotate-root at these times."`
+	Schedule string `param:"rotation_schedule,writeonly" help:"Not supported: call config/rotate-root on your own schedule."`
 	Window   string `param:"rotation_window,writeonly" help:"Not supported."`
-	Period   string `param:"rotation_period,writeonly" help:"Not supported: call config/rotate-root as often."`
+	Period   string `param:"rotation_period,writeonly" help:"Not supported: call config/rotate-root on your own schedule."`
 	URL      string `param:"rotation_url,writeonly" help:"Not supported."`
-	Disabled bool   `param:"disable_automated_rotation,writeonly" help:"Not supported: nothing rotates by itself."`
-	OldNames bool   `param:"use_pre111_group_cn_behavior,writeonly" help:"Not supported: a group is called as its cn is spelled."`
+	Disabled bool   `param:"disable_automated_rotation,writeonly" help:"Not supported: there is no automatic rotation."`
+	OldNames bool   `param:"use_pre111_group_cn_behavior,writeonly" help:"Not supported: a group's name is always its cn, as spelled in the directory."`
 }
 
 func (r *rotation) check() error {
 	if r.OldNames {
-		return engine.Invalidf("use_pre111_group_cn_behavior is not supported: groups are called as their cn is spelled")
+		return engine.Invalidf("use_pre111_group_cn_behavior is not supported: a group's name is always its cn, as spelled in the directory")
 	}
 	for name, v := range map[string]string{"schedule": r.Schedule, "window": r.Window, "period": r.Period, "url": r.URL} {
 		if v != "" && v != "0" {
-			return engine.Invalidf("rotation_%s is not supported: leave it out, and write to config/rotate-root when the password of binddn is to change", name)
+			return engine.Invalidf("rotation_%s is not supported: omit it, and write to config/rotate-root whenever you want to change the binddn password", name)
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func (m *Method) needConfig(ctx context.Context, req *engine.Request) (*config, 
 		err = engine.Invalidf("ldap backend not configured: write %sconfig first", m.mount.Path)
 	}
 	if err == nil && c.UserDN == "" {
-		err = engine.Invalidf("%sconfig has no userdn, below which users are: write it first", m.mount.Path)
+		err = engine.Invalidf("%sconfig has no userdn: set it to the base DN of your users first", m.mount.Path)
 	}
 	return c, err
 }
@@ -194,14 +194,14 @@ func (c *config) validate() error {
 			return engine.Invalidf("invalid userfilter: %v", err)
 		}
 		if !strings.Contains(c.UserFilter, ".Username") {
-			return engine.Invalidf("invalid userfilter: without {{.Username}} it finds the same user for every name")
+			return engine.Invalidf("invalid userfilter: it must contain {{.Username}}, or it would find the same user for every name")
 		}
 	}
 	if err := checkFilter(c.GroupFilter, "UserDN", "Username"); err != nil {
 		return engine.Invalidf("invalid groupfilter: %v", err)
 	}
 	if !slices.Contains(dereferences(), c.Dereference) {
-		return engine.Invalidf("invalid dereference_aliases %q: one of %v is needed", c.Dereference, dereferences())
+		return engine.Invalidf("invalid dereference_aliases %q: it must be one of %v", c.Dereference, dereferences())
 	}
 	if c.MaxPageSize > 1<<20 {
 		return engine.Invalidf("max_page_size must be at most 1048576")
@@ -216,7 +216,7 @@ func (c *config) warnings() []string {
 		out = append(out, "deny_null_bind=false has no effect: an empty password is always refused.")
 	}
 	if c.UserDN == "" {
-		out = append(out, "Nobody can log in before userdn is set.")
+		out = append(out, "Nobody can log in until userdn is set.")
 	}
 	return out
 }

@@ -43,9 +43,9 @@ func TestConfig(t *testing.T) {
 		body object
 		want string
 	}{
-		{object{"url": "https://x"}, "url: each must be as"},
+		{object{"url": "https://x"}, "url: each URL must look like"},
 		{object{"url": "ldap://x/dc=example"}, "without a DN"},
-		{object{"url": "ldap://a,"}, "url: each must be as"},
+		{object{"url": "ldap://a,"}, "url: each URL must look like"},
 		{object{"tls_min_version": "ssl3"}, "tls10, tls11, tls12 or tls13"},
 		{object{"tls_min_version": "tls13"}, "cannot be tls12"},
 		{object{"certificate": "x"}, "certificate: no PEM certificate"},
@@ -53,10 +53,10 @@ func TestConfig(t *testing.T) {
 		{object{"userdn": "people"}, "userdn must be a DN"},
 		{object{"userattr": "a=b"}, "userattr must be the name"},
 		{object{"userfilter": "(uid=ada)"}, "the same user for every name"},
-		{object{"userfilter": "(uid={{.UserDN}})"}, "invalid userfilter: there is no {{.UserDN}}"},
-		{object{"groupfilter": "(member={{.UserDN}}"}, "invalid groupfilter: it is no LDAP filter"},
+		{object{"userfilter": "(uid={{.UserDN}})"}, "invalid userfilter: unknown variable {{.UserDN}}"},
+		{object{"groupfilter": "(member={{.UserDN}}"}, "invalid groupfilter: not a valid LDAP filter"},
 		{object{"dereference_aliases": "sometimes"}, "one of [never searching finding always]"},
-		{object{"request_timeout": 0}, "a second or more"},
+		{object{"request_timeout": 0}, "at least one second"},
 		{object{"max_page_size": 1 << 21}, "at most 1048576"},
 		{object{"rotation_period": "24h"}, "rotation_period is not supported"},
 		{object{"rotation_schedule": "0 * * * SAT"}, "rotation_schedule is not supported"},

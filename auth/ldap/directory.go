@@ -21,7 +21,7 @@ type directory struct {
 func (c *config) connect(ctx context.Context) (*directory, error) {
 	conn, err := c.Dial(ctx)
 	if err != nil {
-		return nil, upstream("no LDAP server can be reached: see that url, starttls and certificate in the method's config are right, and that this server may connect there", err)
+		return nil, upstream("no LDAP server can be reached: check url, starttls and certificate in the auth method's config, and that this server can connect to that address", err)
 	}
 	return &directory{conn, c}, nil
 }
@@ -34,7 +34,7 @@ func upstream(text string, cause error) error {
 // declined is upstream with text if the directory has answered, and says so if it has not.
 func declined(text string, cause error) error {
 	if _, ok := ldapconn.ResultCode(cause); !ok {
-		text = "the LDAP server broke off, or took longer than request_timeout: see that it is well, and try again"
+		text = "the LDAP server closed the connection or exceeded request_timeout: check its health, and try again"
 	}
 	return upstream(text, cause)
 }
@@ -48,7 +48,7 @@ func (d *directory) as(who, password string) (bool, error) {
 	if err == nil || ldapconn.BindRefused(err) {
 		return err == nil, nil
 	}
-	return false, declined("the LDAP server does not take logins as they are sent: if it wants TLS, use ldaps:// or starttls in the method's config; the server's log has its answer", err)
+	return false, declined("the LDAP server rejected the bind request: if it requires TLS, use ldaps:// or starttls in the auth method's config; this server's log has the LDAP response", err)
 }
 
 // searches says whether the configuration names who may search for users.
@@ -68,7 +68,7 @@ func (d *directory) asSearcher() error {
 
 func (d *directory) asNobody() error {
 	if err := d.UnauthenticatedBind(""); err != nil {
-		return declined("the LDAP server refuses anonymous searches: set binddn and bindpass in the method's config", err)
+		return declined("the LDAP server refuses anonymous searches: set binddn and bindpass in the auth method's config", err)
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func (d *directory) asBindDN() (auth.Secret, error) {
 			break
 		}
 	}
-	return "", declined("the LDAP server does not take the account that searches: see binddn and bindpass in the method's config", failed)
+	return "", declined("the LDAP server rejected the search account: check binddn and bindpass in the auth method's config", failed)
 }
 
 // tryOut says what a login by c would fail for, whoever logs in.
@@ -105,5 +105,5 @@ func (m *Method) tryOut(ctx context.Context, c *config) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("The configuration is stored, but nobody can log in by it now: %v (%v)", err, errors.Unwrap(err))}
+	return []string{fmt.Sprintf("The configuration is stored, but logins currently fail: %v (%v)", err, errors.Unwrap(err))}
 }

@@ -22,7 +22,7 @@ type (
 	}
 	userInfo struct {
 		Policies []string `json:"policies"`
-		Groups   string   `json:"groups" help:"Names, separated by commas."`
+		Groups   string   `json:"groups" help:"Group names, separated by commas."`
 	}
 )
 
@@ -115,7 +115,7 @@ func (f folder) write(ctx context.Context, req *engine.Request) (*engine.Respons
 		return nil, err
 	}
 	if len(name) > maxName || tidy(name) != name { // what is not tidy, no name of the directory comes to
-		return nil, engine.Invalidf("a name has at most %d bytes, no space at its ends, single ones within, and plain characters (Unicode's form NFKC)", maxName)
+		return nil, engine.Invalidf("a name must be at most %d bytes in Unicode form NFKC, without leading, trailing or repeated spaces", maxName)
 	}
 	if strings.HasSuffix(name, "/") {
 		return nil, engine.Invalidf("a name cannot end with a slash: remove it from the path")
@@ -129,7 +129,7 @@ func (f folder) write(ctx context.Context, req *engine.Request) (*engine.Respons
 	}
 	e.Policies = append([]string{}, auth.FoldPolicies(e.Policies)...)
 	if slices.Contains(e.Policies, "root") {
-		return nil, engine.Invalidf("a login cannot grant the policy \"root\"; write a policy of its own for it")
+		return nil, engine.Invalidf("a login cannot grant the policy \"root\"; write a dedicated policy instead")
 	}
 	return nil, f.entries.Put(req, name, e)
 }

@@ -36,7 +36,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 		return nil
 	}
 	// The missing policies could have denied something.
-	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that first, then the configuration")
+	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that group or user first, then the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
 		return nil
@@ -56,7 +56,7 @@ func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
 	if !caseSensitive && name != strings.ToLower(name) { // stored while names were case-sensitive; here it would take effect
-		into.Note(path, "skipped: it had no effect, because its name has capitals and case_sensitive_names is off")
+		into.Note(path, "skipped: it had no effect, because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))

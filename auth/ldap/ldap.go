@@ -50,26 +50,26 @@ func (m *Method) folders() (groups, users folder) {
 func (m *Method) Routes() []engine.Route {
 	groups, users := m.folders()
 	policies := engine.Field{Name: "policies", Type: engine.StringList, Help: "Policies of the tokens."}
-	rotate := engine.Route{Path: "config/rotate-root", Help: "Change the password of binddn to one that only this server knows.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: m.rotateRoot}
+	rotate := engine.Route{Path: "config/rotate-root", Help: "Rotate the binddn password. Only this server knows the new password.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: m.rotateRoot}
 	alias := rotate
 	alias.Path = "rotate-root"
 	return []engine.Route{
-		{Path: "config", Help: "Which directory is asked, and how.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
+		{Path: "config", Help: "Configure the connection to the directory, and the user and group searches.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		rotate, alias,
 		{Path: "groups", Help: "List the groups that have policies.", List: groups.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "groups/{name...}", Help: "Policies of a group of the directory.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the group, as groupattr has it."}, policies},
+			Path: "groups/{name...}", Help: "Manage the policies of an LDAP group.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the group, as it appears in groupattr."}, policies},
 			Exists: groups.exists, Read: groups.read, Write: groups.write, Delete: groups.delete,
 		},
-		{Path: "users", Help: "List the users who have policies or groups of their own.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "users/{username...}", Help: "Policies and groups that a user has besides those of the directory.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Path: "users/{username...}", Help: "Manage a user's policies and groups, which are added to those from the directory.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups of the user, in addition to those in the directory."}},
 			Exists: users.exists, Read: users.read, Write: users.write, Delete: users.delete,
 		},
 		{
-			Path: "login/{username}", Help: "Log in with a password of the directory.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
+			Path: "login/{username}", Help: "Log in with an LDAP username and password.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
 			Fields: []engine.Field{{Name: "username", Help: "Name of the user."}, {Name: "password", Help: "The user's password."}},
 			Write:  m.login,
 			Login:  func(req *engine.Request) string { return fold(req.Data.String("username")) },

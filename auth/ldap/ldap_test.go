@@ -86,7 +86,7 @@ func TestWays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if resp != nil && slices.ContainsFunc(resp.Warnings, func(w string) bool { return strings.Contains(w, "nobody can log in") }) {
+			if resp != nil && slices.ContainsFunc(resp.Warnings, func(w string) bool { return strings.Contains(w, "logins currently fail") }) {
 				t.Error(resp.Warnings)
 			}
 			uid := map[string]string{"grace": "grace", "ghopper": "grace"}[c.who]
@@ -196,7 +196,7 @@ func TestLessonSpellingsOfAUserAreOneName(t *testing.T) {
 	// Some take what sounds alike, or has no accents, for equal: here by the filter's own wish.
 	f.must(engine.Update, "config", object{"userfilter": "(uid~={{.Username}})"})
 	f.enter("ada", "ada")
-	if g, err := f.login("adda", ldaptest.Password("ada")); !engine.IsBadLogin(err) || !strings.Contains(f.log.String(), "none of their attributes shows") {
+	if g, err := f.login("adda", ldaptest.Password("ada")); !engine.IsBadLogin(err) || !strings.Contains(f.log.String(), "none of their readable attributes contains") {
 		t.Errorf("what sounds like ada: %+v, %v; log: %s", g, err, f.log)
 	}
 	if taken < 8 {
@@ -321,14 +321,14 @@ func TestFailures(t *testing.T) {
 		config object
 		want   string
 	}{
-		{object{"url": "ldap://127.0.0.1:1"}, "see that url, starttls and certificate"},
-		{object{"url": f.dir.Secure, "certificate": ""}, "see that url, starttls and certificate"},
-		{object{"url": f.dir.URL, "certificate": f.dir.CA, "bindpass": "wrong"}, "see binddn and bindpass"},
-		{object{"bindpass": ldaptest.Password("reader"), "userdn": "ou=nowhere,dc=example,dc=com"}, "see userdn and userfilter"},
-		{object{"userdn": ldaptest.People, "groupdn": "ou=nowhere,dc=example,dc=com"}, "see groupdn and groupfilter"},
-		{object{"groupdn": "", "url": silent, "request_timeout": 1}, "took longer than request_timeout"},
-		{object{"starttls": true, "connection_timeout": 1}, "see that url, starttls and certificate"},
-		{object{"starttls": false, "url": strings.Replace(silent, "ldap:", "ldaps:", 1)}, "see that url, starttls and certificate"},
+		{object{"url": "ldap://127.0.0.1:1"}, "check url, starttls and certificate"},
+		{object{"url": f.dir.Secure, "certificate": ""}, "check url, starttls and certificate"},
+		{object{"url": f.dir.URL, "certificate": f.dir.CA, "bindpass": "wrong"}, "check binddn and bindpass"},
+		{object{"bindpass": ldaptest.Password("reader"), "userdn": "ou=nowhere,dc=example,dc=com"}, "check userdn and userfilter"},
+		{object{"userdn": ldaptest.People, "groupdn": "ou=nowhere,dc=example,dc=com"}, "check groupdn and groupfilter"},
+		{object{"groupdn": "", "url": silent, "request_timeout": 1}, "exceeded request_timeout"},
+		{object{"starttls": true, "connection_timeout": 1}, "check url, starttls and certificate"},
+		{object{"starttls": false, "url": strings.Replace(silent, "ldap:", "ldaps:", 1)}, "check url, starttls and certificate"},
 	} {
 		if _, err := f.Do(engine.Update, "config", c.config); err != nil {
 			t.Fatal(err)
@@ -396,7 +396,7 @@ func TestRenew(t *testing.T) {
 		t.Errorf("with discoverdn: %+v, %v", now, err)
 	}
 	f.dir.Delete(t, "uid=ada,"+ldaptest.People)
-	if _, err := f.renew(g); err == nil || !strings.Contains(err.Error(), "no longer has this user") {
+	if _, err := f.renew(g); err == nil || !strings.Contains(err.Error(), "no longer in the directory") {
 		t.Errorf("ada is gone: %v", err)
 	}
 	f.dir.Add(t, "ou=new,"+ldaptest.People, ldaptest.Attributes{"objectClass": {"organizationalUnit"}})

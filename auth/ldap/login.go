@@ -27,7 +27,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	}
 	name, password := tidy(req.Data.String("username")), req.Data.String("password")
 	if password == "" {
-		return nil, engine.Invalidf("password cannot be of zero length: give the user's password")
+		return nil, engine.Invalidf("password cannot be empty: provide the user's password")
 	}
 	if !sensible(name) || strings.ContainsRune(password, 0) { // some take a password that begins with a zero byte for an empty one
 		return nil, errInvalid()
@@ -44,7 +44,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		p.alias = p.name
 	}
 	if p.alias == "" {
-		return nil, engine.Invalidf("the directory shows no %s of yours, by which this server knows people: have whoever runs it set that, or let binddn read it", c.UserAttr)
+		return nil, engine.Invalidf("cannot read your %s attribute, which identifies you to this server: ask the directory's administrator to set it, or to let binddn read it", c.UserAttr)
 	}
 	e, err := m.entitle(ctx, req, c, p.name, p.groups)
 	if err != nil {
@@ -70,7 +70,7 @@ func (m *Method) ask(ctx context.Context, c *config, do func(*directory) (*perso
 	case m.slots <- struct{}{}:
 		defer func() { <-m.slots }()
 	case <-ctx.Done():
-		return nil, engine.Errorf(engine.Unavailable, "too many logins wait for the LDAP server; nothing was done: try again")
+		return nil, engine.Errorf(engine.Unavailable, "too many logins are waiting for the LDAP server, so this request was not processed: try again")
 	}
 	d, err := c.connect(ctx)
 	if err != nil {
@@ -205,7 +205,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 // the user's groups, these are taken to be the groups whose policies the token has. The renewal is refused once they no longer add up.
 func (m *Method) proofOf(ctx context.Context, req *engine.Request, c *config, g *engine.Grant) (had proof, err error) {
 	if g.Metadata["username"] == "" || g.Proof != "" && json.Unmarshal([]byte(g.Proof), &had) != nil {
-		return had, engine.Invalidf("the token does not say whose it is, not renewing: log in again")
+		return had, engine.Invalidf("cannot renew the token because it does not identify its user: log in again")
 	}
 	if g.Proof != "" || c.searches() && c.regroups() {
 		return had, nil
@@ -240,7 +240,7 @@ func (d *directory) again(name string, had proof) (*person, error) {
 		return nil, err
 	}
 	if p == nil || had.DN != "" && fold(p.dn) != had.DN {
-		return nil, engine.Invalidf("the directory no longer has this user, not renewing")
+		return nil, engine.Invalidf("cannot renew the token because its user is no longer in the directory")
 	}
 	if !d.config.regroups() {
 		p.groups = had.Groups

@@ -93,9 +93,9 @@ func (d *directory) find(base string, scope int, name string) (*person, string, 
 	found, err := d.search(base, scope, 2, filter, append(attributes, c.UserAttr)...)
 	switch {
 	case errors.Is(err, ldap.ErrSizeLimitExceeded) || ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) || len(found) > 1:
-		return nil, "several users of the directory have a name that somebody logs in with: make userdn or userfilter narrower", nil
+		return nil, "several users in the directory match one login name: make userdn or userfilter more specific", nil
 	case err != nil:
-		return nil, "", declined("the LDAP server does not search for users: see userdn and userfilter in the method's config, and what binddn may read", err)
+		return nil, "", declined("the LDAP user search failed: check userdn and userfilter in the auth method's config, and the read permissions of binddn", err)
 	case len(found) == 0 || found[0].DN == "":
 		return nil, "", nil
 	}
@@ -111,7 +111,7 @@ func (d *directory) find(base string, scope int, name string) (*person, string, 
 		}
 	}
 	if p.name == "" {
-		return nil, "a user was found by a name that none of their attributes shows: binddn, or users themselves, must be able to read what userfilter and userattr name", nil
+		return nil, "a user matched the login name, but none of their readable attributes contains it: binddn, or the user, must be able to read the attributes in userfilter and userattr", nil
 	}
 	for _, v := range found[0].GetEqualFoldAttributeValues(c.UserAttr) {
 		if p.alias == "" || fold(v) == fold(name) {
@@ -199,7 +199,7 @@ func domain(dn string) string {
 }
 
 func noGroups(err error) error {
-	return declined("the LDAP server does not search for groups: see groupdn and groupfilter in the method's config, what binddn may read, and max_page_size where there are many", err)
+	return declined("the LDAP group search failed: check groupdn and groupfilter in the auth method's config, and the read permissions of binddn. If there are many groups, also check max_page_size", err)
 }
 
 // tokenFilters find the groups whose identifiers Active Directory computes for a user,

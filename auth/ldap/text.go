@@ -46,10 +46,10 @@ func render(template string, values map[string]string) (string, error) {
 		return ldap.EscapeFilter(value)
 	})
 	if unknown != "" {
-		return "", fmt.Errorf("there is no {{.%s}} in it", unknown)
+		return "", fmt.Errorf("unknown variable {{.%s}}", unknown)
 	}
 	if strings.Contains(variable.ReplaceAllString(template, ""), "{{") {
-		return "", fmt.Errorf("of Go's templates only variables are supported, such as {{.Username}}")
+		return "", fmt.Errorf("the template may contain only variables, such as {{.Username}}")
 	}
 	return filter, nil
 }
@@ -58,7 +58,7 @@ func render(template string, values map[string]string) (string, error) {
 func checkFilter(template string, variables ...string) error {
 	for _, at := range variable.FindAllStringSubmatchIndex(template, -1) {
 		if i := strings.LastIndexAny(template[:at[0]], "(="); template[at[2]:at[3]] != "UserAttr" && (i < 0 || template[i] != '=') {
-			return fmt.Errorf("%s must stand behind an =, as in (uid=%[1]s)", template[at[0]:at[1]])
+			return fmt.Errorf("%s must follow an =, as in (uid=%[1]s)", template[at[0]:at[1]])
 		}
 	}
 	values := map[string]string{}
@@ -70,7 +70,7 @@ func checkFilter(template string, variables ...string) error {
 		return err
 	}
 	if _, err := ldap.CompileFilter(filter); err != nil {
-		return fmt.Errorf("it is no LDAP filter, such as (&(objectClass=person)(uid={{.Username}})): count its parentheses")
+		return fmt.Errorf("not a valid LDAP filter: check its parentheses; an example is (&(objectClass=person)(uid={{.Username}}))")
 	}
 	return nil
 }

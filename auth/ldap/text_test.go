@@ -108,7 +108,7 @@ func FuzzNames(f *testing.F) {
 func TestTemplates(t *testing.T) {
 	for template, want := range map[string]string{
 		"({{.UserAttr}}={{- .Username -}})": "", "(&(a=b)(c={{ .Username }}))": "",
-		"(uid={{.Username}}": "count its parentheses", "(uid={{.UserName}})": "no {{.UserName}}", "(uid={{printf .Username}})": "only variables", "": "no LDAP filter", "({{.Username}}=a)": "behind an =",
+		"(uid={{.Username}}": "check its parentheses", "(uid={{.UserName}})": "unknown variable {{.UserName}}", "(uid={{printf .Username}})": "only variables", "": "not a valid LDAP filter", "({{.Username}}=a)": "follow an =",
 	} {
 		if err := checkFilter(template, "UserAttr", "Username"); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", template, err, want)

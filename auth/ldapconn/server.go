@@ -22,16 +22,16 @@ import (
 
 // Server holds the parameters that say how to reach the directory.
 type Server struct {
-	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"URL of the directory: ldaps:// or ldap://. Separate several by commas, to try them in order. The default is ldap://127.0.0.1."`
+	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"URL of the directory: ldaps:// or ldap://. Separate several URLs with commas to try them in order. The default is ldap://127.0.0.1."`
 	StartTLS       bool        `json:"starttls" help:"Upgrade an ldap:// connection to TLS."`
 	InsecureTLS    bool        `json:"insecure_tls" help:"Do not verify the directory's certificate. An attacker on the network can then read all passwords."`
 	Certificate    string      `json:"certificate" help:"CA of the directory, in PEM. The default is the system's CAs."`
 	ClientCert     string      `json:"client_tls_cert" help:"Client certificate for the directory, in PEM."`
 	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Key of the client certificate, in PEM. It is never returned."`
-	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
-	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"tls10, tls11, tls12 (the default) or tls13."`
-	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"Seconds." help:"Timeout for connecting to one server, before the next is tried. The default is 30s."`
-	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"Seconds." help:"Time limit for all requests of one login or rotation; 90s by default."`
+	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Minimum TLS version: tls10, tls11, tls12 (the default) or tls13."`
+	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Maximum TLS version: tls10, tls11, tls12 (the default) or tls13."`
+	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"In seconds." help:"Timeout for connecting to one server, before the next is tried. The default is 30s."`
+	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"In seconds." help:"Time limit for all requests of one login or rotation; 90s by default."`
 }
 
 // Complete restores the defaults of empty parameters, and validates all of them.
@@ -43,7 +43,7 @@ func (s *Server) Complete() error {
 	}
 	for _, v := range []string{s.TLSMin, s.TLSMax} {
 		if tlsVersion(v) == 0 {
-			return engine.Invalidf("invalid 'tls_min_version' or 'tls_max_version' %q: tls10, tls11, tls12 or tls13 is needed", v)
+			return engine.Invalidf("invalid 'tls_min_version' or 'tls_max_version' %q: it must be tls10, tls11, tls12 or tls13", v)
 		}
 	}
 	if s.TLSMax < s.TLSMin {
@@ -53,7 +53,7 @@ func (s *Server) Complete() error {
 		return engine.Invalidf("%v", err)
 	}
 	if s.ConnectTimeout <= 0 || s.RequestTimeout <= 0 {
-		return engine.Invalidf("connection_timeout and request_timeout must be a second or more")
+		return engine.Invalidf("connection_timeout and request_timeout must be at least one second")
 	}
 	return nil
 }
@@ -68,10 +68,10 @@ func (s *Server) Unencrypted() []*url.URL {
 func (s *Server) Warnings() []string {
 	var out []string
 	if slices.ContainsFunc(s.Unencrypted(), func(u *url.URL) bool { return !loopback(u) }) {
-		out = append(out, "Passwords go to ldap:// unencrypted: use ldaps://, or starttls=true.")
+		out = append(out, "Passwords are sent unencrypted over ldap://. Use ldaps://, or set starttls=true.")
 	}
 	if s.InsecureTLS {
-		out = append(out, "With insecure_tls whoever is between this server and the directory can read all passwords: set certificate instead.")
+		out = append(out, "With insecure_tls, an attacker between this server and the directory can read all passwords. Set certificate instead.")
 	}
 	return out
 }
@@ -104,7 +104,7 @@ func (s *Server) urls() ([]*url.URL, error) {
 	for text := range strings.SplitSeq(s.URL, ",") {
 		u, err := url.Parse(strings.TrimSpace(text))
 		if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-			return nil, fmt.Errorf("each must be as \"ldaps://ldap.example.com\" or \"ldap://ldap.example.com:389\", without a DN or a password")
+			return nil, fmt.Errorf("each URL must look like \"ldaps://ldap.example.com\" or \"ldap://ldap.example.com:389\", without a DN or a password")
 		}
 		out = append(out, u)
 	}

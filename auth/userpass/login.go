@@ -52,7 +52,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 		return nil, err
 	}
 	if u == nil {
-		return nil, engine.Invalidf("the user is gone, not renewing")
+		return nil, engine.Invalidf("cannot renew the token because its user no longer exists")
 	}
 	return u.Token.Renewed(g)
 }
@@ -75,7 +75,7 @@ func (m *Method) acquire(ctx context.Context) error {
 	case m.slots <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return engine.Errorf(engine.Unavailable, "too many logins wait; nothing was done: try again")
+		return engine.Errorf(engine.Unavailable, "too many logins are waiting, so this request was not processed: try again")
 	}
 }
 

@@ -16,11 +16,11 @@ type ownUser struct {
 // the token may be stolen, and the password alone must not get around a second factor.
 func (m *Method) selfRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "self", Help: "The user that the calling token belongs to.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
+		{Path: "self", Help: "Read the user that the calling token belongs to.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
 		{
 			Path: "self/password", Help: "Change the calling user's password.", Self: true, Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
-				{Name: "current_password", Help: "The current password. Wrong ones count toward the user's lockout."},
+				{Name: "current_password", Help: "The current password. Wrong passwords count toward the user's lockout."},
 				{Name: "password", Help: "The new password, of at most 72 bytes."},
 			},
 			Write: m.changeOwnPassword, Login: callerName,
@@ -60,7 +60,7 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 	case current == "":
 		return nil, engine.Invalidf("current_password is required")
 	case next == "":
-		return nil, engine.Invalidf("password is required: give the new one")
+		return nil, engine.Invalidf("password is required: provide the new password")
 	case len(next) > maxPassword: // before the comparison, whose result this error must not reveal
 		return nil, engine.Invalidf("password is longer than %d bytes", maxPassword)
 	}

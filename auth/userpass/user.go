@@ -45,7 +45,7 @@ func errNoPassword() error {
 func (m *Method) writeUser(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("username")
 	if len(name) > maxName || strings.TrimSpace(name) != name {
-		return nil, engine.Invalidf("a username has at most %d bytes, and no space at its ends", maxName)
+		return nil, engine.Invalidf("a username must be at most %d bytes, without leading or trailing spaces", maxName)
 	}
 	p, err := param.Decode[password](req.Data)
 	if err != nil {
@@ -111,12 +111,12 @@ func (m *Method) writePolicies(ctx context.Context, req *engine.Request) (*engin
 func (m *Method) setPassword(ctx context.Context, u *user, p *password) (warnings []string, err error) {
 	switch {
 	case p.Text != "" && p.Hash != "":
-		return nil, engine.Invalidf("%q and %q cannot be supplied together: give one", "password", "password_hash")
+		return nil, engine.Invalidf("%q and %q cannot be supplied together: provide only one", "password", "password_hash")
 	case p.Hash != "":
 		u.Hash = p.Hash
 		return checkHash(string(p.Hash))
 	case len(p.Text) > maxPassword:
-		return nil, engine.Invalidf("the password is longer than %d bytes, which bcrypt would not see", maxPassword)
+		return nil, engine.Invalidf("the password is longer than bcrypt's limit of %d bytes", maxPassword)
 	}
 	if err := m.acquire(ctx); err != nil {
 		return nil, err
@@ -140,11 +140,11 @@ func checkHash(hash string) (warnings []string, err error) {
 		return nil, engine.Invalidf("password_hash is not a bcrypt hash, such as \"$2b$10$…\" with 60 characters")
 	}
 	if cost > maxCost {
-		return nil, engine.Invalidf("password_hash has cost %d; at most %d is taken, as each login spends it", cost, maxCost)
+		return nil, engine.Invalidf("password_hash has cost %d; the maximum is %d, because every login must compute the hash", cost, maxCost)
 	}
 	if cost != bcrypt.DefaultCost {
-		return []string{fmt.Sprintf("password_hash has cost %d, not %d: the time that a login takes tells that the user exists. "+
-			"Set the password itself to get a hash of this server's own.", cost, bcrypt.DefaultCost)}, nil
+		return []string{fmt.Sprintf("password_hash has cost %d, not %d, so the duration of a login reveals that the user exists. "+
+			"Set password instead, so that this server generates the hash.", cost, bcrypt.DefaultCost)}, nil
 	}
 	return nil, nil
 }

@@ -45,7 +45,7 @@ func (m *Method) Routes() []engine.Route {
 	return append([]engine.Route{
 		{Path: "users", Help: "List the users.", List: m.users.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "users/{username}", Help: "Who may log in, and what token they get.",
+			Path: "users/{username}", Help: "Manage a user, including the password and the token settings.",
 			Answers: engine.Answers{engine.Read: param.Answer[auth.Shows]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  slices.Concat(name, param.Fields[password](), param.Fields[user]()),
 			Exists:  m.users.Exists, Read: m.users.Read, Write: m.writeUser, Delete: m.users.Delete,

@@ -153,7 +153,7 @@ func TestUserErrors(t *testing.T) {
 		{"users/new", object{"password": strings.Repeat("x", 73)}, "longer than 72 bytes"},
 		{"users/new", object{"password": "x", "token_policies": "root"}, "root"},
 		{"users/" + strings.Repeat("x", 513), object{"password": "x"}, "at most 512 bytes"},
-		{"users/u ", object{"password": "x"}, "no space at its ends"},
+		{"users/u ", object{"password": "x"}, "without leading or trailing spaces"},
 		{"users/u/password", object{}, "missing password"},
 		{"users/u/policies", object{}, "missing token_policies"},
 		{"users/none/password", object{"password": "x"}, "does not exist"},

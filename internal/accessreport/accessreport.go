@@ -13,12 +13,12 @@ const (
 // Holder is a policy, or something that has policies.
 type Holder struct {
 	Kind      string   `json:"kind" enum:"policy,role,group,entity,token"`
-	Name      string   `json:"name" help:"For a token, its display name."`
-	Path      string   `json:"path" help:"API path of its record. For a token, the path that issued it."`
-	Namespace string   `json:"namespace,omitempty" help:"Full path of its namespace; absent for the root namespace."`
-	Subjects  []string `json:"subjects,omitempty" help:"Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT."`
-	Via       []string `json:"via,omitempty" help:"For an entity: it must log in by one of these roles."`
-	Entity    string   `json:"entity,omitempty" help:"For a token or a user: the name of its entity."`
+	Name      string   `json:"name" help:"Name of the holder. For a token, its display name."`
+	Path      string   `json:"path" help:"API path of the holder's record. For a token, the path that issued it."`
+	Namespace string   `json:"namespace,omitempty" help:"Full path of the holder's namespace. Omitted for the root namespace."`
+	Subjects  []string `json:"subjects,omitempty" help:"For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT."`
+	Via       []string `json:"via,omitempty" help:"For an entity, the roles that give it this access. It must log in with one of them."`
+	Entity    string   `json:"entity,omitempty" help:"For a token or a user, the name of its entity."`
 	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens with this name, path, entity and policies."`
 	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of those tokens."`
 }
@@ -27,7 +27,7 @@ type Holder struct {
 type Rule struct {
 	Path         string   `json:"path"`
 	Capabilities []string `json:"capabilities"`
-	Policy       string   `json:"policy,omitempty" help:"Absent if the caller may not read the policy."`
+	Policy       string   `json:"policy,omitempty" help:"Name of the policy. Omitted if the caller cannot read the policy."`
 	Line         int      `json:"line,omitempty"`
 }
 
@@ -41,7 +41,7 @@ type Grant struct {
 // Conditions limit an access.
 type Conditions struct {
 	If           map[string]string `json:"if,omitempty" help:"Values that the caller's identity must have, for a templated rule."`
-	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter" help:"What else the rule restricts."`
+	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter" help:"Other restrictions that the rule imposes."`
 }
 
 // Request is the request that a report is about.
@@ -83,14 +83,14 @@ type DryRun struct {
 	Rules      []RuleChange `json:"rules"`
 	Effects    []Effect     `json:"effects"`
 	Total      int          `json:"total" help:"Number of effects, including those beyond the limit."`
-	Incomplete bool         `json:"incomplete" help:"The server stopped before it had checked every holder."`
+	Incomplete bool         `json:"incomplete" help:"The server stopped before it had checked everyone who has the policy."`
 }
 
 // RuleChange is a rule that is added, removed or changed. With equal capabilities, its constraints have changed.
 type RuleChange struct {
 	Path   string   `json:"path"`
-	Before []string `json:"before" help:"Capabilities; empty if the rule is new."`
-	After  []string `json:"after" help:"Capabilities; empty if the rule is removed."`
+	Before []string `json:"before" help:"Capabilities before the change. Empty if the rule is new."`
+	After  []string `json:"after" help:"Capabilities after the change. Empty if the rule is removed."`
 }
 
 // Effect is how the access of one holder to existing KV secrets changes.
@@ -102,15 +102,15 @@ type Effect struct {
 
 // Change is one action that a holder gains or loses.
 type Change struct {
-	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"restricted: now only with certain parameters, response wrapping or a list filter. constraints: the existing constraints change."`
-	Action  string   `json:"action" help:"Such as read, write, list or read metadata."`
-	Secrets []string `json:"secrets" help:"The first secrets or folders, as vault kv names them."`
+	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that the existing constraints change."`
+	Action  string   `json:"action" help:"The action, such as read, write, list or read metadata."`
+	Secrets []string `json:"secrets" help:"The first affected secrets or folders, as vault kv paths."`
 	Total   int      `json:"total"`
 }
 
 // Review is the response of sys/access/review.
 type Review struct {
-	Findings []Finding      `json:"findings" help:"The most urgent kinds first."`
+	Findings []Finding      `json:"findings" help:"The findings, with the most urgent types first."`
 	Counts   map[string]int `json:"counts" help:"Number of findings by code, including those beyond the limit."`
 }
 

@@ -164,7 +164,7 @@ func (s *Store) Put(tx *storage.Tx, name, text string) error {
 	case name == "root" || name == policy.ResponseWrapping:
 		return engine.Invalidf("cannot update %q policy", name)
 	case name == "" || strings.Contains(name, ",") || strings.TrimSpace(name) != name || strings.HasSuffix(name, "/"):
-		return engine.Invalidf("policy name %q must not be empty, hold ',', begin or end with a space, or end with '/'", name)
+		return engine.Invalidf("policy name %q must not be empty, contain ',', begin or end with a space, or end with '/'", name)
 	case strings.TrimSpace(text) == "":
 		return engine.Invalidf("the policy is empty: send its rules, in HCL or JSON, in the parameter \"policy\"")
 	}

@@ -14,7 +14,7 @@ import (
 // checkAlias refuses what cannot be a name in an auth method.
 func checkAlias(name string) error {
 	if Fold(name) == "" || len(name) > 4*maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
-		return engine.Invalidf("the name of an alias must be text of 1 to %d bytes", 4*maxName)
+		return engine.Invalidf("an alias name must be a string of 1 to %d bytes", 4*maxName)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (s *Entities) PutAlias(ctx context.Context, tx *storage.Tx, owner string, a
 		return engine.Invalidf("invalid canonical ID: there is no entity %q", owner)
 	}
 	if other, ok := e.In(a.Accessor); ok {
-		return engine.Invalidf("the entity has the alias %s in this mount already: update that one, or delete it first", other.ID)
+		return engine.Invalidf("the entity already has the alias %s in this mount: update that alias, or delete it first", other.ID)
 	}
 	next := e.Clone()
 	a.Updated = now()

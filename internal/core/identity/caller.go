@@ -10,8 +10,8 @@ import (
 
 // Why a token of an entity is refused.
 var (
-	ErrDisabled error = &engine.Error{Kind: engine.Denied, Text: "permission denied: the entity of the token is disabled"}
-	ErrGone     error = &engine.Error{Kind: engine.Denied, Text: "permission denied: the entity of the token is gone"}
+	ErrDisabled error = &engine.Error{Kind: engine.Denied, Text: "permission denied: the token's entity is disabled"}
+	ErrGone     error = &engine.Error{Kind: engine.Denied, Text: "permission denied: the token's entity was deleted"}
 )
 
 // Caller is an entity as the rules see it, at one moment.

@@ -148,7 +148,7 @@ func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, 
 			return err
 		}
 		if e == nil || e.ID != id {
-			return engine.Invalidf("entity id to merge from is invalid")
+			return engine.Invalidf("an entity ID in from_entity_ids is invalid")
 		}
 		s.DeleteEntity(tx, e)
 		if err := s.absorb(tx, next, e, keep); err != nil {
@@ -165,7 +165,7 @@ func (s *Entities) absorb(tx *storage.Tx, next, e *Entity, keep []string) error 
 			mine := next.Aliases[i]
 			switch {
 			case slices.Contains(keep, mine.ID) == slices.Contains(keep, a.ID):
-				return engine.Invalidf("conflicting aliases: the aliases %s and %s are both of the mount %s, in which an entity has one: name that to keep in conflicting_alias_ids_to_keep", mine.ID, a.ID, a.Accessor)
+				return engine.Invalidf("conflicting aliases: %s and %s both belong to the mount %s, and an entity can have only one alias per mount; list the alias to keep in conflicting_alias_ids_to_keep", mine.ID, a.ID, a.Accessor)
 			case slices.Contains(keep, mine.ID):
 				continue
 			}

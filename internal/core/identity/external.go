@@ -10,7 +10,7 @@ import (
 // CheckExternal refuses an external_id or issuer that is too long. name is the parameter.
 func CheckExternal(name, value string) error {
 	if len(value) > 4*maxName {
-		return engine.Invalidf("%s is over %d bytes", name, 4*maxName)
+		return engine.Invalidf("%s is longer than %d bytes", name, 4*maxName)
 	}
 	return nil
 }

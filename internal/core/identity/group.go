@@ -198,7 +198,7 @@ func (s *Groups) aboveAt(ctx context.Context, tx *storage.Tx, ids []string) (gro
 		}
 		groups, queue = append(groups, g), append(queue, g.Parents...)
 		if len(queue) > len(ids)+maxAncestors {
-			return nil, nil, engine.Invalidf("the groups are nested too widely: there are over %d above one", maxAncestors)
+			return nil, nil, engine.Invalidf("too many nested groups: a group can have at most %d ancestors", maxAncestors)
 		}
 	}
 	slices.SortFunc(groups, func(a, b *Group) int { return strings.Compare(a.ID, b.ID) })

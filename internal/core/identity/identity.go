@@ -138,7 +138,7 @@ func CheckName(name string) error {
 	case Fold(name) == "":
 		return engine.Invalidf("the name is empty")
 	case len(name) > maxName:
-		return engine.Invalidf("the name is over %d bytes", maxName)
+		return engine.Invalidf("the name is longer than %d bytes", maxName)
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }):
 		return engine.Invalidf("a name must consist of printable characters")
 	case strings.HasSuffix(Fold(name), "/"):

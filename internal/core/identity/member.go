@@ -95,7 +95,7 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 				continue
 			}
 			if err != nil {
-				return tidied, fmt.Errorf("identity: tidy the members of a deleted group: %w", err)
+				return tidied, fmt.Errorf("identity: remove the members of a deleted group: %w", err)
 			}
 			tidied, left = tidied+n, more
 		}

@@ -40,11 +40,11 @@ func (it Item) Key() string { return DueKey(it.At, it.Kind, it.ID) }
 func parseDue(key string) (Item, error) {
 	parts := strings.SplitN(strings.TrimPrefix(key, duePrefix), "/", 3)
 	if len(parts) != 3 {
-		return Item{}, fmt.Errorf("lease: malformed key %q in the due index", key)
+		return Item{}, fmt.Errorf("lease: malformed key %q in the expiry index", key)
 	}
 	at, err := strconv.ParseInt(parts[1], 10, 64)
 	if err != nil {
-		return Item{}, fmt.Errorf("lease: malformed key %q in the due index", key)
+		return Item{}, fmt.Errorf("lease: malformed key %q in the expiry index", key)
 	}
 	return Item{at, parts[0], parts[2]}, nil
 }
@@ -96,7 +96,7 @@ func Sweep(ctx context.Context, store storage.Store, expirers map[string]Expirer
 			}
 			for _, it := range items {
 				if err := attempt(ctx, store, it, expire); err != nil {
-					return done, fmt.Errorf("lease: end a %s: %w", it.Kind, err)
+					return done, fmt.Errorf("lease: expire a %s: %w", it.Kind, err)
 				}
 				done++
 			}
@@ -136,7 +136,7 @@ func Run(ctx context.Context, logger hclog.Logger, woken <-chan struct{}, jobs m
 		}
 		for name, job := range jobs {
 			if n, err := job(ctx); err != nil && ctx.Err() == nil {
-				logger.Error("background work failed and will be tried again", "job", name, "error", err)
+				logger.Error("background work failed and will be retried", "job", name, "error", err)
 			} else if n > 0 {
 				logger.Debug("background work done", "job", name, "items", n)
 			}

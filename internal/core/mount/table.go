@@ -46,14 +46,14 @@ type Entry struct {
 // Config is what tuning changes. Durations are in seconds; 0 means the
 // server's own.
 type Config struct {
-	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" zero:"system" help:"Default lifetime of leases and tokens. 0 uses the server's."`
-	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" zero:"system" help:"Maximum lifetime of leases and tokens. 0 uses the server's."`
+	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" zero:"system" help:"Default lifetime of leases and tokens. 0 uses the server's setting."`
+	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" zero:"system" help:"Maximum lifetime of leases and tokens. 0 uses the server's setting."`
 	ForceNoCache              bool     `json:"force_no_cache" help:"Kept for compatibility."`
-	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"unauth shows the mount on the sign-in page. hidden does not."` // or ""
+	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"Set to unauth to show the mount on the sign-in page, or hidden to hide it."` // or ""
 	TokenType                 string   `json:"token_type,omitempty" help:"Type of the tokens an auth method issues."`
 	AuditNonHMACRequestKeys   []string `json:"audit_non_hmac_request_keys,omitempty" help:"Request keys that the audit log does not hash."`
 	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that the audit log does not hash."`
-	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty" help:"Request headers given to the engine."`
+	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty" help:"Request headers that are passed to the engine."`
 	AllowedResponseHeaders    []string `json:"allowed_response_headers,omitempty" help:"Response headers the engine may set."`
 	TrimTrailingSlashes       bool     `json:"trim_request_trailing_slashes,omitempty" help:"Ignore a trailing slash in write requests."`
 
@@ -144,7 +144,7 @@ func (t *Table) Find(path string) (*Entry, bool) {
 func CleanPath(path string) (string, error) {
 	clean := strings.Trim(path, "/") + "/"
 	if clean == "/" {
-		return "", engine.Invalidf("the mount path is empty: name one, such as secret/")
+		return "", engine.Invalidf("the mount path is empty: specify a path such as secret/")
 	}
 	for seg := range strings.SplitSeq(strings.TrimSuffix(clean, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." || strings.ContainsAny(seg, "*+") || strings.ContainsFunc(seg, unprintable) {
@@ -160,7 +160,7 @@ func unprintable(r rune) bool { return r < ' ' || r == 0x7f || r == '\ufffd' }
 func (t *Table) Add(e Entry) error {
 	first, _, _ := strings.Cut(e.Path, "/")
 	if e.Path == "auth/" || slices.Contains([]string{"sys", "cubbyhole", "identity", "audit"}, first) { // every token's default policy grants cubbyhole/
-		return engine.Invalidf("cannot mount at %q: the path is the server's own", e.Path)
+		return engine.Invalidf("cannot mount at %q: the path is reserved by the server", e.Path)
 	}
 	for _, other := range t.Entries {
 		if strings.HasPrefix(e.Path, other.Path) || strings.HasPrefix(other.Path, e.Path) {
@@ -178,9 +178,9 @@ func (t *Table) Move(from, to string) error {
 	case !ok:
 		return engine.Invalidf("no matching mount at %q", from)
 	case e.Fixed():
-		return engine.Invalidf("cannot remount %q: it is part of the server", from)
+		return engine.Invalidf("cannot remount %q: it is a built-in mount", from)
 	case strings.HasPrefix(to, "auth/") != e.Auth():
-		return engine.Invalidf("cannot remount %q to %q: an auth method stays below auth/, and nothing else goes there", from, to)
+		return engine.Invalidf("cannot remount %q to %q: auth methods must stay under auth/, and other mounts cannot move there", from, to)
 	}
 	moved := *e
 	moved.Path = to
@@ -200,7 +200,7 @@ func (t *Table) Remove(tx *storage.Tx, ns, path string) error {
 		return nil // Vault's disable succeeds on what is not there
 	}
 	if e.Fixed() {
-		return engine.Invalidf("cannot disable %s: it is part of the server", strings.TrimPrefix(path, "auth/"))
+		return engine.Invalidf("cannot disable %s: it is a built-in mount", strings.TrimPrefix(path, "auth/"))
 	}
 	if err := storage.PutJSON(tx, doomedPrefix+e.UUID, doomed{ns, *e}); err != nil {
 		return err
@@ -248,7 +248,7 @@ func Sweep(ctx context.Context, store storage.Store, settle Settle) (int, error)
 				return deleted, err
 			}
 			if done, err := settle(ctx, d.Namespace, d.Entry); err != nil {
-				return deleted, fmt.Errorf("mount: end what a disabled mount has lent: %w", err)
+				return deleted, fmt.Errorf("mount: revoke the leases of a disabled mount: %w", err)
 			} else if !done {
 				continue
 			}

@@ -21,7 +21,7 @@ func (t *Tree) Adopt(tx *storage.Tx, adopted []Adopted) error {
 	all := maps.Clone(t.byID)
 	for _, a := range adopted {
 		if all[a.ID] != nil || t.byPath[a.Path] != nil {
-			return engine.Invalidf("the namespace %q is here already: delete it first", a.Path)
+			return engine.Invalidf("the namespace %q already exists: delete it first", a.Path)
 		}
 		n := a.Namespace
 		all[a.ID] = &n
@@ -30,7 +30,7 @@ func (t *Tree) Adopt(tx *storage.Tx, adopted []Adopted) error {
 		}
 	}
 	if len(all) > MaxNumber {
-		return engine.Invalidf("there would be %d namespaces, and %d are allowed", len(all), MaxNumber)
+		return engine.Invalidf("there would be %d namespaces, but the limit is %d", len(all), MaxNumber)
 	}
 	return save(tx, all)
 }

@@ -51,7 +51,7 @@ func checkMetadata(m map[string]string) error {
 	}
 	for k, v := range m {
 		if k == "" || len(k) > maxKey || len(v) > maxValue {
-			return engine.Invalidf("custom_metadata: a key has 1 to %d bytes, and a value at most %d", maxKey, maxValue)
+			return engine.Invalidf("custom_metadata: keys must be 1 to %d bytes long, and values at most %d bytes", maxKey, maxValue)
 		}
 	}
 	return nil
@@ -68,15 +68,15 @@ func (t *Tree) Create(ctx context.Context, tx *storage.Tx, parent *Namespace, na
 	}
 	if n := t.Child(parent, name); n != nil {
 		if n.Deleting {
-			return nil, false, engine.Invalidf("the namespace %q is being deleted: wait until it is gone", n.Path)
+			return nil, false, engine.Invalidf("the namespace %q is being deleted: wait until the deletion has finished", n.Path)
 		}
 		return n, false, t.SetMetadata(ctx, tx, n, metadata)
 	}
 	switch {
 	case len(t.byPath) >= MaxNumber:
-		return nil, false, engine.Invalidf("there are %d namespaces, and more are not allowed: delete some", MaxNumber)
+		return nil, false, engine.Invalidf("the limit of %d namespaces has been reached: delete some first", MaxNumber)
 	case strings.Count(parent.Path, "/") >= MaxDepth:
-		return nil, false, engine.Invalidf("namespaces are nested at most %d levels deep", MaxDepth)
+		return nil, false, engine.Invalidf("namespaces can be nested at most %d levels deep", MaxDepth)
 	}
 	n = &Namespace{ID: newID(), Path: parent.Path + name + "/"}
 	for t.byID[n.ID] != nil {
@@ -180,7 +180,7 @@ func (t *Tree) Lock(ctx context.Context, tx *storage.Tx, n *Namespace) (key stri
 func (t *Tree) Unlock(ctx context.Context, tx *storage.Tx, n *Namespace, key string, force bool) error {
 	for _, a := range t.Line(n) {
 		if a != n && a.Locked {
-			return engine.Invalidf("cannot unlock namespace %q: namespace %q above it is locked; unlock that first", n.Path, a.Path)
+			return engine.Invalidf("cannot unlock namespace %q: its ancestor %q is locked; unlock that namespace first", n.Path, a.Path)
 		}
 	}
 	if !n.Locked {

@@ -226,7 +226,7 @@ func (t *Tree) Refusal(n *Namespace, unlocks bool) error {
 		case a.Deleting:
 			return engine.Errorf(engine.NotFound, "the namespace %q is being deleted", a.Path)
 		case a.Locked && !unlocks:
-			return engine.Errorf(engine.Unavailable, "the namespace %q is locked: an administrator can open it with \"vault namespace unlock\"", a.Path)
+			return engine.Errorf(engine.Unavailable, "the namespace %q is locked: an administrator can unlock it with \"vault namespace unlock\"", a.Path)
 		}
 	}
 	return nil
@@ -246,7 +246,7 @@ func CheckBase(header string) (string, error) {
 	}
 	for _, seg := range segments {
 		if CheckName(seg) != nil {
-			return "", engine.Invalidf("X-Vault-Namespace is not the path of a namespace: its segments are names such as team-a, each between single slashes")
+			return "", engine.Invalidf("X-Vault-Namespace is not a valid namespace path: use names such as team-a, separated by single slashes")
 		}
 	}
 	return base, nil
@@ -258,7 +258,7 @@ func CheckName(name string) error {
 	case name == "":
 		return engine.Invalidf("the name of the namespace is empty")
 	case len(name) > maxName:
-		return engine.Invalidf("the name of a namespace has at most %d bytes", maxName)
+		return engine.Invalidf("a namespace name must be at most %d bytes", maxName)
 	case slices.Contains([]string{RootID, "sys", "audit", "auth", "cubbyhole", "identity"}, strings.ToLower(name)):
 		return engine.Invalidf("%q is a reserved path and cannot be used as a namespace path", name)
 	case name == "." || name == "..":
@@ -269,7 +269,7 @@ func CheckName(name string) error {
 		case r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r > 0x7f && r != '\ufffd' && printable(r):
 		case strings.ContainsRune("-_.~@=", r):
 		default:
-			return engine.Invalidf("the name of a namespace holds letters, digits and -_.~@= only")
+			return engine.Invalidf("a namespace name can contain only letters, digits and -_.~@=")
 		}
 	}
 	return nil

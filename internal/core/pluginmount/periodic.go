@@ -18,7 +18,7 @@ import (
 func (h *Host) Run(ctx context.Context) {
 	for {
 		if err := h.round(ctx); err != nil && ctx.Err() == nil {
-			h.Logger.Error("cannot list the mounts of plugins; retrying in a minute", "error", err)
+			h.Logger.Error("cannot list the plugin mounts; retrying in a minute", "error", err)
 		}
 		select {
 		case <-ctx.Done():

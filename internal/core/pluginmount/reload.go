@@ -55,7 +55,7 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 		}
 	}
 	if len(errs) > 0 {
-		return engine.Errorf(engine.Upstream, "%d of the reloaded mounts did not start; the first is of the %v", len(errs), errs[0])
+		return engine.Errorf(engine.Upstream, "%d of the reloaded mounts did not start; the first failure was in the %v", len(errs), errs[0])
 	}
 	return nil
 }

@@ -101,14 +101,14 @@ func (r *running) setup(ctx context.Context, a *pluginhost.Attachment) error {
 	}
 	var special pluginwire.PathsReply
 	if err := a.Call(ctx, backendService+"SpecialPaths", &pluginwire.Empty{}, &special); err != nil {
-		return fmt.Errorf("read its special paths: %w", err)
+		return fmt.Errorf("read the plugin's special paths: %w", err)
 	}
 	if a.State = special.Paths; special.Paths == nil {
 		a.State = &pluginwire.Paths{}
 	}
 	var reply pluginwire.InitializeReply
 	if err := a.Call(ctx, backendService+"Initialize", &pluginwire.Empty{}, &reply); err != nil {
-		return fmt.Errorf("initialize it: %w", err)
+		return fmt.Errorf("initialize the plugin: %w", err)
 	}
 	if reply.Err != nil { // the mount must stay usable, or nobody could correct its configuration
 		a.Command.Log.Error("the plugin's initialization failed: check the mount's configuration, and reload the plugin", "mount", m.Entry.Path, "error", reply.Err.Text)
@@ -127,10 +127,10 @@ func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry,
 	config["plugin_name"], config["plugin_type"], config["plugin_version"] = e.Type, catalog.MountType(e.Auth()), a.Command.Version
 	var failure pluginwire.Text
 	if err := a.Call(ctx, backendService+"Setup", &pluginwire.SetupArgs{BrokerID: broker, Config: config, BackendUUID: e.Plugin.Backend}, &failure); err != nil {
-		return fmt.Errorf("set it up: %w", err)
+		return fmt.Errorf("set up the plugin: %w", err)
 	}
 	if failure.Value != "" {
-		return fmt.Errorf("set it up: %s", failure.Value)
+		return fmt.Errorf("set up the plugin: %s", failure.Value)
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry,
 func reportedType(ctx context.Context, a *pluginhost.Attachment) (string, error) {
 	var kind pluginwire.Number
 	if err := a.Call(ctx, backendService+"Type", &pluginwire.Empty{}, &kind); err != nil {
-		return "", fmt.Errorf("read its type: %w", err)
+		return "", fmt.Errorf("read the plugin's type: %w", err)
 	}
 	return map[int64]string{1: catalog.Secret, 2: catalog.Auth}[kind.Value], nil
 }
@@ -147,7 +147,7 @@ func reportedType(ctx context.Context, a *pluginhost.Attachment) (string, error)
 func checkType(ctx context.Context, a *pluginhost.Attachment, id catalog.ID) error {
 	kind, err := reportedType(ctx, a)
 	if err == nil && kind != "" && kind != id.Type {
-		err = fmt.Errorf("it reports the type %s, but is registered as %s: register it with the right type", kind, id.Type)
+		err = fmt.Errorf("the plugin reports the type %s, but is registered as %s: register it with the right type", kind, id.Type)
 	}
 	return err
 }

@@ -69,7 +69,7 @@ func errorText(err error) string {
 func checkKey(key string) error {
 	switch {
 	case key == "" || len(key) > maxKey:
-		return fmt.Errorf("a storage key must have 1 to %d bytes", maxKey)
+		return fmt.Errorf("a storage key must be 1 to %d bytes long", maxKey)
 	case slices.Contains(strings.Split(key, "/"), ".."):
 		return errors.New(`a storage key must not have the segment ".."`)
 	}

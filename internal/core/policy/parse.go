@@ -30,7 +30,7 @@ func Parse(name, text string) (*Policy, error) {
 			err = p.addPaths(it, places, decodeRule)
 		case "name":
 			if _, ok := it.val.scalar.(string); !ok || it.val.kind != scalarKind {
-				err = errAt(it.line, "name must be text")
+				err = errAt(it.line, "name must be a string")
 			}
 		default:
 			err = errAt(it.line, "unknown key %q; a policy consists of path \"…\" { … } blocks", it.key)
@@ -49,7 +49,7 @@ func Parse(name, text string) (*Policy, error) {
 func (p *Policy) addPaths(it item, places map[string]int, decode func(item) (Rule, error)) error {
 	objects, ok := objectsOf(it.val)
 	if !ok {
-		return errAt(it.line, "path needs its pattern and a block: path \"secret/data/app\" { capabilities = [\"read\"] }")
+		return errAt(it.line, "path needs a pattern and a block, as in path \"secret/data/app\" { capabilities = [\"read\"] }")
 	}
 	for _, paths := range objects {
 		for _, entry := range paths.items {
@@ -109,7 +109,7 @@ func checkPath(path string) (string, error) {
 	case path == "":
 		return "", fmt.Errorf("the path is empty; write \"*\" for every path")
 	case strings.Contains(path, "+*"):
-		return "", fmt.Errorf("\"+*\" is not a pattern; end with \"+\" for one segment or with \"*\" for any rest")
+		return "", fmt.Errorf("\"+*\" is not a pattern; end with \"+\" for one segment or with \"*\" for any suffix")
 	}
 	return path, nil
 }
@@ -125,7 +125,7 @@ func decodeRule(entry item) (Rule, error) {
 	}
 	objects, ok := objectsOf(entry.val)
 	if !ok {
-		return fail(entry.line, "a block is needed: { capabilities = [\"read\"] }")
+		return fail(entry.line, "expected a block such as { capabilities = [\"read\"] }")
 	}
 	seen := map[string]bool{}
 	for _, o := range objects {
@@ -154,7 +154,7 @@ func (r *Rule) set(it item) (err error) {
 		name, _ := it.val.scalar.(string)
 		caps, ok := legacyPolicies[name]
 		if !ok {
-			return fmt.Errorf("policy must be one of \"deny\", \"read\", \"write\" and \"sudo\"; better, list capabilities")
+			return fmt.Errorf("policy must be \"deny\", \"read\", \"write\" or \"sudo\"; prefer a capabilities list instead")
 		}
 		r.Capabilities |= caps
 	case "allowed_parameters":
@@ -183,7 +183,7 @@ func (r *Rule) set(it item) (err error) {
 		err = r.setListFilter(it.val)
 	case "comment":
 	case "path":
-		err = fmt.Errorf("a path block stands inside another; close the first with \"}\" before it")
+		err = fmt.Errorf("path blocks cannot be nested; close the previous block with \"}\" first")
 	default:
 		err = fmt.Errorf("unknown key %q; the keys of a path are capabilities, allowed_parameters, denied_parameters, required_parameters, min_wrapping_ttl, max_wrapping_ttl, subscribe_event_types, %s and policy", it.key, listFilterKey)
 		if it.val.kind == objectKind {
@@ -220,7 +220,7 @@ func texts(n node) ([]string, error) {
 	for _, e := range n.list {
 		s, ok := e.scalar.(string)
 		if !ok {
-			return nil, fmt.Errorf("not text")
+			return nil, fmt.Errorf("not a string")
 		}
 		out = append(out, s)
 	}
@@ -238,7 +238,7 @@ func addParameters(have map[string][]any, it item) (map[string][]any, error) {
 				return nil, fmt.Errorf("%s: %q needs a list of values, or [] for every value", it.key, p.key)
 			}
 			if p.key == "*" && len(p.val.list) > 0 {
-				return nil, fmt.Errorf("%s: \"*\" stands for every other parameter and takes only []", it.key)
+				return nil, fmt.Errorf("%s: \"*\" matches all other parameters, and its value must be []", it.key)
 			}
 			values := make([]any, 0, len(p.val.list))
 			for _, v := range p.val.list {

@@ -78,7 +78,7 @@ func read(text string) (node, error) {
 }
 
 func tooDeep(line int) error {
-	return errAt(line, "braces and brackets are nested over %d deep; a policy needs only path \"…\" { … } with lists in it", maxDepth)
+	return errAt(line, "braces and brackets are nested more than %d levels deep; a policy needs only path \"…\" { … } with lists in it", maxDepth)
 }
 
 func readHCL(text string) (n node, err error) {
@@ -86,7 +86,7 @@ func readHCL(text string) (n node, err error) {
 	// out of range.
 	defer func() {
 		if p := recover(); p != nil {
-			n, err = node{}, fmt.Errorf("a literal that HCL cannot read: %v", p)
+			n, err = node{}, fmt.Errorf("HCL cannot parse a literal: %v", p)
 		}
 	}()
 	if err := checkDepth(text); err != nil {
@@ -170,7 +170,7 @@ func fromHCL(n ast.Node) (node, error) {
 		}
 		return out, nil
 	}
-	return node{}, errAt(line, "something that is neither a literal, a list nor an object")
+	return node{}, errAt(line, "expected a literal, a list or an object")
 }
 
 type jsonReader struct {
@@ -188,7 +188,7 @@ func readJSON(text string) (node, error) {
 		return node{}, err
 	}
 	if _, err := r.dec.Token(); !errors.Is(err, io.EOF) {
-		return node{}, errAt(r.at(), "text follows the end of the JSON object")
+		return node{}, errAt(r.at(), "unexpected text after the JSON object")
 	}
 	return n, nil
 }
@@ -208,7 +208,7 @@ func (r *jsonReader) value(depth int) (node, error) {
 		return node{}, errAt(r.at(), "not valid JSON: %v", usertext.Explain(se, r.text, r.at()))
 	}
 	if err != nil {
-		return node{}, errAt(r.at(), "the JSON ends too early")
+		return node{}, errAt(r.at(), "unexpected end of the JSON")
 	}
 	n := node{line: r.at()}
 	if depth > maxDepth {

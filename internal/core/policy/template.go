@@ -45,7 +45,7 @@ func parseTemplate(path string) ([]piece, error) {
 		}
 		parts := templateParts(strings.TrimSpace(name))
 		if parts == nil {
-			return nil, fmt.Errorf("unknown template {{%s}}; there are %s", name, templateForms)
+			return nil, fmt.Errorf("unknown template {{%s}}; the supported templates are %s", name, templateForms)
 		}
 		pieces, rest = append(pieces, piece{parts: parts}), tail
 	}

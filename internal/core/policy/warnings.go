@@ -19,9 +19,9 @@ func (p *Policy) Warnings() []string {
 		if !strings.Contains(strings.TrimSuffix(pattern, "*"), "*") {
 			continue
 		}
-		effect := "grants nothing on paths that have something else there, and does not restrict them"
+		effect := "does not grant or restrict access to paths with any other text in that position"
 		if r.Capabilities&Deny != 0 {
-			effect = "does NOT deny paths that have something else there: they stay as accessible as other rules make them"
+			effect = "does NOT deny paths with any other text in that position: other rules still decide access to them"
 		}
 		warnings = append(warnings, fmt.Sprintf(`line %d: path %q: a "*" before the end is not a wildcard, and matches only the character "*". This rule %s. Use "+" to match one whole segment`,
 			r.Line, r.Path, effect))

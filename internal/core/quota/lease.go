@@ -50,7 +50,7 @@ func (s *Store) held(ctx context.Context, tx *storage.Tx, id string, i int) (int
 	}
 	n, err := strconv.ParseInt(string(e.Value), 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("quota: a counter is damaged: %w", err)
+		return 0, fmt.Errorf("quota: a counter is corrupt: %w", err)
 	}
 	return n, nil
 }

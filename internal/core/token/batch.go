@@ -59,9 +59,9 @@ func (s *Store) issueBatch(t *Token) (string, error) {
 	case t.Root():
 		return "", engine.Invalidf("batch tokens cannot be root tokens")
 	case t.MaxUses > 0:
-		return "", engine.Invalidf("batch tokens cannot have a limited number of uses: they are not stored; use token type \"service\"")
+		return "", engine.Invalidf("batch tokens cannot have a limited number of uses, because they are not stored: use token type \"service\"")
 	case t.Period > 0:
-		return "", engine.Invalidf("batch tokens cannot be periodic: they are not renewed; use token type \"service\"")
+		return "", engine.Invalidf("batch tokens cannot be periodic, because they cannot be renewed: use token type \"service\"")
 	}
 	t.Accessor, t.Renewable, t.Type, t.ExplicitMaxTTL = "", false, Batch, 0
 	plain, err := json.Marshal(batch{t.Parent, t.Policies, t.Path, t.Mount, t.DisplayName, t.Role, t.Meta, t.Created, t.TTL, t.Expires, t.BoundCIDRs, t.EntityID, t.CreatedEarly})
@@ -72,7 +72,7 @@ func (s *Store) issueBatch(t *Token) (string, error) {
 	rand.Read(nonce)
 	raw := BatchPrefix + base64.RawURLEncoding.EncodeToString(s.box.Seal(nonce, nonce, plain, []byte(s.prefix))) + s.suffix
 	if len(raw) > maxRaw {
-		return "", engine.Invalidf("the batch token would have %d characters, at most %d are allowed: give it less metadata, or use token type \"service\"", len(raw), maxRaw)
+		return "", engine.Invalidf("the batch token would have %d characters, but the limit is %d: give it less metadata, or use token type \"service\"", len(raw), maxRaw)
 	}
 	t.ID = s.hash(raw)
 	return raw, nil

@@ -31,7 +31,7 @@ func (s *Records) Fill(ctx context.Context, tx *storage.Tx, id, elsewhere string
 	case elsewhere == "" && t.Cubbyhole, slices.Contains(t.Elsewhere, elsewhere):
 		return nil
 	case len(t.Elsewhere) >= maxElsewhere:
-		return engine.Invalidf("this token has cubbyholes in %d other namespaces: use another for more", maxElsewhere)
+		return engine.Invalidf("this token has reached the limit of cubbyholes in %d other namespaces: use a different token", maxElsewhere)
 	}
 	next := *t
 	if next.Cubbyhole = t.Cubbyhole || elsewhere == ""; elsewhere != "" {
@@ -83,7 +83,7 @@ func (Sweeper) SweepCubbyholes(ctx context.Context, store storage.Store, own fun
 				tx.Delete(empty)
 			}
 			if err := tx.Commit(ctx); err != nil {
-				return deleted, fmt.Errorf("token: empty the cubbyhole of an ended token: %w", err)
+				return deleted, fmt.Errorf("token: empty the cubbyhole of an expired or revoked token: %w", err)
 			}
 			deleted += n
 		}

@@ -33,7 +33,7 @@ type Spec struct {
 func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token, raw string, warnings []string, err error) {
 	for _, c := range spec.BoundCIDRs {
 		if _, err := parseCIDR(c); err != nil {
-			return nil, "", nil, engine.Invalidf("bound CIDR %q is neither an address nor a CIDR block", c)
+			return nil, "", nil, engine.Invalidf("bound CIDR %q is not an IP address or a CIDR block", c)
 		}
 	}
 	now := time.Now()

@@ -19,20 +19,20 @@ import (
 // may be, whoever makes them. Times are in seconds; 0 is none.
 // https://developer.hashicorp.com/vault/api-docs/auth/token#create-update-token-role
 type Role struct {
-	AllowedPolicies        []string `json:"allowed_policies,omitempty" help:"Policies that tokens may have, instead of their creator's."`
-	AllowedPoliciesGlob    []string `json:"allowed_policies_glob,omitempty" help:"Like the exact list of policies, but * is a wildcard."`
+	AllowedPolicies        []string `json:"allowed_policies,omitempty" help:"Policies that tokens may have. They need not be policies of the token's creator."`
+	AllowedPoliciesGlob    []string `json:"allowed_policies_glob,omitempty" help:"Patterns for the policies that tokens may have. * is a wildcard."`
 	DisallowedPolicies     []string `json:"disallowed_policies,omitempty" help:"Policies that tokens may not have."`
-	DisallowedPoliciesGlob []string `json:"disallowed_policies_glob,omitempty" help:"Like the exact list of policies, but * is a wildcard."`
+	DisallowedPoliciesGlob []string `json:"disallowed_policies_glob,omitempty" help:"Patterns for the policies that tokens may not have. * is a wildcard."`
 	AllowedEntityAliases   []string `json:"allowed_entity_aliases,omitempty" help:"Entity aliases that tokens may be created for."`
 	Orphan                 bool     `json:"orphan,omitempty" help:"Tokens have no parent."`
 	Renewable              bool     `json:"renewable" default:"true" help:"Tokens can be renewed."`
 	PathSuffix             string   `json:"path_suffix,omitempty" help:"Suffix of the tokens' creation path. You can revoke all tokens with one suffix together."`
-	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, the creator's apply."`
+	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, tokens inherit their creator's networks."`
 	ExplicitMaxTTL         int64    `json:"explicit_max_ttl,omitempty" param:"token_explicit_max_ttl,seconds" old:"explicit_max_ttl" help:"Hard limit on a token's lifetime. 0 sets no limit."`
 	Period                 int64    `json:"period,omitempty" param:"token_period,seconds" old:"period" help:"Makes tokens periodic: each renewal resets the lifetime to this."`
 	NumUses                int64    `json:"num_uses,omitempty" param:"token_num_uses" help:"Number of requests that a token allows. 0 is unlimited."`
 	NoDefaultPolicy        bool     `json:"no_default_policy,omitempty" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
-	Type                   string   `json:"type" param:"token_type" help:"service or batch. With default-service or default-batch, the creator may choose the other."`
+	Type                   string   `json:"type" param:"token_type" help:"Token type: service or batch. With default-service or default-batch, the creator can choose either type."`
 
 	Legacy param.OldNames `json:"legacy,omitempty"`
 	// NullAliases is set by an import where Vault showed allowed_entity_aliases as null, so that the response stays the same.
@@ -64,9 +64,9 @@ func (r *Role) Validate() error {
 	case !slices.Contains(mountTypes, r.Type):
 		return engine.Invalidf("invalid 'token_type' value %q; it must be one of %s", r.Type, strings.Join(mountTypes, ", "))
 	case r.Type == Batch && r.Period > 0:
-		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_period': batch tokens are not renewed")
+		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_period': batch tokens cannot be renewed")
 	case r.Type == Batch && r.NumUses > 0:
-		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_num_uses': batch tokens are not counted")
+		return engine.Invalidf("'token_type' cannot be 'batch' with 'token_num_uses': batch tokens cannot have a use limit")
 	case r.NumUses < 0:
 		return engine.Invalidf("'token_num_uses' cannot be negative; 0 sets no limit")
 	case r.PathSuffix != "" && !suffix.MatchString(r.PathSuffix):

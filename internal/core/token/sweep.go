@@ -51,7 +51,7 @@ func (s Sweeper) SweepBroken(ctx context.Context, store storage.Store) (int, err
 			case errors.Is(err, storage.ErrConflict):
 				n = sweepBatch // somebody else has ended one of them: look again
 			case err != nil:
-				return total, fmt.Errorf("token: end what a token made: %w", err)
+				return total, fmt.Errorf("token: revoke a token's children and leases: %w", err)
 			default:
 				total += n
 			}

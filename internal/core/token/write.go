@@ -18,7 +18,7 @@ func (s *Records) vacant(ctx context.Context, tx *storage.Tx, id string, chosen 
 	}
 	version, err := tx.Version(ctx, s.recordKey(id))
 	if err == nil && version != 0 {
-		err = engine.Invalidf("a token with this id already exists: choose another, or leave id out")
+		err = engine.Invalidf("a token with this id already exists: choose a different id, or omit it")
 	}
 	return err
 }
@@ -38,11 +38,11 @@ func (s *Records) adopt(ctx context.Context, tx *storage.Tx, parent *Token, kind
 			return err
 		}
 		if depth++; depth > maxDepth {
-			return engine.Invalidf("a token has at most %d ancestors: every request looks at them all; create an orphan (no_parent) instead", maxDepth)
+			return engine.Invalidf("a token can have at most %d ancestors, because every request checks all of them: create an orphan (no_parent) instead", maxDepth)
 		}
 	}
 	if parent.MaxUses > 0 {
-		return engine.Invalidf("a token with num_uses cannot create tokens, because they would escape its limit: use a token without one")
+		return engine.Invalidf("a token with num_uses cannot create tokens, because they would bypass its limit: use a token without num_uses")
 	}
 	if parent.HasChildren || kind == Batch { // a batch token is not stored: nothing is to be found again
 		return nil

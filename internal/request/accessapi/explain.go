@@ -59,7 +59,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 	case !s.Here.Holds(q.place.Here):
 		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside it.", s.Here.Path)
 	case h.refusal != nil:
-		e.out.Summary = "Its entity is disabled or deleted, so every request is denied."
+		e.out.Summary = "The entity is disabled or deleted, so every request is denied."
 	default:
 		e.checker = newChecker(s, q)
 		if err := e.load(ctx, mayRead); err != nil {

@@ -15,7 +15,7 @@ func TestExplainSpotsMistakes(t *testing.T) {
 		{rule("secret/data/*", "read list"), "list", "secret/app",
 			`KV version 2 lists folders below secret/metadata/, so the policy needs list there. It has no effect in the rule "secret/data/*".`},
 		{rule("secret/*", "read") + rule("secret/data/a*", "update"), "read", "secret/app",
-			`The rule "secret/*" has read, but "secret/data/a*" is more specific and hides it. Rules for different paths do not add up.`},
+			`The rule "secret/*" has read, but "secret/data/a*" is more specific and hides it. Rules for different paths are not combined.`},
 		{rule("old/app/*", "read"), "read", "old/app", `The nearest rule is "old/app/*". It matches only what is below the path, not the path itself.`},
 		{rule("old/app", "read"), "read", "old/app/db", `The nearest rule is "old/app". It needs "/*" at the end to match what is below it.`},
 		{rule("old/*/db", "read"), "read", "old/app/db", `The nearest rule is "old/*/db". A "*" is a wildcard only at the end: use "+" for one segment.`},

@@ -28,7 +28,7 @@ func (e *explainer) addHints(path string, deciding *policy.Rule) {
 	op := e.target.Operation
 	rules, _ := e.set.acl.Rules()
 	if i := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) }); i >= 0 && !e.suffices(deciding) {
-		e.hint("hidden_rule", &rules[i], "The rule %q has %s, but %q is more specific and hides it. Rules for different paths do not add up.", rules[i].Path, op, deciding.Path)
+		e.hint("hidden_rule", &rules[i], "The rule %q has %s, but %q is more specific and hides it. Rules for different paths are not combined.", rules[i].Path, op, deciding.Path)
 	}
 	if m := e.query.mount; m != nil && m.Entry.Type == "kv" && (deciding == nil || deciding.Capabilities.String() != "deny") {
 		e.hintAtKV(e.prefix+m.Entry.Path, path)
@@ -172,7 +172,7 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 			reason = fmt.Sprintf("it expands to %q", filled)
 		}
 	} else if e.holder.Kind == accessreport.Role {
-		reason = "no login by this role has the values that it needs, or another rule overrides it"
+		reason = "no login with this role has the required values, or another rule overrides it"
 	}
 	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
 		reason = "no auth method has the accessor " + accessor

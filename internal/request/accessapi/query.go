@@ -22,9 +22,9 @@ const (
 
 func queryFields() []engine.Field {
 	return []engine.Field{
-		{Name: "path", Required: true, Help: "A secret as vault kv names it, such as secret/app, or an API path."},
+		{Name: "path", Required: true, Help: "Path of a secret as used with vault kv, such as secret/app, or an API path."},
 		{Name: "capability", Help: "One of " + capabilities + ". The default is read, or list for a path that ends in a slash."},
-		{Name: "path_type", Help: `How to read a path in KV version 2: "kv" adds data/ or metadata/, and "api" does not. By default they are added if missing.`},
+		{Name: "path_type", Help: `How to interpret a path in KV version 2: "kv" adds data/ or metadata/, and "api" does not. By default they are added if missing.`},
 	}
 }
 

@@ -80,7 +80,7 @@ func (r *reviewer) ruleProblem(rule *policy.Rule) string {
 		return `matches only names that contain "*". ` + literalStarAdvice
 	}
 	if accessor := r.unknownAccessor(rule); accessor != "" {
-		return fmt.Sprintf(`names the accessor %s, which no auth method has. See "vault auth list".`, accessor)
+		return fmt.Sprintf(`refers to the accessor %s, but no auth method has that accessor. See "vault auth list".`, accessor)
 	}
 	problem, prefix := "matches no mount.", rule.Prefix()
 	for _, m := range r.mounts {

@@ -30,7 +30,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 	}
 	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
 	if q.Deniable() {
-		q.warnings = append(q.warnings, "This path needs no grant, but a deny rule closes it. To check one token or role, use explain.")
+		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block it. To check one token or role, use explain.")
 	}
 	if caveat := q.caveat(); caveat != "" {
 		q.warnings = append(q.warnings, caveat)
@@ -59,7 +59,7 @@ func (q *query) caveat() string {
 	case q.mount == nil && !q.privileged:
 		return "The path was checked as an API path, because your token may not see the mounts of its namespace."
 	case q.mount != nil && q.mount.Personal:
-		return "Each token has its own cubbyhole, and cannot read that of another."
+		return "Each token has its own cubbyhole, and cannot read another token's cubbyhole."
 	}
 	for route, other := range map[string]string{"sys/policy/": "sys/policies/acl/", "sys/policies/acl/": "sys/policy/"} {
 		if name, ok := strings.CutPrefix(q.Path, route); ok {
@@ -117,5 +117,5 @@ func appendTruncated(warnings []string, shown, total int) []string {
 	if shown == total {
 		return warnings
 	}
-	return append(warnings, fmt.Sprintf("The report was cut at its limit, and has %d of %d results.", shown, total))
+	return append(warnings, fmt.Sprintf("The report reached its limit, and shows %d of %d results.", shown, total))
 }

@@ -72,16 +72,16 @@ func (c CORS) Check() error {
 		return errors.New("allowed_origins mixes '*' with named origins: keep one or the other")
 	}
 	if c.Credentials && slices.Contains(c.Origins, "*") {
-		return errors.New("allow_credentials does not go with '*': any page could act with the client certificate of whoever looks at it; name the origins")
+		return errors.New("allow_credentials cannot be used with '*', because any web page could then use its visitor's client certificate: list the origins instead")
 	}
 	for _, o := range c.Origins {
 		if u, err := url.Parse(o); o != "*" && (err != nil || u.Host == "" || u.Scheme+"://"+u.Host != o) {
-			return fmt.Errorf("%q is no origin: a scheme, a host and maybe a port, such as https://app.example.com:8443", o)
+			return fmt.Errorf("%q is not an origin: use a scheme, a host and an optional port, such as https://app.example.com:8443", o)
 		}
 	}
 	for _, h := range c.Headers {
 		if !isName(h) {
-			return fmt.Errorf("%q is not the name of a header", h)
+			return fmt.Errorf("%q is not a valid header name", h)
 		}
 	}
 	return nil
@@ -91,11 +91,11 @@ func (c CORS) Check() error {
 func CheckHeader(name string, values []string) error {
 	switch canonical := http.CanonicalHeaderKey(name); {
 	case !isName(name):
-		return fmt.Errorf("%q is not the name of a header", name)
+		return fmt.Errorf("%q is not a valid header name", name)
 	case strings.HasPrefix(canonical, "X-Vault-"), slices.Contains([]string{"Content-Length", "Content-Type", "Content-Encoding", "Connection", "Transfer-Encoding", "Trailer", "Location", "Set-Cookie"}, canonical):
-		return fmt.Errorf("the header %s is the server's own", canonical)
+		return fmt.Errorf("the header %s is reserved by the server", canonical)
 	case len(values) == 0:
-		return errors.New("header values must be provided: values, a list of texts")
+		return errors.New("header values must be provided: set values to a list of strings")
 	}
 	for _, v := range values {
 		if len(v) > 8<<10 || strings.ContainsFunc(v, func(r rune) bool { return r != '\t' && r < ' ' || r == 0x7f }) {

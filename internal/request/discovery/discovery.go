@@ -13,17 +13,17 @@ import (
 
 // Item is a secret, a folder, or a named record such as a role.
 type Item struct {
-	Mount      string `json:"mount" help:"Such as secret/ or auth/approle/."`
+	Mount      string `json:"mount" help:"Mount path, such as secret/ or auth/approle/."`
 	Type       string `json:"type" help:"The mount's type."`
-	Collection string `json:"collection" help:"The path that lists such records, below the mount. Empty for KV."`
-	Kind       string `json:"kind" help:"Such as secret, folder, role, key or policy."`
+	Collection string `json:"collection" help:"Path that lists items of this kind, relative to the mount. Empty for KV."`
+	Kind       string `json:"kind" help:"Kind of item, such as secret, folder, role, key or policy."`
 	Name       string `json:"name"`
 }
 
 // Routes returns the routes below sys/.
 func Routes() []engine.Route {
 	return []engine.Route{{
-		Path: call.Usable, Help: "The folders, secrets, roles and keys that the calling token's rules name.", Self: true, AnyNode: true,
+		Path: call.Usable, Help: "List the folders, secrets, roles and keys that appear in the calling token's policies.", Self: true, AnyNode: true,
 		Answers: engine.Answers{engine.Read: UsableItems{}}, Read: call.Handle(readUsable),
 	}, {
 		// A POST, so that a secret pasted into the search field reaches no URL and no access log.

@@ -24,9 +24,9 @@ const (
 
 // SearchResults is the response of sys/internal/ui/search.
 type SearchResults struct {
-	Results    []Item `json:"results" help:"The best matches first."`
+	Results    []Item `json:"results" help:"The results, with the best matches first."`
 	Total      int    `json:"total" help:"Number of matches, including those beyond the limit."`
-	Incomplete bool   `json:"incomplete" help:"Not all names were searched. A warning says why."`
+	Incomplete bool   `json:"incomplete" help:"Not all names were searched. A warning gives the reason."`
 }
 
 // source is one collection of one mount, as the caller sees it.

@@ -19,13 +19,13 @@ type UsableItem struct {
 	Item
 	Wildcard bool     `json:"wildcard" help:"The name is a pattern, with + or a final *."`
 	Literal  string   `json:"literal" help:"The name up to its first wildcard."`
-	Actions  []string `json:"actions" help:"What the token may do with it."`
+	Actions  []string `json:"actions" help:"Actions that the token may perform on the item."`
 }
 
 // UsableItems is the response of sys/internal/ui/usable.
 type UsableItems struct {
 	Items     []UsableItem `json:"items" help:"Empty for a root token, which has no rules."`
-	Truncated bool         `json:"truncated" help:"There are more than 5000 items."`
+	Truncated bool         `json:"truncated" help:"The list was truncated because there are more than 5000 items."`
 }
 
 func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

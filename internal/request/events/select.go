@@ -47,10 +47,10 @@ var selectors = [...]string{"event_type", "operation", "source_plugin_mount", "d
 func Select(types, namespace string, below []string, filter string) (*Selection, error) {
 	s := &Selection{types: types, namespaces: []string{strings.Trim(namespace, "/")}}
 	if types == "" {
-		return nil, fmt.Errorf("the event type is empty: name one, such as kv-v2/data-write, or * for all")
+		return nil, fmt.Errorf("the event type is empty: specify a type such as kv-v2/data-write, or * for all")
 	}
 	if len(below) > maxNamespaces {
-		return nil, fmt.Errorf("there are %d namespaces, at most %d are allowed: use patterns", len(below), maxNamespaces)
+		return nil, fmt.Errorf("%d namespaces were given, but the limit is %d: use patterns", len(below), maxNamespaces)
 	}
 	for _, pattern := range below {
 		s.namespaces = append(s.namespaces, strings.Trim(s.namespaces[0]+"/"+strings.Trim(pattern, "/"), "/"))
@@ -59,14 +59,14 @@ func Select(types, namespace string, below []string, filter string) (*Selection,
 		return s, nil
 	}
 	if len(filter) > maxFilter {
-		return nil, fmt.Errorf("the filter is %d bytes long, at most %d are allowed", len(filter), maxFilter)
+		return nil, fmt.Errorf("the filter is %d bytes long, but the limit is %d", len(filter), maxFilter)
 	}
 	if err := checkFilter(filter); err != nil {
 		return nil, err
 	}
 	var err error
 	if s.filter, err = bexpr.CreateEvaluator(filter, bexpr.WithMaxExpressions(maxSteps)); err != nil {
-		return nil, fmt.Errorf("the filter cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot parse the filter: %w", err)
 	}
 	return s, nil
 }
@@ -76,7 +76,7 @@ func Select(types, namespace string, below []string, filter string) (*Selection,
 func checkFilter(filter string) error {
 	tree, err := grammar.Parse("", []byte(filter), grammar.MaxExpressions(maxSteps))
 	if err != nil {
-		return fmt.Errorf("the filter cannot be read: %w", err)
+		return fmt.Errorf("cannot parse the filter: %w", err)
 	}
 	return check(tree)
 }
@@ -93,27 +93,27 @@ func check(node any) error {
 	case *grammar.MatchExpression:
 		return checkMatch(n)
 	}
-	return fmt.Errorf("the filter uses what lists need (any, all), and events have no lists")
+	return fmt.Errorf("the filter uses a list operator (any, all), but events contain no lists")
 }
 
 func checkMatch(n *grammar.MatchExpression) error {
 	name := n.Selector.String()
 	if p := n.Selector.Path; len(p) != 1 || !slices.Contains(selectors[:], p[0]) {
-		return fmt.Errorf("the filter names %q, which events do not have: they have %s", name, strings.Join(selectors[:], ", "))
+		return fmt.Errorf("the filter refers to %q, which is not an event field: the fields are %s", name, strings.Join(selectors[:], ", "))
 	}
 	switch op := n.Operator; {
 	case n.Selector.Path[0] == "source_plugin_is_local":
 		if op != grammar.MatchEqual && op != grammar.MatchNotEqual {
-			return fmt.Errorf("the filter may only compare %s with true or false, by == or !=", name)
+			return fmt.Errorf("the filter may only compare %s with true or false, using == or !=", name)
 		}
 		if _, err := strconv.ParseBool(n.Value.Raw); err != nil {
-			return fmt.Errorf("the filter compares %s, which is true or false, with %q", name, n.Value.Raw)
+			return fmt.Errorf("the filter compares the boolean field %s with %q", name, n.Value.Raw)
 		}
 	case op == grammar.MatchIsNil || op == grammar.MatchIsNotNil:
-		return fmt.Errorf("the filter asks whether %s is nil, but a text can only be empty", name)
+		return fmt.Errorf("the filter checks whether %s is nil, but a string is never nil: check whether it is empty", name)
 	case op == grammar.MatchMatches || op == grammar.MatchNotMatches:
 		if _, err := regexp.Compile(n.Value.Raw); err != nil {
-			return fmt.Errorf("the filter's pattern for %s cannot be read: %w", name, err)
+			return fmt.Errorf("cannot parse the filter's pattern for %s: %w", name, err)
 		}
 	}
 	return nil

@@ -65,18 +65,18 @@ func TestSelectRefuses(t *testing.T) {
 		text   string
 	}{
 		{"", nil, "", "event type is empty"},
-		{"*", nil, "data_path ==", "cannot be read"},
-		{"*", nil, "datapath == x", "which events do not have"},
-		{"*", nil, "operation == x or path == y", "which events do not have"},
-		{"*", nil, "operation.length == x", "which events do not have"},
-		{"*", nil, `any data_path as x { x == "a" }`, "events have no lists"},
-		{"*", nil, `data_path matches "("`, "cannot be read"},
-		{"*", nil, "source_plugin_is_local == maybe", "which is true or false"},
+		{"*", nil, "data_path ==", "cannot parse the filter"},
+		{"*", nil, "datapath == x", "which is not an event field"},
+		{"*", nil, "operation == x or path == y", "which is not an event field"},
+		{"*", nil, "operation.length == x", "which is not an event field"},
+		{"*", nil, `any data_path as x { x == "a" }`, "events contain no lists"},
+		{"*", nil, `data_path matches "("`, "cannot parse the filter"},
+		{"*", nil, "source_plugin_is_local == maybe", "compares the boolean field"},
 		{"*", nil, "source_plugin_is_local is empty", "true or false"},
-		{"*", nil, "not (operation is nil)", "can only be empty"},
+		{"*", nil, "not (operation is nil)", "a string is never nil"},
 		{"*", make([]string, maxNamespaces+1), "", "namespaces"},
 		{"*", nil, "operation == " + strings.Repeat("x", maxFilter), "bytes long"},
-		{"*", nil, strings.Repeat("(", 1000) + "operation == x" + strings.Repeat(")", 1000), "cannot be read"},
+		{"*", nil, strings.Repeat("(", 1000) + "operation == x" + strings.Repeat(")", 1000), "cannot parse the filter"},
 	} {
 		begun := time.Now()
 		if _, err := Select(c.types, "", c.below, c.filter); err == nil || !strings.Contains(err.Error(), c.text) {

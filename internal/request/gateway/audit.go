@@ -32,8 +32,8 @@ type auditor struct {
 
 // What a client is told when no device can record (status 500, as Vault's).
 const (
-	unrecordedText = "no audit device could record the request, so it was not served: mend one of the enabled devices; the server's log says what is wrong with each"
-	withheldText   = "no audit device could record the answer, so it is withheld; what the request changes may have been changed: mend one of the enabled devices; the server's log says what is wrong with each"
+	unrecordedText = "no audit device could record the request, so it was not served: fix one of the enabled devices; the server's log has each device's error"
+	withheldText   = "no audit device could record the response, so it was withheld, but the request may have taken effect: fix one of the enabled devices; the server's log has each device's error"
 )
 
 // recording is the audit of one request. It writes one record before the request acts,
@@ -110,10 +110,10 @@ func (a *auditor) notAnswered(err error) bool {
 // has only read: the active node may be able to serve and record it.
 func (r *recording) unrecorded(err error, text string) error {
 	if r.standby && !r.here {
-		r.logger.Warn("a read is passed on to the active node: it could not be recorded here", "error", err)
+		r.logger.Warn("forwarding a read to the active node, because this node could not write it to the audit log", "error", err)
 		return storage.ErrNotLeader
 	}
-	r.logger.Error("a request was refused, or its answer withheld: it could not be recorded", "error", err)
+	r.logger.Error("a request was refused or its response was withheld, because it could not be written to the audit log", "error", err)
 	return &engine.Error{Kind: engine.Internal, Text: text}
 }
 

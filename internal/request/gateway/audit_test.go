@@ -191,10 +191,10 @@ func TestUnrecordedIsNotServed(t *testing.T) {
 	}
 	// Requests are recorded, answers are not: what was done stays, and is not told.
 	c.Refuse(func(line string) bool { return strings.Contains(line, `"type":"response"`) })
-	s.Fails(engine.Internal, "no audit device could record the answer, so it is withheld", s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"w"}}`)
+	s.Fails(engine.Internal, "no audit device could record the response, so it was withheld", s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"w"}}`)
 	s.Fails(engine.Internal, "no audit device could record the request", s.Root, engine.Read, "secret/data/app/db", "")
-	s.Fails(engine.Internal, "so it is withheld", "", engine.Update, "auth/login/login", `{"policies":"reader"}`)
-	s.Fails(engine.Internal, "so it is withheld", s.Root, engine.Delete, "sys/policy/default", "") // its error too
+	s.Fails(engine.Internal, "so it was withheld", "", engine.Update, "auth/login/login", `{"policies":"reader"}`)
+	s.Fails(engine.Internal, "so it was withheld", s.Root, engine.Delete, "sys/policy/default", "") // its error too
 	c.Refuse(nil)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "secret/data/app/db", "")); got["data"].(map[string]any)["k"] != "w" {
 		t.Errorf("the write reads back as %v", got)
@@ -285,7 +285,7 @@ func TestPlainKeysAndHeaders(t *testing.T) {
 	s.Must(s.Root, engine.Update, "sys/config/auditing/request-headers/X-Secret", `{"hmac":true}`)
 	s.Must(s.Root, engine.Delete, "sys/config/auditing/request-headers/user-agent", "")
 	s.Fails(engine.Invalid, "hmac=true only", s.Root, engine.Update, "sys/config/auditing/request-headers/x-vault-token", `{}`)
-	s.Fails(engine.Invalid, "Could not find header", s.Root, engine.Read, "sys/config/auditing/request-headers/user-agent", "")
+	s.Fails(engine.Invalid, "not in the audit configuration", s.Root, engine.Read, "sys/config/auditing/request-headers/user-agent", "")
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/config/auditing/request-headers", ""))["headers"].(map[string]any); len(got) != 4 || got["x-secret"].(map[string]any)["hmac"] != true {
 		t.Errorf("headers: %v", got)
 	}

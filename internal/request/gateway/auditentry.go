@@ -142,7 +142,7 @@ func fault(err error) string {
 	case ok:
 		return e.Text
 	case errors.Is(err, storage.ErrNotLeader):
-		return "not served by this node: passed on to the active one"
+		return "not served by this node: forwarded to the active node"
 	}
 	return "internal error"
 }

@@ -41,7 +41,7 @@ path "sys/auth/*"          { capabilities = ["create", "read", "update", "delete
 
 	// What a later release serves, or every token's default policy grants, is nobody's to take.
 	for _, path := range []string{"cubbyhole", "identity/x", "audit", "sys/x"} {
-		s.Fails(engine.Invalid, "the server's own", s.Root, engine.Update, "sys/mounts/"+path, `{"type":"kv"}`)
+		s.Fails(engine.Invalid, "reserved by the server", s.Root, engine.Update, "sys/mounts/"+path, `{"type":"kv"}`)
 	}
 	s.Fails(engine.Invalid, "cannot downgrade", s.Root, engine.Update, "sys/mounts/secret/tune", `{"options":{"version":""}}`)
 }

@@ -44,7 +44,7 @@ func TestLessonCubbyholeIsTheTokensOwn(t *testing.T) {
 	s.Fails(engine.NotFound, "", s.Root, engine.List, "cubbyhole", "")
 	s.Fails(engine.Invalid, "cannot disable", s.Root, engine.Delete, "sys/mounts/cubbyhole", "")
 	s.Fails(engine.Invalid, "plugin not found in the catalog", s.Root, engine.Update, "sys/mounts/mine", `{"type":"cubbyhole"}`)
-	s.Fails(engine.Invalid, "the path is the server's own", s.Root, engine.Update, "sys/mounts/cubbyhole/x", `{"type":"kv"}`)
+	s.Fails(engine.Invalid, "the path is reserved by the server", s.Root, engine.Update, "sys/mounts/cubbyhole/x", `{"type":"kv"}`)
 }
 
 // A cubbyhole goes with its token, however that ends, in bounded batches; tokens

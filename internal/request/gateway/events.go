@@ -160,7 +160,7 @@ func (v *visit) mayHear(e *events.Event, follows bool) bool {
 	return v.ACL.Subscribes(rest+e.APIPath(), e.Type)
 }
 
-var errFull error = engine.Errorf(engine.Unavailable, "there are too many subscriptions to events: end some, or share one")
+var errFull error = engine.Errorf(engine.Unavailable, "there are too many event subscriptions: close some, or share one between clients")
 
 // Slow counts the caller as one that took its events too slowly.
 func (s *Subscription) Slow() { s.events.Slow() }

@@ -127,7 +127,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 func recoverPanic(logger hclog.Logger, req *Request, err *error) {
 	if value := recover(); value != nil {
 		httplog.LogPanic(logger, value, "request_id", req.ID)
-		*err = engine.Errorf(engine.Internal, "internal error: the server's log says more under request %s", req.ID)
+		*err = engine.Errorf(engine.Internal, "internal error: see the server's log for request %s", req.ID)
 	}
 }
 

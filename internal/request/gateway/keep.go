@@ -32,7 +32,7 @@ func Keep(body []byte) ([]byte, error) {
 		}
 	}
 	if json.Unmarshal(body, &in) != nil {
-		return nil, errors.New("it is not a response of the API")
+		return nil, errors.New("not an API response")
 	}
 	k := kept{Data: in.Data, Warnings: in.Warnings, MountType: in.MountType}
 	if string(k.Data) == "null" {

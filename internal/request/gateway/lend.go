@@ -30,7 +30,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 		return nil // it only informs
 	}
 	if _, ok := v.Mount.Engine.(engine.Revoker); !ok || len(asked.Revoke) == 0 || v.Token == nil || v.route.External && pluginOf(v) == nil {
-		return engine.Errorf(engine.Internal, "the engine at %s lends what it could not take back; nothing was lent", v.Mount.Entry.Path)
+		return engine.Errorf(engine.Internal, "the engine at %s returned a lease that it cannot revoke, so no secret was issued", v.Mount.Entry.Path)
 	}
 	owner, err := v.Home.Tokens.Lend(ctx, v.Tx, v.Token, v.Namespace)
 	if err == token.ErrInvalid && v.Token.Uses != 1 {
@@ -141,7 +141,7 @@ func (l *lender) forget(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := l.revoker.drop(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
-		l.logger.Warn("the lease of a secret that was not made could not be forgotten: its end may revoke what another made", "lease_id", resp.LeaseID, "error", err)
+		l.logger.Warn("cannot delete the lease of a secret that was never created; when it expires, it may revoke a secret that another request created", "lease_id", resp.LeaseID, "error", err)
 	}
 }
 
@@ -153,6 +153,6 @@ func (l *lender) withdraw(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := l.revoker.endSoon(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
-		l.logger.Warn("the lease of a secret that was not delivered ends with its time: it could not be ended at once", "lease_id", resp.LeaseID, "error", err)
+		l.logger.Warn("cannot revoke the lease of an undelivered secret now; it will be revoked when it expires", "lease_id", resp.LeaseID, "error", err)
 	}
 }

@@ -161,9 +161,9 @@ func TestRenewalAsksTheMethod(t *testing.T) {
 		s.Must(s.Root, engine.Update, "auth/userpass/users/ada", `{"token_policies":"p,q"}`)
 		s.Fails(engine.Invalid, "policies have changed", user, engine.Update, "auth/token/renew-self", "")
 		s.Must(s.Root, engine.Delete, "auth/userpass/users/ada", "")
-		s.Fails(engine.Invalid, "the user is gone", user, engine.Update, "auth/token/renew-self", "")
+		s.Fails(engine.Invalid, "its user no longer exists", user, engine.Update, "auth/token/renew-self", "")
 		s.Must(s.Root, engine.Delete, "auth/approle/role/app", "")
-		s.Fails(engine.Invalid, "does not exist during renewal", app, engine.Update, "auth/token/renew-self", "")
+		s.Fails(engine.Invalid, "cannot renew the token because role", app, engine.Update, "auth/token/renew-self", "")
 		s.Must(app, engine.Read, "auth/token/lookup-self", "") // refused is not ended
 	})
 }

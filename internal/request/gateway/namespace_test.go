@@ -270,13 +270,13 @@ func TestNamespaceRestricts(t *testing.T) {
 				}
 			}
 		}
-		s.Fails(engine.Invalid, "lies in the namespace", s.Root, engine.Update, "sys/mounts/team-a/x", `{"type":"kv"}`)
+		s.Fails(engine.Invalid, "is in the namespace", s.Root, engine.Update, "sys/mounts/team-a/x", `{"type":"kv"}`)
 		s.Fails(engine.Invalid, "already in use", s.Root, engine.Update, "sys/namespaces/secret", "")
 		s.Fails(engine.Invalid, "another namespace", s.Root, engine.Update, "sys/remount", `{"from":"secret","to":"team-a/secret2"}`)
 		for _, name := range []string{"root", "sys", "SYS", "audit", "auth", "cubbyhole", "identity", "a b", "a+", "a*", "%2e"} {
 			s.Fails(engine.Invalid, "", s.Root, engine.Update, "sys/namespaces/"+name, "")
 		}
-		s.Fails(engine.Invalid, "not directly below", s.Root, engine.Update, "sys/namespaces/team-a/x", "")
+		s.Fails(engine.Invalid, "not a direct child", s.Root, engine.Update, "sys/namespaces/team-a/x", "")
 		if _, err := s.In("nowhere", s.Root, engine.Read, "sys/mounts", ""); engine.KindOf(err) != engine.NotFound || !strings.Contains(err.Error(), "no handler for route") {
 			t.Error(err)
 		}
@@ -307,7 +307,7 @@ func TestNamespaceLock(t *testing.T) {
 		s.Fails(engine.Unavailable, "locked", "", engine.Update, "team-a/auth/login/login", `{"policies":"admin"}`)
 		s.Fails(engine.Denied, "bad token", s.Root, engine.Update, "auth/token/lookup", `{"token":"`+a.child+`"}`)
 		s.Fails(engine.Invalid, "incorrect unlock key", a.admin, engine.Update, "team-a/sys/namespaces/api-lock/unlock", `{"unlock_key":"wrong"}`)
-		s.Fails(engine.Invalid, "above it is locked", sub.admin, engine.Update, "team-a/sub/sys/namespaces/api-lock/unlock", `{"unlock_key":"`+key+`"}`)
+		s.Fails(engine.Invalid, "is locked; unlock that namespace first", sub.admin, engine.Update, "team-a/sub/sys/namespaces/api-lock/unlock", `{"unlock_key":"`+key+`"}`)
 		s.Must(a.admin, engine.Update, "team-a/sys/namespaces/api-lock/unlock", `{"unlock_key":"`+key+`"}`)
 		s.Must(sub.admin, engine.Read, sub.path+"secret/data/app", "")
 		s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/lock", "")
@@ -570,7 +570,7 @@ func TestNamespaceQuotas(t *testing.T) {
 		if got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/quotas/lease-count/l", ""))["counter"]; got != 3.0 {
 			t.Errorf("%v are counted", got)
 		}
-		s.Fails(engine.Invalid, "only quotas of a namespace", s.Root, engine.Update, "sys/quotas/rate-limit/q", `{"path":"team-a/secret","rate":2,"inheritable":true}`)
+		s.Fails(engine.Invalid, "only namespace quotas", s.Root, engine.Update, "sys/quotas/rate-limit/q", `{"path":"team-a/secret","rate":2,"inheritable":true}`)
 	})
 }
 

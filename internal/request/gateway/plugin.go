@@ -41,7 +41,7 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 	if cause != nil {
 		route = &engine.Route{Path: "{path...}", External: true, FreeForm: true}
 		if v.Mount.Entry.Auth() && (v.req.Token == "" || rest == "login" || strings.HasPrefix(rest, "login/")) {
-			route.Public, cause = true, engine.Errorf(engine.Upstream, "the plugin of %s is not running: the server's log says why", v.Mount.Entry.Path)
+			route.Public, cause = true, engine.Errorf(engine.Upstream, "the plugin of %s is not running: see the server's log for the reason", v.Mount.Entry.Path)
 		}
 		fail := func(context.Context, *engine.Request) (*engine.Response, error) { return nil, cause }
 		route.Read, route.Write, route.Delete, route.List, route.Patch = fail, fail, fail, fail, fail
@@ -126,9 +126,9 @@ func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Resp
 	auth, leased := v.Mount.Entry.Auth(), result.Lease != nil && len(result.Lease.Revoke) > 0
 	switch {
 	case result.Grant != nil && (!auth || !v.route.Public):
-		return nil, engine.Errorf(engine.Upstream, "no token was issued: a plugin can grant one only as an auth method, at a path that needs no token")
+		return nil, engine.Errorf(engine.Upstream, "no token was issued: only an auth method plugin can issue tokens, and only on an unauthenticated path")
 	case leased && (auth || v.Token == nil):
-		return nil, engine.Errorf(engine.Upstream, "no secret was issued: a plugin can lease one only as a secrets engine, at a path that needs a token")
+		return nil, engine.Errorf(engine.Upstream, "no secret was issued: only a secrets engine plugin can issue leases, and only on an authenticated path")
 	case result.WrapTTL > 0 && (v.Wrap.TTL == 0 || result.WrapTTL < v.Wrap.TTL):
 		v.Wrap.TTL = result.WrapTTL
 	}
@@ -167,7 +167,7 @@ func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.
 	defer cancel()
 	req := &engine.Request{Mount: v.Mount.Mount, Server: engine.Origin{Issued: time.Now()}}
 	if err := v.Mount.Engine.(engine.Revoker).Revoke(ctx, req, result.Lease.Revoke); err != nil {
-		l.logger.Error("a plugin created a secret that has no lease, and did not revoke it: remove it at its source",
+		l.logger.Error("a plugin created a secret that has no lease, and did not revoke it: remove it from the system that the plugin manages",
 			"path", v.Here.Path+v.path, "request_id", v.req.ID, "error", err)
 	}
 }
@@ -186,7 +186,7 @@ func final(err error) error {
 func pluginHelp(ctx context.Context, v *visit, rest string) (*Response, error) {
 	resp, err := pluginOf(v).Help(ctx, &engine.Request{Path: rest, Mount: v.Mount.Mount})
 	if engine.KindOf(err) == engine.Upstream { // every token may ask for help
-		err = engine.Errorf(engine.Upstream, "the plugin of %s is not running: the server's log says why", v.Mount.Entry.Path)
+		err = engine.Errorf(engine.Upstream, "the plugin of %s is not running: see the server's log for the reason", v.Mount.Entry.Path)
 	}
 	if err != nil {
 		return nil, err

@@ -64,7 +64,7 @@ func (v snapshotVisit) checkAccess() error {
 }
 
 // errConstrained: a recover has no parameters to which the constraints could be applied, so it would bypass them.
-var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, which a recover would bypass. "+
+var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, which a recover operation would bypass. "+
 	"Read the value from the snapshot, and write it")
 
 // recoverSource returns the path on the mount from which v recovers, and its parameters. It authorizes the source of a copy.
@@ -99,7 +99,7 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 	// A write ignores its query, but a recover that ignored ?dry_run=true would replace the live value.
 	for name := range v.req.Query {
 		if name != "recover_snapshot_id" && name != "read_snapshot_id" {
-			return engine.Invalidf("a recover takes its options from the JSON body: remove %.40q from the query; the live data was not touched", name)
+			return engine.Invalidf("a recover operation takes its options from the JSON body: remove %.40q from the query; the live data was not touched", name)
 		}
 	}
 	options, others, err := engine.Decode(recoverFields(), v.req.Body, nil, nil)
@@ -108,7 +108,7 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 	}
 	for _, name := range others {
 		if !slices.Contains(recovery.Fields, name) {
-			return engine.Invalidf("a recover takes its values from the snapshot: remove %.40q from the request; the live data was not touched", name)
+			return engine.Invalidf("a recover operation takes its values from the snapshot: remove %.40q from the request; the live data was not touched", name)
 		}
 	}
 	source, err := v.recoverSource(recovery)

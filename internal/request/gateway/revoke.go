@@ -117,7 +117,7 @@ func (r *LeaseRevoker) workOff(ctx context.Context, ns, uuid string) {
 	for ctx.Err() == nil {
 		items, err := book.Due(ctx, r.store, uuid, leaseBatch)
 		if err != nil {
-			r.logger.Error("cannot find the leases to end; it will be tried again", "error", err)
+			r.logger.Error("cannot find the leases to revoke; will retry", "error", err)
 		}
 		if err != nil || len(items) == 0 {
 			return
@@ -131,7 +131,7 @@ func (r *LeaseRevoker) workOff(ctx context.Context, ns, uuid string) {
 		})
 		if err != nil {
 			if ctx.Err() == nil {
-				r.logger.Warn("leases could not be ended and will be tried again", "mount", uuid, "error", err)
+				r.logger.Warn("cannot revoke some leases; will retry", "mount", uuid, "error", err)
 			}
 			return
 		}
@@ -223,7 +223,7 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force 
 		}
 		return rec, err
 	}
-	return nil, engine.Errorf(engine.Unavailable, "too many clients change the lease %q; it has not ended: try again", id)
+	return nil, engine.Errorf(engine.Unavailable, "too many clients are changing the lease %q, so it was not revoked: try again", id)
 }
 
 // revoke has the engine revoke rec's secret, if its mount is still known.
@@ -233,12 +233,12 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 		return err
 	}
 	if m == nil {
-		r.logger.Warn("a lease is forgotten: its mount is no more", "lease_id", rec.ID)
+		r.logger.Warn("dropped a lease because its mount no longer exists", "lease_id", rec.ID)
 		return nil
 	}
 	e, ok := m.Engine.(engine.Revoker)
 	if !ok {
-		return fmt.Errorf("the engine at %s cannot end leases", m.Entry.Path)
+		return fmt.Errorf("the engine at %s cannot revoke leases", m.Entry.Path)
 	}
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()

@@ -21,7 +21,7 @@ type SnapshotRef struct {
 
 // UnsupportedInSnapshot is the error for a request that names a snapshot on a path that does not support it.
 var UnsupportedInSnapshot = engine.Invalidf("snapshots are not supported for this path and operation, and the live data was not touched. " +
-	"They cover KV secrets, cubbyholes, ACL policies and roles; for anything else, restore the snapshot on another server")
+	"Snapshot reads and recovery support KV secrets, cubbyholes, ACL policies and roles; for anything else, restore the snapshot on another server")
 
 // snapshotVisit is an attempt at a request that names a snapshot.
 type snapshotVisit struct {
@@ -104,8 +104,8 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	// Policies for today's mount were not written for its predecessor, whose owner may have been someone else.
 	// Neither may the administrator of a new namespace grant access to the old one of that name.
 	if !v.sudo || tree.ByID(v.Home.Here.ID) == nil {
-		return "", engine.Errorf(engine.Denied, "permission denied: %s was another mount when the snapshot was taken. "+
-			"Its data needs the capability sudo on this path, and a token of a namespace that existed then", v.Mount.Entry.Path)
+		return "", engine.Errorf(engine.Denied, "permission denied: %s was a different mount when the snapshot was taken. "+
+			"Access to its data requires sudo on this path, and a token from a namespace that existed at that time", v.Mount.Entry.Path)
 	}
 	if v.system() {
 		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
@@ -125,7 +125,7 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) e
 	case err != nil:
 		return err
 	case v.Routing.Has(old.UUID) || stored && !disabled:
-		return engine.Invalidf("the mount that the snapshot has at %s was moved: use its current path", old.Path)
+		return engine.Invalidf("the mount at %s in the snapshot has since been moved: use its current path", old.Path)
 	case old.Type != now.Type:
 		return engine.Invalidf("%s has the type %s in the snapshot: enable a mount of that type there", old.Path, old.Type)
 	case old.Options["version"] == "2" && now.Options["version"] != "2":

@@ -15,7 +15,7 @@ type unsupportedParameter struct {
 	advice     string
 }
 
-const snapshotAdvice = "it belongs in the query, as -snapshot-id sends it"
+const snapshotAdvice = "send it as a query parameter, as -snapshot-id does"
 
 // unsupportedParameters lists them. TestVaultParameters in internal/server finds those that are missing.
 func unsupportedParameters() []unsupportedParameter {

@@ -97,7 +97,7 @@ func (w *Workers) workOff(ctx context.Context, c committer, items []lease.Item) 
 		return w.settle(ctx, it, w.do(ctx, c, it))
 	})
 	if err != nil && ctx.Err() == nil {
-		w.logger.Warn("work of an engine could not be noted as done, and will be done again", "mount", c.uuid, "error", err)
+		w.logger.Warn("cannot mark an engine's background task as done, so it will run again", "mount", c.uuid, "error", err)
 	}
 }
 
@@ -117,7 +117,7 @@ func (w *Workers) do(ctx context.Context, c committer, it lease.Item) error {
 	ctx, cancel := context.WithTimeout(ctx, workTimeout)
 	defer cancel()
 	if err = e.Work(ctx, c, it.At, it.ID); err != nil && ctx.Err() != context.Canceled {
-		w.logger.Warn("work of an engine failed and will be tried again", "mount", m.Entry.Path, "after", workRetry, "error", err)
+		w.logger.Warn("an engine's background task failed and will be retried", "mount", m.Entry.Path, "after", workRetry, "error", err)
 	}
 	return err
 }

@@ -118,7 +118,7 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 	case out.Raw != nil && out.Raw.Err != nil:
 		return out, nil
 	case out.Raw != nil && v.Wrap.Unwrapped == nil:
-		return nil, engine.Errorf(engine.Invalid, "the answer of this path cannot be wrapped: ask without X-Vault-Wrap-TTL (-wrap-ttl)")
+		return nil, engine.Errorf(engine.Invalid, "the response from this path cannot be wrapped: send the request without X-Vault-Wrap-TTL (-wrap-ttl)")
 	}
 	m, ok := v.Routing.All()["auth/token/"]
 	if !ok {
@@ -149,9 +149,9 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 func (v *visit) mayWrap(d policy.Decision) error {
 	switch ttl := v.Wrap.TTL; {
 	case ttl < d.MinWrappingTTL:
-		return engine.Errorf(engine.Denied, "1 error occurred:\n\t* permission denied: the policy demands that the answer be wrapped (X-Vault-Wrap-TTL, -wrap-ttl) for at least %s\n\n", d.MinWrappingTTL)
+		return engine.Errorf(engine.Denied, "1 error occurred:\n\t* permission denied: the policy requires response wrapping (X-Vault-Wrap-TTL, -wrap-ttl) with a TTL of at least %s\n\n", d.MinWrappingTTL)
 	case d.MaxWrappingTTL > 0 && ttl > d.MaxWrappingTTL:
-		return engine.Errorf(engine.Denied, "1 error occurred:\n\t* permission denied: the policy has answers wrapped (X-Vault-Wrap-TTL, -wrap-ttl) for at most %s\n\n", d.MaxWrappingTTL)
+		return engine.Errorf(engine.Denied, "1 error occurred:\n\t* permission denied: the policy limits the response wrapping TTL (X-Vault-Wrap-TTL, -wrap-ttl) to at most %s\n\n", d.MaxWrappingTTL)
 	}
 	return nil
 }

@@ -14,20 +14,20 @@ import (
 
 // aliasInput has the parameters of an alias of an entity.
 type aliasInput struct {
-	ID   string `param:"id" help:"ID."`
+	ID   string `param:"id" help:"ID of the alias."`
 	Name string `param:"name" help:"The caller's name in the auth method."`
 	aliasTarget
-	Entity     string             `param:"entity_id" help:"ID of the entity, by its old name." of:"canonical_id"`
-	Custom     *map[string]string `param:"custom_metadata" help:"Keys and values, for templates of policies."`
-	ExternalID string             `param:"external_id" help:"The caller's ID in another system; set at creation only."`
-	Issuer     string             `param:"issuer" help:"That system; set at creation only."`
+	Entity     string             `param:"entity_id" help:"Legacy name for canonical_id." of:"canonical_id"`
+	Custom     *map[string]string `param:"custom_metadata" help:"Custom metadata, which templated policies can use."`
+	ExternalID string             `param:"external_id" help:"The caller's ID in an external system. It can only be set at creation."`
+	Issuer     string             `param:"issuer" help:"The external system that issued external_id. It can only be set at creation."`
 }
 
 // takeExternal sets the external ID and issuer of a new alias, and refuses to change those of an existing one.
 func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
 	id, issuer := cmp.Or(in.ExternalID, a.ExternalID), cmp.Or(in.Issuer, a.Issuer)
 	if exists && (id != a.ExternalID || issuer != a.Issuer) {
-		return engine.Invalidf("an alias keeps its external_id and issuer: delete it, and create another")
+		return engine.Invalidf("an alias's external_id and issuer cannot be changed: delete the alias, and create a new one")
 	}
 	a.ExternalID, a.Issuer = id, issuer
 	return cmp.Or(identity.CheckExternal("external_id", id), identity.CheckExternal("issuer", issuer))
@@ -36,13 +36,13 @@ func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
 // personaInput is aliasInput as clients of identity/persona send it.
 type personaInput struct {
 	aliasInput
-	Metadata *map[string]string `param:"metadata" help:"Keys and values, by their old name." of:"custom_metadata"`
+	Metadata *map[string]string `param:"metadata" help:"Legacy name for custom_metadata." of:"custom_metadata"`
 }
 
 // aliasTarget names the owner of an alias and its auth method.
 type aliasTarget struct {
-	CanonicalID string `param:"canonical_id" help:"ID of the entity or group that the alias is of."`
-	Accessor    string `param:"mount_accessor" help:"Accessor of the auth method that the alias is of."`
+	CanonicalID string `param:"canonical_id" help:"ID of the entity or group that the alias belongs to."`
+	Accessor    string `param:"mount_accessor" help:"Accessor of the auth method that the alias belongs to."`
 }
 
 // entityAliasRoutes serve identity/entity-alias
@@ -55,9 +55,9 @@ func entityAliasRoutes() []engine.Route {
 			fields = param.Fields[personaInput]()
 		}
 		all = append(all, []engine.Route{
-			{Path: base, Help: "Give an entity an alias, or change one.", Fields: fields, Answers: engine.Answers{engine.Update: engine.Maybe{Data: aliasMade{}}}, Write: call.Handle(writeAlias)},
-			{Path: base + "/id", Help: "List the aliases of entities.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listAliases), List: call.Handle(listAliases)},
-			{Path: base + "/id/{id}", Help: "An alias of an entity.", Fields: fields, AnyNode: true,
+			{Path: base, Help: "Create or update an entity alias.", Fields: fields, Answers: engine.Answers{engine.Update: engine.Maybe{Data: aliasMade{}}}, Write: call.Handle(writeAlias)},
+			{Path: base + "/id", Help: "List the entity aliases.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listAliases), List: call.Handle(listAliases)},
+			{Path: base + "/id/{id}", Help: "Read, update or delete an entity alias.", Fields: fields, AnyNode: true,
 				Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: engine.Maybe{Data: aliasMade{}}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readAlias), Write: call.Handle(writeAlias), Delete: call.Handle(deleteAlias)},
 		}...)
 	}

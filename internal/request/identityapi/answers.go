@@ -6,12 +6,12 @@ import "github.com/strongroom/strongroom/engine"
 
 type aliasInfo struct {
 	ID             string            `json:"id"`
-	CanonicalID    string            `json:"canonical_id" help:"Of the entity or group that it is of."`
+	CanonicalID    string            `json:"canonical_id" help:"ID of the entity or group that the alias belongs to."`
 	Name           string            `json:"name"`
 	MountAccessor  string            `json:"mount_accessor"`
-	MountPath      string            `json:"mount_path" help:"Empty when the method is gone."`
+	MountPath      string            `json:"mount_path" help:"Path of the auth method. Empty if the auth method has been disabled."`
 	MountType      string            `json:"mount_type"`
-	Metadata       map[string]string `json:"metadata" api:"null" help:"As the method told it at the last login."`
+	Metadata       map[string]string `json:"metadata" api:"null" help:"Metadata that the auth method reported at the last login."`
 	CustomMetadata map[string]string `json:"custom_metadata" api:"null"`
 	CreationTime   string            `json:"creation_time"`
 	LastUpdateTime string            `json:"last_update_time"`

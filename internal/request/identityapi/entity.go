@@ -14,33 +14,33 @@ import (
 // entityInput has the parameters of an entity, except its ID and name.
 type entityInput struct {
 	traits
-	Disabled   *bool  `param:"disabled" help:"Refuse its tokens, without ending them."`
-	ExternalID string `param:"external_id" help:"Its unique ID in another system. A write without id updates the entity that has it."`
+	Disabled   *bool  `param:"disabled" help:"Reject the entity's tokens without revoking them."`
+	ExternalID string `param:"external_id" help:"Unique ID of the entity in an external system. A write without id updates the entity that has this external ID."`
 }
 
 // merger has the parameters of entity/merge.
 type merger struct {
-	From  []string `param:"from_entity_ids" help:"Those that are to be part of another."`
-	To    string   `param:"to_entity_id" help:"That other."`
-	Force bool     `param:"force" help:"If several entities have a second factor for one MFA method, keep that of to_entity_id and delete the others."`
-	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"Which of two aliases in one mount to keep."`
+	From  []string `param:"from_entity_ids" help:"IDs of the entities to merge from."`
+	To    string   `param:"to_entity_id" help:"ID of the entity to merge into."`
+	Force bool     `param:"force" help:"If several entities have a second factor for one MFA method, keep the factor of to_entity_id and delete the others."`
+	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"IDs of the aliases to keep if two of the entities have an alias in the same mount."`
 }
 
 // entityRoutes serve identity/entity
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/entity).
 func entityRoutes() []engine.Route {
 	rest := param.Fields[entityInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID; another than that of the name is refused."}}, rest...)
+	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the entity. If set, it must match the entity with this name."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: entityMade{}}}
 	one := engine.Answers{engine.Read: entityInfo{}, engine.Update: engine.Maybe{Data: entityMade{}}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
-		{Path: "entity", Help: "Make an entity, or change the one with an ID or a name.", Fields: byID, Answers: made, Write: call.Handle(writeEntity)},
+		{Path: "entity", Help: "Create an entity, or update one by ID or name.", Fields: byID, Answers: made, Write: call.Handle(writeEntity)},
 		{Path: "entity/id", Help: "List the entities by ID.", AnyNode: true, Answers: listed(entityListed{}), Read: call.Handle(listEntities), List: call.Handle(listEntities)},
-		{Path: "entity/id/{id}", Help: "An entity.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByID)), Write: call.Handle(writeEntity), Delete: call.Handle(deleteEntity(entityByID))},
+		{Path: "entity/id/{id}", Help: "Read, update or delete an entity by ID.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByID)), Write: call.Handle(writeEntity), Delete: call.Handle(deleteEntity(entityByID))},
 		{Path: "entity/name", Help: "List the entities by name.", AnyNode: true, Answers: names(), Read: call.Handle(listEntityNames), List: call.Handle(listEntityNames)},
-		{Path: "entity/name/{name...}", Help: "An entity.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByName)), Write: call.Handle(writeEntityByName), Delete: call.Handle(deleteEntity(entityByName))},
-		{Path: "entity/batch-delete", Help: "Delete entities.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Fields: []engine.Field{{Name: "entity_ids", Type: engine.StringList, Help: "Their IDs."}}, Write: call.Handle(deleteEntities)},
-		{Path: "entity/merge", Help: "Make one entity of several.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Fields: param.Fields[merger](), Write: call.Handle(mergeEntities)},
+		{Path: "entity/name/{name...}", Help: "Read, write or delete an entity by name.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readEntity(entityByName)), Write: call.Handle(writeEntityByName), Delete: call.Handle(deleteEntity(entityByName))},
+		{Path: "entity/batch-delete", Help: "Delete entities.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Fields: []engine.Field{{Name: "entity_ids", Type: engine.StringList, Help: "IDs of the entities to delete."}}, Write: call.Handle(deleteEntities)},
+		{Path: "entity/merge", Help: "Merge several entities into one.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Fields: param.Fields[merger](), Write: call.Handle(mergeEntities)},
 	}
 }
 
@@ -79,7 +79,7 @@ func writeEntity(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	switch {
 	case id != "":
 		if e, err = entityByID(ctx, c, req); err == nil && e == nil {
-			err = engine.Invalidf("entity not found from id")
+			err = engine.Invalidf("no entity has this ID")
 		}
 	case name != "" && e == nil:
 		e, err = c.Identities.EntityByName(ctx, c.Tx, name)
@@ -100,7 +100,7 @@ func writeEntityByName(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 	if id := req.Data.String("id"); id != "" && (e == nil || e.ID != id) {
-		return nil, engine.Invalidf("no entity called %q has the ID %q: to rename the one with that ID, write to identity/entity/id/%[2]s", name, id)
+		return nil, engine.Invalidf("no entity called %q has the ID %q: to rename the entity with that ID, write to identity/entity/id/%[2]s", name, id)
 	}
 	return putEntity(ctx, c, req, e, name)
 }
@@ -215,7 +215,7 @@ func presentEntities(ctx context.Context, c *call.Call, ids []string) ([]*identi
 func deleteEntities(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	ids := req.Data.Strings("entity_ids")
 	if len(ids) == 0 {
-		return nil, engine.Invalidf("missing entity ids to delete")
+		return nil, engine.Invalidf("missing entity_ids")
 	}
 	entities, err := presentEntities(ctx, c, ids)
 	if err != nil {
@@ -230,16 +230,16 @@ func mergeEntities(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	case err != nil:
 		return nil, err
 	case len(in.From) == 0:
-		return nil, engine.Invalidf("missing entity ids to merge from")
+		return nil, engine.Invalidf("missing from_entity_ids")
 	case in.To == "":
-		return nil, engine.Invalidf("missing entity id to merge to")
+		return nil, engine.Invalidf("missing to_entity_id")
 	}
 	to, err := present(ctx, c, in.To)
 	if err != nil {
 		return nil, err
 	}
 	if to == nil {
-		return nil, engine.Invalidf("entity id to merge to is invalid")
+		return nil, engine.Invalidf("the entity ID in to_entity_id is invalid")
 	}
 	from, err := presentEntities(ctx, c, in.From)
 	if err != nil {

@@ -12,25 +12,25 @@ import (
 
 // groupInput has the parameters of a group, except its ID and name.
 type groupInput struct {
-	Type string `param:"type" help:"internal, or external for one whose members an auth method tells; it stays what it is."`
+	Type string `param:"type" help:"Group type: internal or external. An auth method reports the members of an external group. The type cannot be changed."`
 	traits
 	Groups   *[]string `param:"member_group_ids" help:"IDs of the groups that are members."`
-	Entities *[]string `param:"member_entity_ids" help:"IDs of the entities that are members; of an internal group."`
+	Entities *[]string `param:"member_entity_ids" help:"IDs of the member entities. Only for internal groups."`
 }
 
 // groupRoutes serve identity/group
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/group).
 func groupRoutes() []engine.Route {
 	rest := param.Fields[groupInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID; another than that of the name is refused."}}, rest...)
+	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must match the group with this name."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
 	one := engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Maybe{Data: groupMade{}}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
-		{Path: "group", Help: "Make a group, or change the one with an ID or a name.", Fields: byID, Answers: made, Write: call.Handle(writeGroup)},
+		{Path: "group", Help: "Create a group, or update one by ID or name.", Fields: byID, Answers: made, Write: call.Handle(writeGroup)},
 		{Path: "group/id", Help: "List the groups by ID.", AnyNode: true, Answers: listed(groupListed{}), Read: call.Handle(listGroups), List: call.Handle(listGroups)},
-		{Path: "group/id/{id}", Help: "A group.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByID)), Write: call.Handle(writeGroup), Delete: call.Handle(deleteGroup(groupByID))},
+		{Path: "group/id/{id}", Help: "Read, update or delete a group by ID.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByID)), Write: call.Handle(writeGroup), Delete: call.Handle(deleteGroup(groupByID))},
 		{Path: "group/name", Help: "List the groups by name.", AnyNode: true, Answers: names(), Read: call.Handle(listGroupNames), List: call.Handle(listGroupNames)},
-		{Path: "group/name/{name...}", Help: "A group.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByName)), Write: call.Handle(writeGroupByName), Delete: call.Handle(deleteGroup(groupByName))},
+		{Path: "group/name/{name...}", Help: "Read, write or delete a group by name.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByName)), Write: call.Handle(writeGroupByName), Delete: call.Handle(deleteGroup(groupByName))},
 	}
 }
 
@@ -75,7 +75,7 @@ func writeGroupByName(ctx context.Context, c *call.Call, req *engine.Request) (*
 		return nil, err
 	}
 	if id := req.Data.String("id"); id != "" && (g == nil || g.ID != id) {
-		return nil, engine.Invalidf("no group called %q has the ID %q: to rename the one with that ID, write to identity/group/id/%[2]s", name, id)
+		return nil, engine.Invalidf("no group called %q has the ID %q: to rename the group with that ID, write to identity/group/id/%[2]s", name, id)
 	}
 	return putGroup(ctx, c, req, g, name)
 }

@@ -22,7 +22,7 @@ func TestMergeEntities(t *testing.T) {
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+from, `{"policies":"b"}`)
 	group := created(s, "group", `{"policies":"g","member_entity_ids":["`+from+`"]}`)
 	s.Fails(engine.Invalid, "merged into itself", s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["`+to+`"],"to_entity_id":"`+to+`"}`)
-	s.Fails(engine.Invalid, "to merge from is invalid", s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["x"],"to_entity_id":"`+to+`"}`)
+	s.Fails(engine.Invalid, "in from_entity_ids is invalid", s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["x"],"to_entity_id":"`+to+`"}`)
 	s.Must(s.Root, engine.Update, "identity/entity/merge", `{"from_entity_ids":["`+from+`","`+from+`"],"to_entity_id":"`+to+`"}`)
 	got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/entity/id/"+to, ""))
 	if len(got["aliases"].([]any)) != 2 || fmt.Sprint(got["merged_entity_ids"]) != "["+from+"]" || fmt.Sprint(got["direct_group_ids"]) != "["+group+"]" {
@@ -43,7 +43,7 @@ func TestMergeEntities(t *testing.T) {
 	// The ID of the merged entity is nobody's: requests about it change nothing.
 	s.Fails(engine.NotFound, "", s.Root, engine.Read, "identity/entity/id/"+from, "")
 	s.Must(s.Root, engine.Delete, "identity/entity/id/"+from, "")
-	s.Fails(engine.Invalid, "entity not found from id", s.Root, engine.Update, "identity/entity/id/"+from, `{"disabled":true}`)
+	s.Fails(engine.Invalid, "no entity has this ID", s.Root, engine.Update, "identity/entity/id/"+from, `{"disabled":true}`)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "identity/entity/id/"+to, "")); got["disabled"] != false {
 		t.Errorf("after requests about the merged entity: %v", got)
 	}
@@ -65,7 +65,7 @@ func TestMergeEntities(t *testing.T) {
 		t.Errorf("lookup-self: %v", self)
 	}
 	s.Must(s.Root, engine.Delete, "identity/entity/name/LAST", "")
-	s.Fails(engine.Denied, "is gone", adam.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "")
+	s.Fails(engine.Denied, "entity was deleted", adam.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "")
 }
 
 func TestGroupsHaveNoCircles(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 // groupAliasInput has the parameters of the alias of a group.
 type groupAliasInput struct {
-	ID   string `param:"id" help:"ID."`
+	ID   string `param:"id" help:"ID of the alias."`
 	Name string `param:"name" help:"The group's name in the auth method."`
 	aliasTarget
 }
@@ -23,8 +23,8 @@ func groupAliasRoutes() []engine.Route {
 	fields := param.Fields[groupAliasInput]()
 	return []engine.Route{
 		{Path: "group-alias", Help: "Create or update the alias of an external group. Without canonical_id, a new alias gets a new group.", Fields: fields, Answers: engine.Answers{engine.Update: aliasMade{}}, Write: call.Handle(writeGroupAlias)},
-		{Path: "group-alias/id", Help: "List the aliases of groups.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listGroupAliases), List: call.Handle(listGroupAliases)},
-		{Path: "group-alias/id/{id}", Help: "An alias of a group.", Fields: fields, AnyNode: true,
+		{Path: "group-alias/id", Help: "List the group aliases.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listGroupAliases), List: call.Handle(listGroupAliases)},
+		{Path: "group-alias/id/{id}", Help: "Read, update or delete a group alias.", Fields: fields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: aliasMade{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readGroupAlias), Write: call.Handle(writeGroupAlias), Delete: call.Handle(deleteGroupAlias)},
 	}
 }

@@ -23,20 +23,20 @@ func Routes() []engine.Route {
 	all = append(all, lookupRoutes()...)
 	never := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}, engine.List: engine.Never{}}
 	for _, path := range []string{"oidc/{rest...}", "mfa/{rest...}"} {
-		all = append(all, engine.Route{Path: path, Help: "Not in this release.", Answers: never, Fields: []engine.Field{{Name: "rest", Help: "Any path."}},
+		all = append(all, engine.Route{Path: path, Help: "This endpoint is not available in this release.", Answers: never, Fields: []engine.Field{{Name: "rest", Help: "Any path."}},
 			Read: notYet, Write: notYet, Delete: notYet, List: notYet})
 	}
 	return all
 }
 
 func notYet(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "identity/%s is not in this release", req.Path)
+	return nil, engine.Errorf(engine.NotFound, "identity/%s is not available in this release", req.Path)
 }
 
 // traits are the parameters that entities and groups share; nil means not given.
 type traits struct {
-	Metadata *map[string]string `param:"metadata" help:"Keys and values, for templates of policies."`
-	Policies *[]string          `param:"policies" help:"Policies, besides those of the token."`
+	Metadata *map[string]string `param:"metadata" help:"Metadata, which templated policies can use."`
+	Policies *[]string          `param:"policies" help:"Policies that apply in addition to the token's own policies."`
 }
 
 // take changes the given ones.
@@ -69,9 +69,9 @@ func shownPolicies(policies, written []string) []string {
 
 // What the routes of entities and groups name them by.
 var (
-	idField     = engine.Field{Name: "id", Help: "ID."}
-	nameField   = engine.Field{Name: "name", Help: "Name, unique whatever its case; one is made up if there is none."}
-	foldedField = engine.Field{Name: "name", Type: engine.Name, Help: "Name, in any case."}
+	idField     = engine.Field{Name: "id", Help: "ID of the entity or group."}
+	nameField   = engine.Field{Name: "name", Help: "Name. It must be unique, ignoring case. If omitted, a name is generated."}
+	foldedField = engine.Field{Name: "name", Type: engine.Name, Help: "Name. It is not case-sensitive."}
 )
 
 // pathName returns the name at the end of the path as the caller wrote it. The route's parameter has it in
@@ -79,7 +79,7 @@ var (
 func pathName(req *engine.Request, prefix string) (string, error) {
 	name := req.Path[len(prefix):]
 	if identity.Fold(name) != req.Data.String("name") {
-		return "", engine.Invalidf("the name in the path must not begin or end with a blank")
+		return "", engine.Invalidf("the name in the path must not begin or end with whitespace")
 	}
 	return name, nil
 }
@@ -138,7 +138,7 @@ func checkAccessor(r *mount.Routing, accessor string) error {
 		return engine.Invalidf("missing mount_accessor")
 	}
 	if m := r.ByAccessor(accessor); m == nil || !m.Entry.Auth() {
-		return engine.Invalidf("invalid mount accessor %q: \"auth list\" shows those of the auth methods", accessor)
+		return engine.Invalidf("invalid mount accessor %q: \"auth list\" shows the accessor of each auth method", accessor)
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func TestIdentityAPI(t *testing.T) {
 		}
 	}
 	s.Fails(engine.Invalid, "blank", s.Root, engine.Read, "identity/entity/name/ bob smith", "") // one spelling a path, for policies
-	s.Fails(engine.Invalid, "entity not found from id", s.Root, engine.Update, "identity/entity/id/none", `{"name":"x"}`)
+	s.Fails(engine.Invalid, "no entity has this ID", s.Root, engine.Update, "identity/entity/id/none", `{"name":"x"}`)
 	s.Fails(engine.Invalid, "end with a slash", s.Root, engine.Update, "identity/entity", `{"name":"a/"}`)
 	s.Fails(engine.Invalid, "metadata", s.Root, engine.Update, "identity/entity", `{"metadata":{"a":"`+strings.Repeat("x", 513)+`"}}`)
 	second := created(s, "entity", `{"name":"second"}`)
@@ -140,7 +140,7 @@ func TestIdentityAPI(t *testing.T) {
 	if got["canonical_id"] != id || got["mount_accessor"] != sso || fmt.Sprint(got["custom_metadata"]) != "map[k:v]" || got["local"] != false {
 		t.Errorf("alias: %v", got)
 	}
-	s.Fails(engine.Invalid, "in this mount already", s.Root, engine.Update, "identity/entity-alias", `{"name":"robert","canonical_id":"`+id+`","mount_accessor":"`+sso+`"}`)
+	s.Fails(engine.Invalid, "already has the alias", s.Root, engine.Update, "identity/entity-alias", `{"name":"robert","canonical_id":"`+id+`","mount_accessor":"`+sso+`"}`)
 	s.Fails(engine.Invalid, "invalid mount accessor", s.Root, engine.Update, "identity/entity-alias", `{"name":"x","mount_accessor":"auth_nope"}`)
 	s.Fails(engine.Invalid, "invalid canonical ID", s.Root, engine.Update, "identity/entity-alias", `{"name":"x","canonical_id":"none","mount_accessor":"`+sso+`"}`)
 	s.Fails(engine.Invalid, "missing mount_accessor", s.Root, engine.Update, "identity/entity-alias", `{"name":"x"}`)
@@ -202,8 +202,8 @@ func TestIdentityAPI(t *testing.T) {
 	}
 	s.Must(s.Root, engine.Delete, "identity/group/name/ops", "")
 	s.Fails(engine.NotFound, "", s.Root, engine.Read, "identity/group/id/"+group, "")
-	s.Fails(engine.NotFound, "is not in this release", s.Root, engine.Read, "identity/oidc/nothing", "")
-	s.Fails(engine.NotFound, "is not in this release", s.Root, engine.Update, "identity/mfa/nothing", "{}")
+	s.Fails(engine.NotFound, "is not available in this release", s.Root, engine.Read, "identity/oidc/nothing", "")
+	s.Fails(engine.NotFound, "is not available in this release", s.Root, engine.Update, "identity/mfa/nothing", "{}")
 	s.Fails(engine.Invalid, "cannot disable", s.Root, engine.Delete, "sys/mounts/identity", "")
 }
 

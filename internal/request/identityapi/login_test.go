@@ -165,7 +165,7 @@ func TestEffectivePolicies(t *testing.T) {
 	want("enabled again", "own")
 	s.Must(s.Root, engine.Delete, "identity/entity/id/"+id, "")
 	want("deleted", "")
-	s.Fails(engine.Denied, "is gone", tok, engine.Read, "auth/token/lookup-self", "")
+	s.Fails(engine.Denied, "entity was deleted", tok, engine.Read, "auth/token/lookup-self", "")
 	if next := signIn(s, "ada", "").Auth.EntityID; next == id || next == "" {
 		t.Errorf("after its deletion the name is entity %q", next)
 	}

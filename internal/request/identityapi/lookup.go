@@ -11,11 +11,11 @@ import (
 
 // query has the parameters of a lookup. Exactly one of the ID, the name, the alias ID and the alias name is given.
 type query struct {
-	ID        string `param:"id" help:"ID."`
-	Name      string `param:"name" help:"Name."`
+	ID        string `param:"id" help:"ID to look up."`
+	Name      string `param:"name" help:"Name to look up."`
 	AliasID   string `param:"alias_id" help:"ID of an alias."`
-	AliasName string `param:"alias_name" help:"Name in an auth method."`
-	Accessor  string `param:"alias_mount_accessor" help:"Accessor of that method."`
+	AliasName string `param:"alias_name" help:"Name of an alias in its auth method."`
+	Accessor  string `param:"alias_mount_accessor" help:"Accessor of the alias's auth method."`
 }
 
 func queryOf(data engine.Data) (*query, error) {
@@ -33,7 +33,7 @@ func queryOf(data engine.Data) (*query, error) {
 	case given > 1:
 		return nil, engine.Invalidf("specify exactly one of id, name, alias_id and alias_name")
 	case given == 0:
-		return nil, engine.Invalidf("specify one of id, name, alias_id, and alias_name with alias_mount_accessor")
+		return nil, engine.Invalidf("specify one of: id, name, alias_id, or alias_name with alias_mount_accessor")
 	case q.AliasName != "" && q.Accessor == "":
 		return nil, engine.Invalidf("alias_name needs alias_mount_accessor")
 	}

@@ -41,10 +41,10 @@ type Status struct {
 	ID        string `json:"snapshot_id"`
 	Status    string `json:"status" enum:"loading,ready,error"`
 	ClusterID string `json:"cluster_id"`
-	CreatedAt string `json:"created_at" help:"When it was loaded."`
-	ExpiresAt string `json:"expires_at" help:"When it will be unloaded."`
+	CreatedAt string `json:"created_at" help:"When the snapshot was loaded."`
+	ExpiresAt string `json:"expires_at" help:"When the snapshot will be unloaded."`
 	TakenAt   string `json:"taken_at,omitempty" help:"When the snapshot was taken."`
-	Schedule  string `json:"auto_config_name,omitempty" help:"The schedule from whose storage it was loaded."`
+	Schedule  string `json:"auto_config_name,omitempty" help:"The schedule that the snapshot was loaded from."`
 	URL       string `json:"url,omitempty"`
 	Error     string `json:"error,omitempty"`
 }
@@ -187,9 +187,9 @@ func (s *Slot) Open(id string) (storage.Store, error) {
 	case e == nil || e.status.ID != id:
 		return nil, errNotLoaded
 	case e.status.Status == Loading:
-		return nil, engine.Invalidf("the snapshot is still loading: wait until sys/storage/raft/snapshot-load/%s says ready", id)
+		return nil, engine.Invalidf("the snapshot is still loading: wait until sys/storage/raft/snapshot-load/%s reports ready", id)
 	case e.status.Status == Failed:
-		return nil, engine.Invalidf("the snapshot failed to load: sys/storage/raft/snapshot-load/%s says why", id)
+		return nil, engine.Invalidf("the snapshot failed to load: read sys/storage/raft/snapshot-load/%s for the reason", id)
 	}
 	return s.current.store, nil
 }

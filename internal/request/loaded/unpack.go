@@ -22,7 +22,7 @@ const (
 	diskCheckStep = 8 << 20   // bytes written between two checks
 )
 
-var errNoRoom = engine.Invalidf("the snapshot does not fit on the active node's disk, so nothing was loaded. Free the snapshot's size and %d MiB in the data directory", diskReserve>>20)
+var errNoRoom = engine.Invalidf("the snapshot does not fit on the active node's disk, so nothing was loaded. The data directory needs free space for the snapshot plus %d MiB", diskReserve>>20)
 
 // unpack copies the snapshot in r into t, with its values encrypted as they are. If this cluster's keys signed it, it returns the decrypting store.
 func (c Config) unpack(ctx context.Context, r io.Reader, t *table) (storage.Store, snapshot.Meta, error) {

@@ -12,10 +12,10 @@ type Envelope struct {
 	RequestID     string    `json:"request_id"`
 	LeaseID       string    `json:"lease_id"`
 	Renewable     bool      `json:"renewable"`
-	LeaseDuration int64     `json:"lease_duration" help:"Seconds."`
-	WrapInfo      *WrapInfo `json:"wrap_info" help:"Where the answer is, if it was asked for wrapped."`
+	LeaseDuration int64     `json:"lease_duration" help:"In seconds."`
+	WrapInfo      *WrapInfo `json:"wrap_info" help:"The wrapping token, if response wrapping was requested."`
 	Warnings      []string  `json:"warnings" api:"null"`
-	Auth          *Auth     `json:"auth" help:"The token of a login."`
+	Auth          *Auth     `json:"auth" help:"The token that a login issued."`
 	MountType     string    `json:"mount_type"`
 }
 
@@ -23,23 +23,23 @@ type Envelope struct {
 type Auth struct {
 	ClientToken      string            `json:"client_token"`
 	Accessor         string            `json:"accessor"`
-	Policies         []string          `json:"policies" help:"All that count."`
+	Policies         []string          `json:"policies" help:"All policies that apply to the token."`
 	TokenPolicies    []string          `json:"token_policies"`
 	IdentityPolicies []string          `json:"identity_policies,omitempty"`
 	Metadata         map[string]string `json:"metadata" api:"null"`
-	LeaseDuration    int64             `json:"lease_duration" help:"Seconds."`
+	LeaseDuration    int64             `json:"lease_duration" help:"In seconds."`
 	Renewable        bool              `json:"renewable"`
 	EntityID         string            `json:"entity_id"`
 	TokenType        string            `json:"token_type" enum:",service,batch"`
 	Orphan           bool              `json:"orphan"`
-	MFARequirement   *MFARequirement   `json:"mfa_requirement" help:"Second factors that are to be proved at sys/mfa/validate before there is a token."`
+	MFARequirement   *MFARequirement   `json:"mfa_requirement" help:"Second factors that must be validated at sys/mfa/validate before a token is issued."`
 	NumUses          int               `json:"num_uses"`
 }
 
 // MFARequirement says which second factors a login needs.
 type MFARequirement struct {
 	RequestID   string                   `json:"mfa_request_id"`
-	Constraints map[string]MFAConstraint `json:"mfa_constraints" help:"By the name of the enforcement; all of them must be met."`
+	Constraints map[string]MFAConstraint `json:"mfa_constraints" help:"The constraints, keyed by enforcement name. All of them must be met."`
 }
 
 // MFAConstraint is met by any of its methods.
@@ -53,14 +53,14 @@ type MFAMethod struct {
 	ID           string `json:"id"`
 	UsesPasscode bool   `json:"uses_passcode"`
 	Name         string `json:"name,omitempty"`
-	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"The person has no second factor for this constraint yet, and may make one: at self-enroll, below the method's type in identity/mfa/method/."`
+	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"The user has no second factor for this constraint yet, and can enroll one at identity/mfa/method/TYPE/self-enroll."`
 }
 
 // WrapInfo is where a wrapped answer is.
 type WrapInfo struct {
 	Token           string `json:"token"`
 	Accessor        string `json:"accessor"`
-	TTL             int64  `json:"ttl" help:"Seconds."`
+	TTL             int64  `json:"ttl" help:"In seconds."`
 	CreationTime    string `json:"creation_time"`
 	CreationPath    string `json:"creation_path"`
 	WrappedAccessor string `json:"wrapped_accessor,omitempty"`
@@ -76,20 +76,20 @@ func (d *Document) responses(r *engine.Route, op engine.Operation) schema.Object
 	out := schema.Object{"default": schema.Object{"$ref": "#/components/responses/Refused"}}
 	answer, said := r.Answer(op)
 	if maybe, ok := answer.(engine.Maybe); ok {
-		out["204"] = schema.Object{"description": "Done, and there is nothing to say."}
+		out["204"] = schema.Object{"description": "Success, with no content."}
 		answer = maybe.Data
 	}
 	switch a := answer.(type) {
 	case engine.Never:
 	case engine.Nothing:
-		out["204"] = schema.Object{"description": "Done."}
+		out["204"] = schema.Object{"description": "Success."}
 	case engine.Accepted:
-		out["202"] = schema.Object{"description": "Begun.", "content": content("application/json", d.body(engine.Envelope{}))}
+		out["202"] = schema.Object{"description": "Accepted. The operation has started.", "content": content("application/json", d.body(engine.Envelope{}))}
 	case engine.Stream:
 		out["200"] = schema.Object{"description": "OK", "content": content(string(a), schema.Object{"type": "string", "format": "binary"})}
 	default:
 		if !said && op == engine.Delete {
-			out["204"] = schema.Object{"description": "Done."}
+			out["204"] = schema.Object{"description": "Success."}
 			break
 		}
 		ok := schema.Object{"description": "OK"}

@@ -57,7 +57,7 @@ func (d *Document) Object() schema.Object {
 		"info": schema.Object{
 			"title": "Strongroom API",
 			"description": "HTTP API of a Strongroom server, compatible with Vault's. All routes are prefixed with `/v1/`. A request with `X-Vault-Wrap-TTL` " +
-				"is answered with `wrap_info` alone: `data` and `auth` are null then.",
+				"returns only `wrap_info`, and its `data` and `auth` are null.",
 			"version": cmp.Or(d.version, "0.0.0"),
 			"license": schema.Object{"name": "Mozilla Public License 2.0", "url": "https://www.mozilla.org/en-US/MPL/2.0"},
 		},
@@ -65,7 +65,7 @@ func (d *Document) Object() schema.Object {
 		"paths":   d.paths,
 		"components": schema.Object{
 			"schemas":   d.book.Schemas,
-			"responses": schema.Object{"Refused": schema.Object{"description": "Nothing was done, or what the text says.", "content": content("application/json", refused)}},
+			"responses": schema.Object{"Refused": schema.Object{"description": "The request failed. Nothing was changed, unless the error states otherwise.", "content": content("application/json", refused)}},
 		},
 	}
 }
@@ -113,7 +113,7 @@ func pathParameters(at Place, path string, fields []engine.Field) []schema.Objec
 	if at.Generic {
 		name, given := at.parameter()
 		described[name] = true
-		params = append(params, schema.Object{"name": name, "in": "path", "required": true, "description": "Path that the backend was mounted at",
+		params = append(params, schema.Object{"name": name, "in": "path", "required": true, "description": "Path where the backend is mounted",
 			"schema": schema.Object{"type": "string", "default": given}})
 	}
 	for _, f := range fields {

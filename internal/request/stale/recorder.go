@@ -135,7 +135,7 @@ func (r *Recorder) Run(ctx context.Context, logger hclog.Logger) {
 			return
 		}
 		if err := r.Flush(ctx); err != nil {
-			logger.Debug("cannot store the last reads of secrets; retrying", "error", err)
+			logger.Debug("cannot store the last-read times of secrets; retrying", "error", err)
 		}
 	}
 }

@@ -23,7 +23,7 @@ const (
 )
 
 type staleSecret struct {
-	Path  string `json:"path" help:"Mount and name, as vault kv takes them."`
+	Path  string `json:"path" help:"Path of the secret including its mount, as used with vault kv."`
 	Mount string `json:"mount"`
 	Name  string `json:"name"`
 	kv.Finding
@@ -34,14 +34,14 @@ type staleSecrets struct {
 	Total        int               `json:"total" help:"Number of entries, including those beyond the limit."`
 	Checked      int               `json:"checked" help:"Number of secrets that the caller may see, and that were checked."`
 	Truncated    bool              `json:"truncated"`
-	Counts       map[string]int    `json:"counts" help:"The total by reason."`
-	TrackedSince map[string]string `json:"tracked_since" help:"The day since which reads are tracked, by mount."`
+	Counts       map[string]int    `json:"counts" help:"Number of entries for each reason."`
+	TrackedSince map[string]string `json:"tracked_since" help:"For each mount, the date when read tracking started."`
 }
 
 // Routes returns the route of sys/kv/stale.
 func (m *Monitor) Routes() []engine.Route {
 	return []engine.Route{{
-		Path: "kv/stale", Help: "KV secrets that are expired, due for rotation or unread, or hold an expiring certificate.",
+		Path: "kv/stale", Help: "List the KV secrets that are expired, due for rotation or unread, or that contain an expiring certificate.",
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
 			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},

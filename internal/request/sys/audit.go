@@ -18,8 +18,8 @@ type auditRoutes struct{ journal *audit.Journal }
 
 func (r auditRoutes) routes() []engine.Route {
 	header := []engine.Field{
-		{Name: "header", Help: "Name of the request header, in any case."},
-		{Name: "hmac", Type: engine.Bool, Help: "Record its hash instead of its value."},
+		{Name: "header", Help: "Name of the request header. It is not case-sensitive."},
+		{Name: "hmac", Type: engine.Bool, Help: "Record the header's hash instead of its value."},
 	}
 	headers := "config/auditing/request-headers"
 	headersOf := engine.TopLevel{Data: auditedHeaders{}}
@@ -27,13 +27,13 @@ func (r auditRoutes) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "audit", Help: "List the enabled audit devices.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: devices, engine.List: devices}, Read: call.Handle(r.listAudit), List: call.Handle(r.listAudit)},
 		{Path: "audit/{path...}", Help: "Enable or disable an audit device.", Fields: param.Fields[deviceInput](), Sudo: true, Answers: engine.Answers{engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}, Write: call.Handle(r.enableAudit), Delete: call.Handle(r.disableAudit)},
-		{Path: "audit-hash/{path...}", Help: "The hash that an audit device records in the place of a text.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: auditHash{}}}, Write: call.Handle(r.auditHash), Fields: []engine.Field{
-			{Name: "path", Help: "Where the device is in sys/audit."}, {Name: "input", Required: true, Help: "The text."}}},
-		{Path: headers, Help: "List the request headers that are recorded.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: headersOf, engine.List: headersOf}, Read: call.Handle(r.listHeaders), List: call.Handle(r.listHeaders)},
-		{Path: headers + "/{header}", Help: "Have a request header recorded, or no longer.", Fields: header, Sudo: true, AnyNode: true,
+		{Path: "audit-hash/{path...}", Help: "Compute the hash that an audit device would record for a string.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: auditHash{}}}, Write: call.Handle(r.auditHash), Fields: []engine.Field{
+			{Name: "path", Help: "Path of the audit device, as listed in sys/audit."}, {Name: "input", Required: true, Help: "The string to hash."}}},
+		{Path: headers, Help: "List the request headers that the audit log records.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: headersOf, engine.List: headersOf}, Read: call.Handle(r.listHeaders), List: call.Handle(r.listHeaders)},
+		{Path: headers + "/{header}", Help: "Configure whether the audit log records a request header.", Fields: header, Sudo: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]audit.Header{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(r.readHeader), Write: call.Handle(r.writeHeader), Delete: call.Handle(r.deleteHeader)},
-		{Path: "internal/audit/search", Help: "Search what a file audit device of the node that answers holds, the newest first.", Sudo: true, AnyNode: true,
+		{Path: "internal/audit/search", Help: "Search the log of a file audit device on this node. The newest records come first.", Sudo: true, AnyNode: true,
 			Fields: param.Fields[searchInput](), Answers: engine.Answers{engine.Read: audit.Page{}}, Read: call.Handle(r.searchAudit)},
 	}
 }
@@ -57,26 +57,26 @@ type auditedHeaders struct {
 
 // deviceInput has the parameters of a new audit device.
 type deviceInput struct {
-	Path        string            `param:"path" help:"Where the device is in sys/audit."`
-	Type        string            `param:"type" help:"file, socket, syslog or http."`
-	Description string            `param:"description" help:"What this device is for."`
+	Path        string            `param:"path" help:"Path of the audit device, as listed in sys/audit."`
+	Type        string            `param:"type" help:"Type of the device: file, socket, syslog or http."`
+	Description string            `param:"description" help:"Description of the device."`
 	Options     map[string]string `param:"options" help:"Options of the device, such as file_path."`
 	Local       bool              `param:"local" help:"Kept for compatibility; there is no replication."`
 }
 
 // searchInput has the parameters of a search in the audit records.
 type searchInput struct {
-	Device     string `param:"device" help:"Where the device is in sys/audit; the first file device by default."`
-	From       string `param:"from" help:"Only records since then: RFC 3339, or seconds since 1970."`
-	To         string `param:"to" help:"Only records until then: RFC 3339, or seconds since 1970."`
-	Type       string `param:"type" help:"Only records of type request or response."`
-	Operation  string `param:"operation" help:"Only records of this operation, such as update."`
-	PathPrefix string `param:"path_prefix" help:"Only records of paths that begin so."`
-	Name       string `param:"name" help:"Only records of who has this entity id, or a display name or metadata with this in it."`
-	Request    string `param:"request_id" help:"Only records of the request with this id."`
-	ErrorsOnly bool   `param:"errors_only" help:"Only records of requests that failed."`
-	Limit      int64  `param:"limit" default:"100" help:"How many records to return at most, up to 1000."`
-	Cursor     string `param:"cursor" help:"The next of the answer before: where to go on. An answer may have few records, or none, and a next."`
+	Device     string `param:"device" help:"Path of the audit device, as listed in sys/audit. The default is the first file device."`
+	From       string `param:"from" help:"Start of the time range, in RFC 3339 format or as Unix time in seconds."`
+	To         string `param:"to" help:"End of the time range, in RFC 3339 format or as Unix time in seconds."`
+	Type       string `param:"type" help:"Return only records of this type: request or response."`
+	Operation  string `param:"operation" help:"Return only records of this operation, such as update."`
+	PathPrefix string `param:"path_prefix" help:"Return only records whose path starts with this prefix."`
+	Name       string `param:"name" help:"Return only records whose caller has this entity ID, or has this string in its display name or metadata."`
+	Request    string `param:"request_id" help:"Return only records with this request ID."`
+	ErrorsOnly bool   `param:"errors_only" help:"Return only records of failed requests."`
+	Limit      int64  `param:"limit" default:"100" help:"Maximum number of records, up to 1000."`
+	Cursor     string `param:"cursor" help:"Continue a search from the \"next\" value of the previous response. A response can include \"next\" even if it has few or no records."`
 }
 
 func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -109,7 +109,7 @@ func moment(name, text string) (time.Time, error) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return t, engine.Invalidf("%s must be a time such as 2026-01-02T15:04:05Z, or seconds since 1970", name)
+		return t, engine.Invalidf("%s must be a time such as 2026-01-02T15:04:05Z, or Unix time in seconds", name)
 	}
 	return t, nil
 }
@@ -140,7 +140,7 @@ func (r auditRoutes) enableAudit(ctx context.Context, c *call.Call, req *engine.
 		return nil, err
 	}
 	if in.Type == "" {
-		return nil, engine.Invalidf("type is missing: file, socket, syslog or http")
+		return nil, engine.Invalidf("type is missing: use file, socket, syslog or http")
 	}
 	return nil, auditError(r.journal.Enable(ctx, c.Tx, audit.Spec{Path: in.Path, Type: in.Type, Description: in.Description, Options: in.Options, Local: in.Local}))
 }
@@ -173,7 +173,7 @@ func (r auditRoutes) readHeader(ctx context.Context, c *call.Call, req *engine.R
 	name := req.Data.String("header")
 	h, ok := headers[audit.HeaderName(name)]
 	if !ok {
-		return nil, engine.Invalidf("Could not find header in config")
+		return nil, engine.Invalidf("the header is not in the audit configuration")
 	}
 	return &engine.Response{TopLevel: true, Data: map[string]any{name: h}}, nil // as the caller spells it: clients look for that
 }

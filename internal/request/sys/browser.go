@@ -17,16 +17,16 @@ type browserRoutes struct{ settings *browser.Store }
 
 func (r browserRoutes) routes() []engine.Route {
 	header := []engine.Field{
-		{Name: "header", Help: "Name of the header, in any case."},
-		{Name: "values", Type: engine.StringList, Help: "Its values."},
-		{Name: "multivalue", Type: engine.Bool, Help: "When reading: all values, not the first only."},
+		{Name: "header", Help: "Name of the header. It is not case-sensitive."},
+		{Name: "values", Type: engine.StringList, Help: "Values of the header."},
+		{Name: "multivalue", Type: engine.Bool, Help: "On a read, return all values instead of only the first."},
 	}
 	return []engine.Route{
-		{Path: "config/cors", Help: "Which pages of other origins may use the API.", Fields: param.Fields[corsInput](), Sudo: true, RootOnly: true, AnyNode: true,
+		{Path: "config/cors", Help: "Configure CORS, which lets web pages from other origins use the API.", Fields: param.Fields[corsInput](), Sudo: true, RootOnly: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: corsSettings{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(r.readCORS), Write: call.Handle(writeCORS), Delete: call.Handle(deleteCORS)},
 		{Path: "config/ui/headers", Help: "List the headers that the web UI's pages are served with.", Sudo: true, RootOnly: true, AnyNode: true,
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(r.listUIHeaders)},
-		{Path: "config/ui/headers/{header}", Help: "A header that the web UI's pages are served with.", Fields: header, Sudo: true, RootOnly: true, AnyNode: true,
+		{Path: "config/ui/headers/{header}", Help: "Manage a header that the web UI's pages are served with.", Fields: header, Sudo: true, RootOnly: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: uiHeader{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(r.readUIHeader), Write: call.Handle(writeUIHeader), Delete: call.Handle(deleteUIHeader)},
 	}
@@ -47,10 +47,10 @@ type uiHeader struct {
 // corsInput has the parameters of sys/config/cors.
 type corsInput struct {
 	Enabled     bool     `param:"enabled" help:"Kept for compatibility: writing allowed_origins enables CORS, deleting disables it."`
-	Enable      bool     `param:"enable" help:"The same." of:"enabled"`
+	Enable      bool     `param:"enable" help:"Alias for enabled." of:"enabled"`
 	Origins     []string `param:"allowed_origins" help:"The origins whose pages may use the API, or *."`
-	Headers     []string `param:"allowed_headers" help:"Request headers that these pages may send, beside the standard ones."`
-	Credentials bool     `param:"allow_credentials" help:"Let browsers send client certificates and the like with the requests of these pages."`
+	Headers     []string `param:"allowed_headers" help:"Request headers that these pages may send, in addition to the standard headers."`
+	Credentials bool     `param:"allow_credentials" help:"Let browsers send credentials, such as client certificates, with requests from these pages."`
 }
 
 func (r browserRoutes) readCORS(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
@@ -125,7 +125,7 @@ func writeUIHeader(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		full = len(s.UI) > 64
 	})
 	if full {
-		return nil, engine.Invalidf("there are 64 headers already: delete one")
+		return nil, engine.Invalidf("the limit of 64 headers has been reached: delete one first")
 	}
 	return nil, err
 }

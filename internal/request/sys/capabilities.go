@@ -14,16 +14,16 @@ import (
 // (https://developer.hashicorp.com/vault/api-docs/system/capabilities).
 func capabilityRoutes() []engine.Route {
 	paths := []engine.Field{
-		{Name: "paths", Type: engine.StringList, Help: "The paths to ask about."},
-		{Name: "path", Type: engine.StringList, Help: "The same, by its old name.", Of: "paths"},
-		{Name: "token", Help: "The token to ask about."},
-		{Name: "accessor", Help: "Its accessor."},
+		{Name: "paths", Type: engine.StringList, Help: "The paths to check."},
+		{Name: "path", Type: engine.StringList, Help: "Legacy name for paths.", Of: "paths"},
+		{Name: "token", Help: "The token to check."},
+		{Name: "accessor", Help: "Accessor of the token to check."},
 	}
 	can := engine.Answers{engine.Update: engine.TopLevel{Data: map[string][]string{}}}
 	return []engine.Route{
-		{Path: "capabilities-self", Help: "What the calling token may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesSelf)},
-		{Path: "capabilities", Help: "What a token may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.MustExist))},
-		{Path: "capabilities-accessor", Help: "What the token with an accessor may do on paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.ByAccessor))},
+		{Path: "capabilities-self", Help: "Return the calling token's capabilities on the given paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesSelf)},
+		{Path: "capabilities", Help: "Return a token's capabilities on the given paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.MustExist))},
+		{Path: "capabilities-accessor", Help: "Return a token's capabilities on the given paths, by its accessor.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.ByAccessor))},
 	}
 }
 
@@ -57,7 +57,7 @@ func capabilities(acl *policy.ACL, known func(string) (string, bool), req *engin
 	case len(paths) == 0:
 		return nil, engine.Invalidf("paths must be supplied")
 	case len(paths) > maxChecked:
-		return nil, engine.Invalidf("at most %d paths are checked at once, not %d: ask again for the rest", maxChecked, len(paths))
+		return nil, engine.Invalidf("a request can check at most %d paths, not %d: send the rest in another request", maxChecked, len(paths))
 	}
 	data := map[string]any{}
 	for _, p := range paths {

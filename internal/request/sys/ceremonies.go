@@ -14,14 +14,14 @@ import (
 // begin and so block, what the holders of the shares do. Listeners can be
 // configured to let them pass as servers of old did, but for cancelling.
 func ceremonyRoutes() []engine.Route {
-	share := []engine.Field{{Name: "key", Help: "One key share."}, {Name: "nonce", Help: "Of the ceremony."}}
+	share := []engine.Field{{Name: "key", Help: "One key share."}, {Name: "nonce", Help: "Nonce of the operation."}}
 	rekey := []engine.Field{
-		{Name: "secret_shares", Type: engine.Int, Help: "Number of key shares."}, {Name: "secret_threshold", Type: engine.Int, Help: "Shares needed."},
+		{Name: "secret_shares", Type: engine.Int, Help: "Number of key shares."}, {Name: "secret_threshold", Type: engine.Int, Help: "Number of key shares required to reconstruct the key."},
 		{Name: "pgp_keys", Type: engine.StringList, Help: "PGP keys that encrypt the shares."},
-		{Name: "backup", Type: engine.Bool, Help: "Keep the encrypted shares."},
-		{Name: "require_verification", Type: engine.Bool, Help: "Prove the new shares before they count."}, share[1],
+		{Name: "backup", Type: engine.Bool, Help: "Store a backup of the PGP-encrypted shares."},
+		{Name: "require_verification", Type: engine.Bool, Help: "Require the new shares to be verified before they take effect."}, share[1],
 	}
-	root := []engine.Field{{Name: "otp", Help: "One-time password to encode the token with."}, {Name: "pgp_key", Help: "PGP key to encrypt it with."}}
+	root := []engine.Field{{Name: "otp", Help: "One-time password to encode the token with."}, {Name: "pgp_key", Help: "PGP key to encrypt the token with."}}
 	route := func(path, help string, fields []engine.Field, answer any) engine.Route {
 		return engine.Route{Path: path, Help: help, Fields: fields, Sudo: true, External: true, Write: notStreamed, Answers: engine.Answers{engine.Update: engine.Bare{Data: answer}}}
 	}
@@ -34,15 +34,15 @@ func ceremonyRoutes() []engine.Route {
 		return r
 	}
 	routes := []engine.Route{
-		seen(route("generate-root/attempt", "Begin, see or give up the making of a root token.", root, RootStatus{})),
-		seen(route("generate-root", "The same, by its old path.", root, RootStatus{})),
-		route("generate-root/update", "Enter a key share for it.", share, RootStatus{}),
-		route("rekey-recovery-key/first", "Create the first recovery keys of a cluster that initialized itself. They need verification.", rekey[:4], RekeyResult{}),
+		seen(route("generate-root/attempt", "Start, read or cancel a root token generation.", root, RootStatus{})),
+		seen(route("generate-root", "Legacy path for generate-root/attempt.", root, RootStatus{})),
+		route("generate-root/update", "Submit a key share for the root token generation.", share, RootStatus{}),
+		route("rekey-recovery-key/first", "Create the first recovery keys of a cluster that initialized itself. The keys must then be verified.", rekey[:4], RekeyResult{}),
 	}
 	for _, base := range []string{"rekey", "rekey-recovery-key"} {
-		routes = append(routes, seen(route(base+"/init", "Begin, see or give up a rekey.", rekey, RekeyStatus{})),
-			route(base+"/update", "Enter a key share for it.", share, rekeyed{}),
-			seen(route(base+"/verify", "Enter a new key share to verify it.", share, VerifyStatus{})))
+		routes = append(routes, seen(route(base+"/init", "Start, read or cancel a rekey.", rekey, RekeyStatus{})),
+			route(base+"/update", "Submit a key share for the rekey.", share, rekeyed{}),
+			seen(route(base+"/verify", "Submit a new key share to verify the rekey.", share, VerifyStatus{})))
 	}
 	return routes
 }

@@ -12,8 +12,8 @@ import (
 func counterRoutes() []engine.Route {
 	never := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}}
 	return []engine.Route{
-		{Path: "internal/counters/entities", Help: "How many entities there are.", Answers: engine.Answers{engine.Read: counted[entityCounter]{}}, AnyNode: true, Read: call.Handle(countEntities)},
-		{Path: "internal/counters/tokens", Help: "How many service tokens there are.", Answers: engine.Answers{engine.Read: counted[tokenCounter]{}}, AnyNode: true, Read: call.Handle(countTokens)},
+		{Path: "internal/counters/entities", Help: "Count the entities.", Answers: engine.Answers{engine.Read: counted[entityCounter]{}}, AnyNode: true, Read: call.Handle(countEntities)},
+		{Path: "internal/counters/tokens", Help: "Count the service tokens.", Answers: engine.Answers{engine.Read: counted[tokenCounter]{}}, AnyNode: true, Read: call.Handle(countTokens)},
 		{Path: "internal/counters/{rest...}", Help: "Clients and requests are not counted.", Fields: []engine.Field{{Name: "rest", Help: "Any path."}}, Answers: never, Read: notCounted, Write: notCounted},
 	}
 }
@@ -49,5 +49,5 @@ func count(name string, n int) *engine.Response {
 }
 
 func notCounted(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "this server does not count clients, as no licence depends on them; sys/metrics tells of requests, tokens and leases")
+	return nil, engine.Errorf(engine.NotFound, "this server does not count clients, because no licence depends on them; see sys/metrics for requests, tokens and leases")
 }

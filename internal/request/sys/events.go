@@ -11,24 +11,24 @@ import (
 // routes, for authorization and help: httpapi serves the WebSocket itself.
 func eventRoutes() []engine.Route {
 	fields := []engine.Field{
-		{Name: "type", Type: engine.String, Required: true, Help: `Type of the events, such as kv-v2/data-write; "*" stands for any text.`},
-		{Name: "json", Type: engine.Bool, Help: "Send CloudEvents as JSON; else the protobuf message EventReceived."},
-		{Name: "namespaces", Type: engine.StringList, Help: "Patterns of namespaces below the request's own, besides that. May be repeated."},
-		{Name: "filter", Type: engine.String, Help: `Expression that events must meet, such as data_path == "secret/data/app".`},
+		{Name: "type", Type: engine.String, Required: true, Help: `Event type, such as kv-v2/data-write. "*" is a wildcard.`},
+		{Name: "json", Type: engine.Bool, Help: "Send CloudEvents as JSON instead of the protobuf message EventReceived."},
+		{Name: "namespaces", Type: engine.StringList, Help: "Patterns for child namespaces to include in addition to the request's namespace. May be repeated."},
+		{Name: "filter", Type: engine.String, Help: `Expression that events must match, such as data_path == "secret/data/app".`},
 	}
 	return []engine.Route{
 		{
 			Path: "events/subscribe/{type...}", Fields: fields, Answers: engine.Answers{engine.Read: engine.Never{}}, Read: notWebSocket,
-			Help: "Tells of changes as they happen, by WebSocket: one message an event.",
+			Help: "Subscribe to events over a WebSocket. Each message contains one event.",
 		},
 		{
 			Path: "events/follow/{type...}", Fields: fields, Answers: engine.Answers{engine.Read: engine.Never{}}, Read: notWebSocket, Self: true,
-			Help: "Tells of changes to what the calling token may read, and of nothing else: events/subscribe without a policy of its own.",
+			Help: "Subscribe to changes in only the data that the calling token can read. Unlike events/subscribe, this needs no extra policy.",
 		},
 	}
 }
 
 // notWebSocket answers who asks by plain HTTP and may subscribe.
 func notWebSocket(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Invalidf("events are sent by WebSocket: connect to this path with a ws:// or wss:// client, or use \"vault events subscribe\"")
+	return nil, engine.Invalidf("events are sent over a WebSocket: connect to this path with a ws:// or wss:// client, or use \"vault events subscribe\"")
 }

@@ -7,15 +7,15 @@ import (
 
 // ExportInput says who can open an export.
 type ExportInput struct {
-	AgeRecipients []string `param:"age_recipients" help:"Public keys of age (age1…): the holder of each can open the export."`
-	PGPKeys       []string `param:"pgp_keys" help:"Public PGP keys, base64 or armored: the same for them."`
-	Unencrypted   bool     `param:"unencrypted" help:"Answer everything in plain text."`
+	AgeRecipients []string `param:"age_recipients" help:"age public keys (age1…). Each matching private key can decrypt the export."`
+	PGPKeys       []string `param:"pgp_keys" help:"PGP public keys, in base64 or ASCII armor. Each matching private key can decrypt the export."`
+	Unencrypted   bool     `param:"unencrypted" help:"Return all data in plaintext."`
 }
 
 // exportRoutes give sys/storage/export its place among the routes, for authorization, audit and help: httpapi serves the stream.
 func exportRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "storage/export", Help: "Export all that the cluster keeps, decrypted, for a PGP or an age key.", Sudo: true, RootOnly: true, External: true,
+		Path: "storage/export", Help: "Export all of the cluster's data, decrypted from storage and encrypted to a PGP or age key.", Sudo: true, RootOnly: true, External: true,
 		Fields: param.Fields[ExportInput](), Answers: engine.Answers{engine.Update: engine.Stream("application/octet-stream")}, Write: notStreamed,
 	}}
 }
@@ -27,7 +27,7 @@ func ParseExport(body []byte) (*ExportInput, error) {
 		return nil, err
 	}
 	if len(unknown) > 0 {
-		return nil, engine.Invalidf("the parameter %q is not known: age_recipients, pgp_keys and unencrypted are", unknown[0])
+		return nil, engine.Invalidf("unknown parameter %q: the parameters are age_recipients, pgp_keys and unencrypted", unknown[0])
 	}
 	return param.Decode[ExportInput](data)
 }

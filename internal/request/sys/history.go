@@ -14,7 +14,7 @@ import (
 // historyRoutes serve sys/version-history
 // (https://developer.hashicorp.com/vault/api-docs/system/version-history).
 func historyRoutes() []engine.Route {
-	return []engine.Route{{Path: "version-history", Help: "The versions that have served this cluster, the oldest first.", AnyNode: true,
+	return []engine.Route{{Path: "version-history", Help: "List the server versions that this cluster has run, oldest first.", AnyNode: true,
 		Answers: engine.Answers{engine.List: engine.Named[installedVersion]{}}, List: call.Handle(versionHistory)}}
 }
 

@@ -16,7 +16,7 @@ import (
 // (https://developer.hashicorp.com/vault/api-docs/system/host-info): the machine
 // of the active node. What cannot be read is left out, with a warning.
 func hostRoutes() []engine.Route {
-	return []engine.Route{{Path: "host-info", Help: "The machine that this server runs on.",
+	return []engine.Route{{Path: "host-info", Help: "Read information about the host that this server runs on.",
 		Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]any{}}}, Read: hostInfo}}
 }
 

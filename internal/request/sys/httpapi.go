@@ -18,13 +18,13 @@ type Health struct {
 	Initialized bool   `json:"initialized"`
 	Sealed      bool   `json:"sealed"`
 	Standby     bool   `json:"standby"`
-	Time        int64  `json:"server_time_utc" help:"Seconds since 1970."`
-	Version     string `json:"version" help:"Of the API, as clients compare it."`
-	Strongroom  string `json:"strongroom_version" help:"Of this server."`
+	Time        int64  `json:"server_time_utc" help:"Unix time, in seconds."`
+	Version     string `json:"version" help:"API version, which clients use for version checks."`
+	Strongroom  string `json:"strongroom_version" help:"Strongroom version of this server."`
 	ClusterName string `json:"cluster_name,omitempty"`
 	ClusterID   string `json:"cluster_id,omitempty"`
 	Removed     *bool  `json:"removed_from_cluster,omitempty"`
-	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"Of a standby: whether it knows a leader."`
+	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"On a standby, whether the node knows the current leader."`
 
 	// Enterprise's in Vault; always the same here.
 	PerformanceStandby bool   `json:"performance_standby"`
@@ -39,15 +39,15 @@ type Health struct {
 // SealStatus is whether a node is sealed, and how far unsealing is
 // (https://developer.hashicorp.com/vault/api-docs/system/seal-status).
 type SealStatus struct {
-	Type             string `json:"type" help:"Of the seal, such as shamir."`
+	Type             string `json:"type" help:"Type of the seal, such as shamir."`
 	Initialized      bool   `json:"initialized"`
 	Sealed           bool   `json:"sealed"`
-	T                int    `json:"t" help:"Key shares needed."`
-	N                int    `json:"n" help:"Key shares that there are."`
-	Progress         int    `json:"progress" help:"Key shares entered so far."`
+	T                int    `json:"t" help:"Number of key shares required to unseal."`
+	N                int    `json:"n" help:"Total number of key shares."`
+	Progress         int    `json:"progress" help:"Number of key shares submitted so far."`
 	Nonce            string `json:"nonce"`
-	Version          string `json:"version" help:"Of the API, as clients compare it."`
-	Strongroom       string `json:"strongroom_version" help:"Of this server."`
+	Version          string `json:"version" help:"API version, which clients use for version checks."`
+	Strongroom       string `json:"strongroom_version" help:"Strongroom version of this server."`
 	BuildDate        string `json:"build_date"`
 	Migration        bool   `json:"migration"`
 	RecoverySeal     bool   `json:"recovery_seal"`
@@ -57,18 +57,18 @@ type SealStatus struct {
 	ClusterName      string `json:"cluster_name,omitempty"`
 	ClusterID        string `json:"cluster_id,omitempty"`
 
-	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"The recovery keys unseal without any other seal, and open every snapshot. Left out without recovery keys."`
-	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Left out if key shares are the only seal."`
+	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"The recovery keys can unseal the cluster without any other seal, and decrypt every snapshot. Omitted if there are no recovery keys."`
+	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if key shares are the only seal."`
 
-	VaultData string   `json:"vault_data,omitempty" help:"Set while the node does not serve because its storage directory has Vault's data: found or conflict."`
-	Warnings  []string `json:"warnings,omitempty" help:"What the node has found, and what to do."`
+	VaultData string   `json:"vault_data,omitempty" help:"Set to found or conflict while the node does not serve requests because its storage directory contains Vault's data."`
+	Warnings  []string `json:"warnings,omitempty" help:"Problems that the node has found, and how to resolve them."`
 
 	Restore *RestoreStatus `json:"restore,omitempty" help:"Set on an empty node with a restore block, and until restored data is unsealed."`
 }
 
 // RestoreStatus is how far the restore of an empty node is.
 type RestoreStatus struct {
-	State    string            `json:"state" help:"waiting, no-snapshot or restored."`
+	State    string            `json:"state" help:"State of the restore: waiting, no-snapshot or restored."`
 	Snapshot *RestoredSnapshot `json:"snapshot,omitempty"`
 }
 
@@ -78,7 +78,7 @@ type RestoredSnapshot struct {
 	Created     time.Time `json:"created"`
 	ClusterID   string    `json:"cluster_id"`
 	ClusterName string    `json:"cluster_name"`
-	Source      string    `json:"source" help:"upload or bucket."`
+	Source      string    `json:"source" help:"Source of the snapshot: upload or bucket."`
 }
 
 // Leader is which node leads, as the one that is asked knows it
@@ -88,7 +88,7 @@ type Leader struct {
 	Self           bool   `json:"is_self"`
 	APIAddr        string `json:"leader_address"`
 	ClusterAddr    string `json:"leader_cluster_address"`
-	ActiveTime     string `json:"active_time,omitempty" help:"Since when this node leads."`
+	ActiveTime     string `json:"active_time,omitempty" help:"When this node became the active node."`
 	CommittedIndex uint64 `json:"raft_committed_index"`
 	AppliedIndex   uint64 `json:"raft_applied_index"`
 
@@ -107,7 +107,7 @@ type Initialized struct {
 type Founded struct {
 	Keys            []string `json:"keys" help:"The key shares, in hexadecimal."`
 	KeysB64         []string `json:"keys_base64"`
-	RecoveryKeys    []string `json:"recovery_keys,omitempty" help:"With an auto seal: the shares of the recovery key."`
+	RecoveryKeys    []string `json:"recovery_keys,omitempty" help:"With an auto seal, the shares of the recovery key."`
 	RecoveryKeysB64 []string `json:"recovery_keys_base64,omitempty"`
 	RootToken       string   `json:"root_token"`
 	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"The cluster unseals itself, and the shares also unseal it and decrypt its snapshots."`
@@ -159,38 +159,38 @@ func httpRoutes() []engine.Route {
 		return out
 	}
 	shares := []engine.Field{
-		{Name: "secret_shares", Type: engine.Int, Help: "Number of key shares."}, {Name: "secret_threshold", Type: engine.Int, Help: "Shares needed."},
+		{Name: "secret_shares", Type: engine.Int, Help: "Number of key shares."}, {Name: "secret_threshold", Type: engine.Int, Help: "Number of key shares required to unseal."},
 		{Name: "pgp_keys", Type: engine.StringList, Help: "PGP keys that encrypt the shares."},
 	}
 	restored := engine.Maybe{Data: engine.Bare{Data: Restored{}}}
 	share := engine.Field{Name: "key", Help: "One key share."}
 	all := []engine.Route{
-		{Path: "health", Help: "Whether this node serves, by its status code.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Health{}}}, Read: byHTTP},
-		{Path: "seal-status", Help: "Whether this node is sealed, and how far unsealing is.", Answers: engine.Answers{engine.Read: engine.Bare{Data: SealStatus{}}}, Read: byHTTP},
-		{Path: "seal-backend-status", Help: "The health of each seal on this node.", Answers: engine.Answers{engine.Read: engine.Bare{Data: SealBackendStatus{}}}, Read: byHTTP},
-		{Path: "leader", Help: "Which node is the active one.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Leader{}}}, Read: byHTTP},
+		{Path: "health", Help: "Check the health of this node. The status code reports its state.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Health{}}}, Read: byHTTP},
+		{Path: "seal-status", Help: "Read the seal status of this node, and the unseal progress.", Answers: engine.Answers{engine.Read: engine.Bare{Data: SealStatus{}}}, Read: byHTTP},
+		{Path: "seal-backend-status", Help: "Read the health of each seal on this node.", Answers: engine.Answers{engine.Read: engine.Bare{Data: SealBackendStatus{}}}, Read: byHTTP},
+		{Path: "leader", Help: "Read which node is the active node.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Leader{}}}, Read: byHTTP},
 		{Path: "init", Help: "Initialize the server.", Read: byHTTP, Write: byHTTP,
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: Initialized{}}, engine.Update: engine.Bare{Data: Founded{}}}, Fields: append(slices.Clone(shares),
-				engine.Field{Name: "recovery_shares", Type: engine.Int, Help: "Shares of the recovery key."}, engine.Field{Name: "recovery_threshold", Type: engine.Int, Help: "Recovery shares needed."},
-				engine.Field{Name: "recovery_pgp_keys", Type: engine.StringList, Help: "PGP keys that encrypt them."}, engine.Field{Name: "root_token_pgp_key", Help: "PGP key that encrypts the root token."},
+				engine.Field{Name: "recovery_shares", Type: engine.Int, Help: "Number of recovery key shares."}, engine.Field{Name: "recovery_threshold", Type: engine.Int, Help: "Number of shares required to reconstruct the recovery key."},
+				engine.Field{Name: "recovery_pgp_keys", Type: engine.StringList, Help: "PGP keys that encrypt the recovery key shares."}, engine.Field{Name: "root_token_pgp_key", Help: "PGP key that encrypts the root token."},
 				engine.Field{Name: "stored_shares", Type: engine.Int, Help: "Without effect: each seal stores what it needs."})},
-		{Path: "unseal", Help: "Enter a key share, or begin again.", Answers: engine.Answers{engine.Update: engine.Bare{Data: SealStatus{}}}, Write: byHTTP, Fields: []engine.Field{share,
-			{Name: "reset", Type: engine.Bool, Help: "Forget the shares entered so far."}, {Name: "migrate", Type: engine.Bool, Help: "Migrate to another seal."}}},
-		{Path: "storage/import-in-place", Help: "Found a cluster from the data that Vault has left in this node's storage directory.", Write: byHTTP,
+		{Path: "unseal", Help: "Submit a key share to unseal the node, or reset the unseal progress.", Answers: engine.Answers{engine.Update: engine.Bare{Data: SealStatus{}}}, Write: byHTTP, Fields: []engine.Field{share,
+			{Name: "reset", Type: engine.Bool, Help: "Discard the shares submitted so far."}, {Name: "migrate", Type: engine.Bool, Help: "Migrate to another seal."}}},
+		{Path: "storage/import-in-place", Help: "Create a cluster from the data that Vault left in this node's storage directory.", Write: byHTTP,
 			Answers: engine.Answers{engine.Update: takeover.Report{}}, Fields: []engine.Field{
 				{Name: "keys", Type: engine.StringList, Help: "Vault's unseal keys, or its recovery keys."},
-				{Name: "lost_nodes", Type: engine.StringList, Help: "IDs of Vault's nodes that are lost for good."},
+				{Name: "lost_nodes", Type: engine.StringList, Help: "IDs of the Vault nodes that are permanently lost."},
 				{Name: "dry_run", Type: engine.Bool, Help: "Only report what would be imported."},
 				{Name: "fail_on_loss", Type: engine.Bool, Help: "Import nothing if anything would be lost."}}},
-		{Path: "storage/raft/join", Help: "Have this node join a cluster.", Answers: engine.Answers{engine.Update: engine.Bare{Data: Joined{}}}, Write: byHTTP,
+		{Path: "storage/raft/join", Help: "Join this node to a cluster.", Answers: engine.Answers{engine.Update: engine.Bare{Data: Joined{}}}, Write: byHTTP,
 			Fields: append(str("leader_api_addr", "leader_ca_cert", "leader_client_cert", "leader_client_key", "auto_join", "auto_join_scheme"),
 				engine.Field{Name: "retry", Type: engine.Bool}, engine.Field{Name: "non_voter", Type: engine.Bool}, engine.Field{Name: "auto_join_port", Type: engine.Int})},
-		{Path: "storage/raft/bootstrap/challenge", Help: "Begin to join: a challenge to answer.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("server_id")},
-		{Path: "storage/raft/bootstrap/answer", Help: "Answer the challenge.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("answer", "server_id", "cluster_addr")},
-		{Path: "decode-token", Help: "Decode a token that was made for a one-time password.", Answers: engine.Answers{engine.Update: engine.Bare{Data: DecodedToken{}}}, Write: byHTTP, Fields: str("encoded_token", "otp")},
-		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore one of this cluster. A server that was never initialized restores any snapshot, without a token.", Sudo: true, Read: byHTTP, Write: byHTTP,
+		{Path: "storage/raft/bootstrap/challenge", Help: "Request a challenge, which is the first step of joining a cluster.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("server_id")},
+		{Path: "storage/raft/bootstrap/answer", Help: "Submit the answer to a join challenge.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("answer", "server_id", "cluster_addr")},
+		{Path: "decode-token", Help: "Decode a token that was encoded with a one-time password.", Answers: engine.Answers{engine.Update: engine.Bare{Data: DecodedToken{}}}, Write: byHTTP, Fields: str("encoded_token", "otp")},
+		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore a snapshot of this cluster. An uninitialized server restores any snapshot, without a token.", Sudo: true, Read: byHTTP, Write: byHTTP,
 			Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored}},
-		{Path: "storage/raft/snapshot-force", Help: "Restore a snapshot, whatever cluster it is from.", Sudo: true, Answers: engine.Answers{engine.Update: restored}, Write: byHTTP},
+		{Path: "storage/raft/snapshot-force", Help: "Restore a snapshot, even if it is from another cluster.", Sudo: true, Answers: engine.Answers{engine.Update: restored}, Write: byHTTP},
 	}
 	for i := range all {
 		all[i].Public = !all[i].Sudo

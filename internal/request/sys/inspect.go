@@ -26,26 +26,26 @@ type Inspect struct {
 type inspectRoutes struct{ Inspect }
 
 func (r inspectRoutes) routes() []engine.Route {
-	level := engine.Field{Name: "level", Type: engine.String, Help: "trace, debug, info, warn or error."}
+	level := engine.Field{Name: "level", Type: engine.String, Help: "Log level: trace, debug, info, warn or error."}
 	name := engine.Field{Name: "name", Type: engine.String, Help: "Name of the logger."}
 	loggers := engine.Answers{engine.Read: engine.TopLevel{Data: map[string]string{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
-		{Path: "in-flight-req", Help: "The requests that are under way on this node.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]inspect.Flight{}}}, Read: r.readFlights},
-		{Path: "loggers", Help: "How much the loggers of the active node write.", Fields: []engine.Field{level},
+		{Path: "in-flight-req", Help: "List the requests that are in flight on this node.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]inspect.Flight{}}}, Read: r.readFlights},
+		{Path: "loggers", Help: "Manage the log levels of all loggers on the active node.", Fields: []engine.Field{level},
 			External: true, Answers: loggers, Read: r.readLoggers, Write: r.writeLoggers, Delete: r.resetLoggers},
-		{Path: "loggers/{name}", Help: "How much one logger of the active node writes.", Fields: []engine.Field{name, level},
+		{Path: "loggers/{name}", Help: "Manage the log level of one logger on the active node.", Fields: []engine.Field{name, level},
 			External: true, Answers: loggers, Read: r.readLoggers, Write: r.writeLoggers, Delete: r.resetLoggers},
-		{Path: "monitor", Help: "The log of this node, as it is written.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
-			Fields: []engine.Field{{Name: "log_level", Type: engine.String, Default: "info", Help: "trace, debug, info, warn or error."},
-				{Name: "log_format", Type: engine.String, Default: "standard", Help: "standard or json."}},
+		{Path: "monitor", Help: "Stream the log of this node.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
+			Fields: []engine.Field{{Name: "log_level", Type: engine.String, Default: "info", Help: "Log level: trace, debug, info, warn or error."},
+				{Name: "log_format", Type: engine.String, Default: "standard", Help: "Log format: standard or json."}},
 			Read: func(context.Context, *engine.Request) (*engine.Response, error) {
 				return nil, engine.Invalidf("sys/monitor is a stream: it cannot be wrapped")
 			}},
-		{Path: "pprof", Help: "The profiles there are.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: engine.Keys{}, engine.List: engine.Keys{}}, Read: readProfiles, List: readProfiles},
-		{Path: "pprof/{name}", Help: "A profile of this node's process, for \"go tool pprof\".", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: engine.Stream("*/*")},
-			Fields: []engine.Field{{Name: "name", Type: engine.String, Help: "profile (of the CPU), trace, heap, allocs, goroutine, block, mutex, threadcreate or cmdline."},
-				{Name: "debug", Type: engine.Int, Help: "More than 0: as text."},
-				{Name: "seconds", Type: engine.Duration, Help: "How long profile and trace watch: 30 and 1 by default, at most 60."}},
+		{Path: "pprof", Help: "List the available profiles.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: engine.Keys{}, engine.List: engine.Keys{}}, Read: readProfiles, List: readProfiles},
+		{Path: "pprof/{name}", Help: "Read a profile of this node's process, for \"go tool pprof\".", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: engine.Stream("*/*")},
+			Fields: []engine.Field{{Name: "name", Type: engine.String, Help: "Name of the profile: profile (CPU), trace, heap, allocs, goroutine, block, mutex, threadcreate or cmdline."},
+				{Name: "debug", Type: engine.Int, Help: "If greater than 0, return the profile as text."},
+				{Name: "seconds", Type: engine.Duration, Help: "Duration of a CPU profile or a trace, up to 60. The default is 30 for a profile and 1 for a trace."}},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				return Profile(ctx, req.Data.String("name"), int(req.Data.Int("debug")), req.Data.Duration("seconds"))
 			}},
@@ -68,7 +68,7 @@ func (r inspectRoutes) readLoggers(_ context.Context, req *engine.Request) (*eng
 		}
 	}
 	if len(data) == 0 {
-		return nil, engine.Errorf(engine.NotFound, "logger %q not found: sys/loggers lists them", req.Data.String("name"))
+		return nil, engine.Errorf(engine.NotFound, "logger %q not found: sys/loggers lists the loggers", req.Data.String("name"))
 	}
 	return &engine.Response{Data: data, TopLevel: true}, nil
 }
@@ -88,7 +88,7 @@ func (r inspectRoutes) resetLoggers(_ context.Context, req *engine.Request) (*en
 func (r inspectRoutes) setLevel(req *engine.Request, level hclog.Level) error {
 	name := req.Data.String("name")
 	if !r.Logs.SetLevel(name, level) {
-		return engine.Errorf(engine.NotFound, "logger %q not found: sys/loggers lists them", name)
+		return engine.Errorf(engine.NotFound, "logger %q not found: sys/loggers lists the loggers", name)
 	}
 	return nil
 }

@@ -18,41 +18,41 @@ import (
 type consumerRoutes struct{ registry *consumer.Registry }
 
 func (r consumerRoutes) routes() []engine.Route {
-	limit := engine.Field{Name: "limit", Type: engine.Int, Default: int64(500), Help: "At most so many, up to 10000."}
+	limit := engine.Field{Name: "limit", Type: engine.Int, Default: int64(500), Help: "Maximum number of results, up to 10000."}
 	return []engine.Route{
 		{
 			Path: "kubernetes/report", Self: true, External: true, Write: call.Handle(r.report), Answers: engine.Answers{engine.Update: reported{}},
-			Help:   "Takes what an operator in Kubernetes tells of the resources that use what the calling token may use.",
+			Help:   "Accept a Kubernetes operator's report of the resources that use paths which the calling token can access.",
 			Fields: param.Fields[reportInput](),
 		},
 		{
 			Path: "kubernetes/consumers", Read: call.Handle(r.consumers), Answers: engine.Answers{engine.Read: consumers{}},
-			Help:   "The resources in Kubernetes that use secrets here, as their operators report them.",
+			Help:   "List the Kubernetes resources that use this server's secrets, as reported by their operators.",
 			Fields: append(param.Fields[consumerQuery](), limit),
 		},
 		{
 			Path: "kubernetes/consumers/{path...}", Self: true, Read: call.Handle(r.consumersOf), Answers: engine.Answers{engine.Read: consumers{}},
-			Help:   "Those of them that use one path, for whoever may read the metadata of the secret there.",
-			Fields: []engine.Field{{Name: "path", Required: true, Help: "Of the API, such as secret/data/app."}, limit},
+			Help:   "List the Kubernetes resources that use one path. The caller must be able to read that secret's metadata.",
+			Fields: []engine.Field{{Name: "path", Required: true, Help: "API path, such as secret/data/app."}, limit},
 		},
 	}
 }
 
 // reportInput has the parameters of an operator's report.
 type reportInput struct {
-	Cluster   string          `param:"cluster,required" help:"What the Kubernetes cluster is called."`
-	Instance  string          `param:"instance,required" help:"A name of the reporting process that no other has."`
-	Reset     bool            `param:"reset" help:"Forget what the instance reported before."`
-	Resources json.RawMessage `param:"resources" help:"A list of {kind, namespace, name, paths, state, version, synced}, of at most 1000; one without paths is gone. None: all is as it was."`
+	Cluster   string          `param:"cluster,required" help:"Name of the Kubernetes cluster."`
+	Instance  string          `param:"instance,required" help:"Unique name of the reporting process."`
+	Reset     bool            `param:"reset" help:"Discard the instance's earlier reports."`
+	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects of the format {kind, namespace, name, paths, state, version, synced}. An object without paths removes the resource. An empty list changes nothing."`
 }
 
 // consumerQuery has the filters of a search for resources.
 type consumerQuery struct {
-	Prefix  string `param:"prefix" help:"Of the paths that they use."`
-	Search  string `param:"search" help:"A part of cluster, kind, namespace/name, state or path."`
-	Cluster string `param:"cluster" help:"Of that cluster alone."`
-	Kind    string `param:"kind" help:"Of that kind alone."`
-	State   string `param:"state" help:"In that state alone."`
+	Prefix  string `param:"prefix" help:"Return only resources that use a path with this prefix."`
+	Search  string `param:"search" help:"Substring to search for in the cluster, kind, namespace/name, state or path."`
+	Cluster string `param:"cluster" help:"Return only resources in this cluster."`
+	Kind    string `param:"kind" help:"Return only resources of this kind."`
+	State   string `param:"state" help:"Return only resources in this state."`
 }
 
 // reported is what an operator is told in return.
@@ -65,7 +65,7 @@ type reported struct {
 // consumers are resources in Kubernetes.
 type consumers struct {
 	Resources []consumer.Resource `json:"resources"`
-	Total     int                 `json:"total" help:"How many there are; resources may be fewer."`
+	Total     int                 `json:"total" help:"Number of matching resources, including those beyond the limit."`
 	States    map[string]int      `json:"states"`
 	Since     string              `json:"since"`
 }
@@ -76,7 +76,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 		return nil, err
 	}
 	if in.Cluster == "" || in.Instance == "" || !consumer.Printable(in.Cluster) || !consumer.Printable(in.Instance) {
-		return nil, engine.Invalidf("cluster and instance must be printable texts of 1 to 128 bytes")
+		return nil, engine.Invalidf("cluster and instance must be printable strings of 1 to 128 bytes")
 	}
 	var entries []consumer.Entry
 	if in.Resources != nil {
@@ -85,7 +85,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 		}
 	}
 	if len(entries) > consumer.MaxBatch {
-		return nil, engine.Invalidf("a report has at most %d resources, not %d: tell of the rest in further ones, without reset", consumer.MaxBatch, len(entries))
+		return nil, engine.Invalidf("a report can have at most %d resources, not %d: send the rest in further reports, without reset", consumer.MaxBatch, len(entries))
 	}
 	out := r.registry.Report(consumer.Report{
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,
@@ -137,7 +137,7 @@ func administers(c *call.Call, path string) bool {
 
 func (r consumerRoutes) found(req *engine.Request, q consumer.Query) (*engine.Response, error) {
 	if q.Limit = int(req.Data.Int("limit")); q.Limit < 1 || q.Limit > 10_000 {
-		return nil, engine.Invalidf("limit must be 1 to 10000")
+		return nil, engine.Invalidf("limit must be between 1 and 10000")
 	}
 	a := r.registry.Find(q)
 	resources := a.Resources

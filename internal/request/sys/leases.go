@@ -37,21 +37,21 @@ const listedLeases = 10_000
 type leaseRoutes struct{ leases Leases }
 
 func (r leaseRoutes) routes() []engine.Route {
-	id := engine.Field{Name: "lease_id", Help: "The id of the lease."}
-	inPath := engine.Field{Name: "url_lease_id", Help: "The id of the lease."}
-	sync := engine.Field{Name: "sync", Type: engine.Bool, Help: "Return only once it has ended."}
-	prefix := engine.Field{Name: "prefix", Help: "The beginning of the ids, in whole segments."}
-	increment := engine.Field{Name: "increment", Type: engine.Duration, Help: "Life asked for, from now; 0: as at first."}
-	kind := []engine.Field{{Name: "type", Help: "\"irrevocable\": leases that could not be ended."},
-		{Name: "include_child_namespaces", Type: engine.Bool, Help: "Those of the namespaces below too."}}
+	id := engine.Field{Name: "lease_id", Help: "ID of the lease."}
+	inPath := engine.Field{Name: "url_lease_id", Help: "ID of the lease."}
+	sync := engine.Field{Name: "sync", Type: engine.Bool, Help: "Wait until the revocation has finished."}
+	prefix := engine.Field{Name: "prefix", Help: "Prefix of the lease IDs, in whole path segments."}
+	increment := engine.Field{Name: "increment", Type: engine.Duration, Help: "Requested lifetime, counted from now. 0 requests the original lifetime."}
+	kind := []engine.Field{{Name: "type", Help: "Type of the leases. \"irrevocable\" selects leases that could not be revoked."},
+		{Name: "include_child_namespaces", Type: engine.Bool, Help: "Include the leases of child namespaces."}}
 	routes := []engine.Route{
 		{Path: "leases", Help: "List leases of a type.", Sudo: true, Answers: engine.Answers{engine.Read: irrevocableLeases{}}, Read: call.Handle(listIrrevocable),
-			Fields: append(slices.Clone(kind), engine.Field{Name: "limit", Help: "How many at most; \"none\": all."})},
+			Fields: append(slices.Clone(kind), engine.Field{Name: "limit", Help: "Maximum number of leases, or \"none\" for no limit."})},
 		{Path: "leases/count", Help: "Count leases of a type.", Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
-		{Path: "leases/lookup", Help: "What a lease is; with LIST, the first segments of all ids.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
+		{Path: "leases/lookup", Help: "Look up a lease. LIST returns the first path segments of all lease IDs.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
 			Answers: engine.Answers{engine.Update: engine.TopLevel{Data: leaseInfo{}}, engine.List: engine.Keys{}}},
-		{Path: "leases/lookup/{prefix...}", Help: "List the ids of leases and tokens below a prefix.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
-		{Path: "leases/tidy", Help: "Look for what stands for no token any more.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
+		{Path: "leases/lookup/{prefix...}", Help: "List the IDs of the leases and tokens under a prefix.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
+		{Path: "leases/tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
 	}
 	renewed := engine.Answers{engine.Update: engine.Envelope{}}
 	nothing := engine.Answers{engine.Update: engine.Nothing{}}
@@ -59,10 +59,10 @@ func (r leaseRoutes) routes() []engine.Route {
 		routes = append(routes,
 			engine.Route{Path: at + "renew", Help: "Renew a lease.", Fields: []engine.Field{id, increment}, Answers: renewed, Write: call.Handle(r.renewLease)},
 			engine.Route{Path: at + "renew/{url_lease_id...}", Help: "Renew a lease.", Fields: []engine.Field{id, inPath, increment}, Answers: renewed, Write: call.Handle(r.renewLease)},
-			engine.Route{Path: at + "revoke", Help: "End a lease.", Fields: []engine.Field{id, sync}, Answers: nothing, Write: call.Handle(r.revokeLease)},
-			engine.Route{Path: at + "revoke/{url_lease_id...}", Help: "End a lease.", Fields: []engine.Field{id, inPath, sync}, Answers: nothing, Write: call.Handle(r.revokeLease)},
-			engine.Route{Path: at + "revoke-prefix/{prefix...}", Help: "End all leases and tokens below a prefix.", Sudo: true, Fields: []engine.Field{prefix, sync}, Answers: nothing, Write: call.Handle(r.revokePrefix)},
-			engine.Route{Path: at + "revoke-force/{prefix...}", Help: "Forget all leases below a prefix, whether or not they can be ended.", Sudo: true,
+			engine.Route{Path: at + "revoke", Help: "Revoke a lease.", Fields: []engine.Field{id, sync}, Answers: nothing, Write: call.Handle(r.revokeLease)},
+			engine.Route{Path: at + "revoke/{url_lease_id...}", Help: "Revoke a lease.", Fields: []engine.Field{id, inPath, sync}, Answers: nothing, Write: call.Handle(r.revokeLease)},
+			engine.Route{Path: at + "revoke-prefix/{prefix...}", Help: "Revoke all leases and tokens under a prefix.", Sudo: true, Fields: []engine.Field{prefix, sync}, Answers: nothing, Write: call.Handle(r.revokePrefix)},
+			engine.Route{Path: at + "revoke-force/{prefix...}", Help: "Remove all leases under a prefix, even if their revocation fails.", Sudo: true,
 				Fields: []engine.Field{prefix}, Answers: nothing, Write: call.Handle(r.revokeForce)})
 	}
 	return routes
@@ -74,7 +74,7 @@ type leaseInfo struct {
 	ExpireTime  string  `json:"expire_time"`
 	LastRenewal *string `json:"last_renewal"`
 	Renewable   bool    `json:"renewable"`
-	TTL         int64   `json:"ttl" help:"Seconds left."`
+	TTL         int64   `json:"ttl" help:"Remaining lifetime, in seconds."`
 }
 
 type irrevocableLeases struct {
@@ -89,7 +89,7 @@ type irrevocableLease struct {
 
 type irrevocableCount struct {
 	Count  int            `json:"lease_count"`
-	Counts map[string]int `json:"counts" help:"By mount."`
+	Counts map[string]int `json:"counts" help:"Number of leases for each mount."`
 }
 
 // leaseID returns the lease that a request names, and its namespace: the request's or one below it. For any other
@@ -283,7 +283,7 @@ func listIrrevocable(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	}
 	resp := &engine.Response{Data: map[string]any{"lease_count": len(leases), "leases": leases}}
 	if more {
-		resp.Warnings = []string{"there are more leases than were listed: ask with a higher limit, or \"none\""}
+		resp.Warnings = []string{"the list of leases was truncated: use a higher limit, or \"none\""}
 	}
 	return resp, nil
 }

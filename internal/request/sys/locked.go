@@ -17,12 +17,12 @@ type lockoutRoutes struct{ guard *lockout.Guard }
 
 func (r lockoutRoutes) routes() []engine.Route {
 	return []engine.Route{
-		{Path: "locked-users", Help: "Who is locked out after too many failed logins.", Read: call.Handle(r.listLocked), Answers: engine.Answers{engine.Read: lockedUsers{}},
-			Fields: []engine.Field{{Name: "mount_accessor", Help: "Only those of the auth method with this accessor."}}},
-		{Path: "locked-users/{mount_accessor}/unlock/{alias_identifier...}", Help: "Let a user who is locked out try again.", Write: call.Handle(r.unlock), Answers: engine.Answers{engine.Update: engine.Nothing{}},
+		{Path: "locked-users", Help: "List the users who are locked out after too many failed logins.", Read: call.Handle(r.listLocked), Answers: engine.Answers{engine.Read: lockedUsers{}},
+			Fields: []engine.Field{{Name: "mount_accessor", Help: "List only the users of the auth method with this accessor."}}},
+		{Path: "locked-users/{mount_accessor}/unlock/{alias_identifier...}", Help: "Unlock a user who is locked out.", Write: call.Handle(r.unlock), Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "mount_accessor", Help: "Accessor of the auth method."},
-				{Name: "alias_identifier", Help: "The user's name there, such as the username, or the role_id of an AppRole."},
+				{Name: "alias_identifier", Help: "The user's name in the auth method, such as the username, or the role_id of an AppRole."},
 			}},
 	}
 }

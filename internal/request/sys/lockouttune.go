@@ -13,8 +13,8 @@ import (
 type lockoutTuning struct {
 	Threshold    int64 `json:"user_lockout_threshold,omitempty"`
 	NoLockout    bool  `json:"user_lockout_disable,omitempty"`
-	Lockout      int64 `json:"user_lockout_duration,omitempty" help:"Seconds."`
-	LockoutReset int64 `json:"user_lockout_counter_reset_duration,omitempty" help:"Seconds."`
+	Lockout      int64 `json:"user_lockout_duration,omitempty" help:"In seconds."`
+	LockoutReset int64 `json:"user_lockout_counter_reset_duration,omitempty" help:"In seconds."`
 }
 
 // tuneLockout applies user_lockout_config; 0 restores a default

@@ -13,7 +13,7 @@ import (
 // that is asked tells of itself, the active one or not.
 func metricsRoutes(r *metrics.Registry) []engine.Route {
 	return []engine.Route{{
-		Path: "metrics", Help: "What this node counts and times of itself.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: metrics.Report{}}},
+		Path: "metrics", Help: "Read the metrics of this node.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: metrics.Report{}}},
 		Fields: []engine.Field{{Name: "format", Type: engine.String, Help: `"prometheus", or "" for JSON.`}},
 		Read: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 			return Metrics(r, req.Data.String("format"))
@@ -25,7 +25,7 @@ func metricsRoutes(r *metrics.Registry) []engine.Route {
 // whoever asks, in every state of the node.
 func Metrics(r *metrics.Registry, format string) (*engine.Response, error) {
 	if r == nil {
-		return nil, engine.Invalidf("this server does not measure itself")
+		return nil, engine.Invalidf("this server does not collect metrics")
 	}
 	read, kind := r.JSON, "application/json"
 	switch format {
@@ -36,7 +36,7 @@ func Metrics(r *metrics.Registry, format string) (*engine.Response, error) {
 		}
 		read, kind = r.Prometheus, metrics.PrometheusType
 	default:
-		return nil, engine.Invalidf("metrics endpoint called with unknown format %q: there are \"prometheus\" and JSON, the default", format)
+		return nil, engine.Invalidf("unknown metrics format %q: use \"prometheus\", or omit the format for JSON", format)
 	}
 	body, err := read()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // checkBuiltinVersion refuses a plugin_version that a built-in engine cannot have.
 func checkBuiltinVersion(version string) error {
 	if version != "" && !catalog.IsBuiltinVersion(version) {
-		return engine.Invalidf("plugin_version %q: this engine is built in, and has one version: leave it out", version)
+		return engine.Invalidf("plugin_version %q: this engine is built in and has only one version, so omit plugin_version", version)
 	}
 	return nil
 }

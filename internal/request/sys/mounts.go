@@ -57,11 +57,11 @@ type mountInfo struct {
 }
 
 type mountConfig struct {
-	DefaultLeaseTTL   int64          `json:"default_lease_ttl" help:"Seconds; 0: the server's."`
-	MaxLeaseTTL       int64          `json:"max_lease_ttl" help:"Seconds; 0: the server's."`
+	DefaultLeaseTTL   int64          `json:"default_lease_ttl" help:"In seconds. 0 uses the server's setting."`
+	MaxLeaseTTL       int64          `json:"max_lease_ttl" help:"In seconds. 0 uses the server's setting."`
 	ForceNoCache      bool           `json:"force_no_cache"`
 	ListingVisibility string         `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
-	TokenType         string         `json:"token_type,omitempty" help:"Of an auth method."`
+	TokenType         string         `json:"token_type,omitempty" help:"Type of the tokens that an auth method issues."`
 	Lockout           *lockoutTuning `json:"user_lockout_config,omitempty"`
 	headerLists
 }
@@ -91,8 +91,8 @@ func showLists(c mount.Config, out map[string]any) {
 // mountTuning is what the tune path answers: the times are those that hold.
 type mountTuning struct {
 	Description string            `json:"description"`
-	DefaultTTL  int64             `json:"default_lease_ttl" help:"Seconds."`
-	MaxTTL      int64             `json:"max_lease_ttl" help:"Seconds."`
+	DefaultTTL  int64             `json:"default_lease_ttl" help:"In seconds."`
+	MaxTTL      int64             `json:"max_lease_ttl" help:"In seconds."`
 	NoCache     bool              `json:"force_no_cache"`
 	Options     map[string]string `json:"options,omitempty"`
 	Visibility  string            `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
@@ -104,15 +104,15 @@ type mountTuning struct {
 
 // mountInput has the parameters for enabling and tuning a mount.
 type mountInput struct {
-	Path          string            `param:"path" help:"Where the engine is mounted."`
+	Path          string            `param:"path" help:"Path of the mount."`
 	Type          string            `param:"type" help:"Type of the engine, such as kv-v2 or kubernetes."`
-	Description   string            `param:"description" help:"What this mount is for."`
-	Tuning        json.RawMessage   `param:"config,object" help:"Tuning, as the tune path takes it."`
+	Description   string            `param:"description" help:"Description of the mount."`
+	Tuning        json.RawMessage   `param:"config,object" help:"Mount settings, in the format that the tune endpoint accepts."`
 	Options       map[string]string `param:"options" help:"Options of the engine, such as version for kv."`
 	Local         bool              `param:"local" help:"Kept for compatibility; there is no replication."`
 	SealWrap      bool              `param:"seal_wrap" help:"Kept for compatibility."`
 	Entropy       bool              `param:"external_entropy_access" help:"Kept for compatibility."`
-	Plugin        string            `param:"plugin_name" help:"Type of the engine, by its old name." of:"type"`
+	Plugin        string            `param:"plugin_name" help:"Legacy name for type." of:"type"`
 	PluginVersion string            `param:"plugin_version" help:"Version of a registered plugin."`
 	tuningInput
 }
@@ -141,7 +141,7 @@ func (in *mountInput) version() string {
 // tuningInput has the parameters that tuning changes.
 type tuningInput struct {
 	mount.Config
-	Lockout json.RawMessage `param:"user_lockout_config,object" help:"When who fails to log in is locked out."`
+	Lockout json.RawMessage `param:"user_lockout_config,object" help:"Settings for locking users out after failed logins."`
 }
 
 func describe(m *mount.Mounted) map[string]any {
@@ -206,7 +206,7 @@ func target(prefix string, req *engine.Request) (path string, tune bool, err err
 	clean, err := mount.CleanPath(given)
 	if err == nil && prefix == "" && !tune && strings.HasPrefix(clean, "auth/") {
 		// Else whoever may handle secrets engines could handle auth methods, which demands sudo; tuning is Vault's exception.
-		err = engine.Invalidf("%s is no place for a secrets engine: auth methods are at sys/auth/", clean)
+		err = engine.Invalidf("cannot mount a secrets engine at %s: to manage auth methods, use sys/auth/", clean)
 	}
 	return prefix + clean, tune, err
 }
@@ -229,7 +229,7 @@ func readMount(prefix string) call.Handler {
 		m := c.Routing.All()[path]
 		switch {
 		case m == nil && tune:
-			return nil, engine.Invalidf("cannot fetch sysview for path %q: no mount is there", path)
+			return nil, engine.Invalidf("cannot fetch sysview for path %q: nothing is mounted there", path)
 		case m == nil:
 			return nil, engine.Invalidf("No %s at %s", map[bool]string{true: "auth engine", false: "secret engine mount"}[prefix != ""], strings.TrimPrefix(path, prefix))
 		case !tune:

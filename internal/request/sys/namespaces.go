@@ -18,19 +18,19 @@ import (
 // namespaceRoutes serve sys/namespaces
 // (https://developer.hashicorp.com/vault/api-docs/system/namespaces).
 func namespaceRoutes() []engine.Route {
-	path := engine.Field{Name: "path", Help: "Name of the namespace, directly below that of the request."}
-	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace below that of the request; left out: that."}
-	unlock := engine.Field{Name: "unlock_key", Help: "The key that locking answered; a root token needs none."}
-	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Keys and values that describe the namespace; in a PATCH, null takes a key away."}
+	path := engine.Field{Name: "path", Help: "Name of the namespace, which is a direct child of the request's namespace."}
+	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace, relative to the request's namespace. The default is the request's namespace."}
+	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token does not need it."}
+	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Custom metadata for the namespace. In a PATCH, null removes a key."}
 	routes := []engine.Route{
-		{Path: "namespaces", Help: "List the namespaces directly below that of the request.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
+		{Path: "namespaces", Help: "List the direct children of the request's namespace.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
 		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata}, AnyNode: true, Exists: call.Handle(namespaceExists),
 			Answers: engine.Answers{engine.Read: namespaceInfo{}, engine.Update: namespaceInfo{}, engine.Patch: namespaceInfo{}, engine.Delete: engine.Maybe{Data: namespaceEnding{}}},
 			Read:    call.Handle(readNamespace), Write: call.Handle(createNamespace), Patch: call.Handle(patchNamespace), Delete: call.Handle(deleteNamespace)},
 	}
 	for _, sub := range []string{"", "/{subpath...}"} {
 		routes = append(routes,
-			engine.Route{Path: "namespaces/api-lock/lock" + sub, Help: "Lock the API of a namespace and of all below it.", Fields: []engine.Field{subpath}, Answers: engine.Answers{engine.Update: namespaceLocked{}}, Write: call.Handle(lockNamespace)},
+			engine.Route{Path: "namespaces/api-lock/lock" + sub, Help: "Lock the API of a namespace and all its descendants.", Fields: []engine.Field{subpath}, Answers: engine.Answers{engine.Update: namespaceLocked{}}, Write: call.Handle(lockNamespace)},
 			engine.Route{Path: "namespaces/api-lock/unlock" + sub, Help: "Unlock the API of a namespace.", Fields: []engine.Field{subpath, unlock}, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(unlockNamespace)})
 	}
 	return routes
@@ -82,7 +82,7 @@ func listNamespaces(ctx context.Context, c *call.Call, _ *engine.Request) (*engi
 func named(req *engine.Request) (string, error) {
 	name := strings.Trim(req.Data.String("path"), "/")
 	if strings.Contains(name, "/") {
-		return "", engine.Invalidf("%q is not directly below this namespace: ask in the one above it, by X-Vault-Namespace (-namespace)", name)
+		return "", engine.Invalidf("%q is not a direct child of this namespace: send the request to its parent, with X-Vault-Namespace (-namespace)", name)
 	}
 	return name, nil
 }
@@ -118,7 +118,7 @@ func givenMetadata(req *engine.Request) (map[string]*string, error) {
 	var given map[string]*string
 	if raw := req.Data.Raw("custom_metadata"); len(raw) > 0 {
 		if err := json.Unmarshal(raw, &given); err != nil {
-			return nil, engine.Invalidf("custom_metadata must be an object of texts")
+			return nil, engine.Invalidf("custom_metadata must be an object of strings")
 		}
 	}
 	return given, nil
@@ -277,7 +277,7 @@ func shadowed(ctx context.Context, c *call.Call, path string) error {
 		return err
 	}
 	if n := tree.Shadowed(tree.ByID(c.Namespace), path); n != nil {
-		return engine.Invalidf("%q lies in the namespace %q: ask there, by X-Vault-Namespace (-namespace); a mount cannot be moved to another namespace", path, n.Path)
+		return engine.Invalidf("%q is in the namespace %q: send the request to that namespace, with X-Vault-Namespace (-namespace); a mount cannot be moved to another namespace", path, n.Path)
 	}
 	return nil
 }

@@ -17,10 +17,10 @@ type specRoutes struct{ version string }
 
 func (r specRoutes) routes() []engine.Route {
 	fields := []engine.Field{
-		{Name: "generic_mount_paths", Type: engine.Bool, Help: "Put a parameter in the place of each mount's path."},
+		{Name: "generic_mount_paths", Type: engine.Bool, Help: "Replace each mount's path with a path parameter."},
 		{Name: "context", Help: "Kept for compatibility."},
 	}
-	return []engine.Route{{Path: call.OpenAPI, Help: "The API of what is mounted here, as an OpenAPI document.", Fields: fields,
+	return []engine.Route{{Path: call.OpenAPI, Help: "Return an OpenAPI document for the mounts in this namespace.", Fields: fields,
 		Answers: engine.Answers{engine.Read: engine.Bare{Data: map[string]any{}}, engine.Update: engine.Bare{Data: map[string]any{}}},
 		Self:    true, AnyNode: true, Read: call.Handle(r.openAPI), Write: call.Handle(r.openAPI)}}
 }

@@ -14,12 +14,12 @@ import (
 // passwordRoutes serve sys/policies/password
 // (https://developer.hashicorp.com/vault/api-docs/system/policies-password).
 func passwordRoutes() []engine.Route {
-	fields := []engine.Field{{Name: "name", Help: "Name of the password policy."}, {Name: "policy", Help: "The rules, in HCL or JSON, or either in base64."}}
+	fields := []engine.Field{{Name: "name", Help: "Name of the password policy."}, {Name: "policy", Help: "The rules, in HCL or JSON, optionally base64-encoded."}}
 	return []engine.Route{
 		{Path: "policies/password", Help: "List the password policies.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPasswordPolicies)},
 		{Path: "policies/password/{name}", Help: "Read, write or delete a password policy.", Fields: fields, AnyNode: true, Answers: engine.Answers{engine.Read: passwordPolicyText{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read: call.Handle(readPasswordPolicy), Write: call.Handle(writePasswordPolicy), Delete: call.Handle(deletePasswordPolicy)},
-		{Path: "policies/password/{name}/generate", Help: "A password by that policy.", Fields: fields[:1], AnyNode: true, Answers: engine.Answers{engine.Read: generatedPassword{}}, Read: call.Handle(generatePassword)},
+		{Path: "policies/password/{name}/generate", Help: "Generate a password from a password policy.", Fields: fields[:1], AnyNode: true, Answers: engine.Answers{engine.Read: generatedPassword{}}, Read: call.Handle(generatePassword)},
 	}
 }
 
@@ -69,7 +69,7 @@ func warnOfLowerCase(ctx context.Context, c *call.Call, name string) (*engine.Re
 	if version, err := c.Tx.Version(ctx, password.Key(c.Namespace, lower)); err != nil || version == 0 {
 		return nil, err
 	}
-	return &engine.Response{Warnings: []string{fmt.Sprintf("names are case-sensitive: the password policy %q is another one, and was not changed", lower)}}, nil
+	return &engine.Response{Warnings: []string{fmt.Sprintf("names are case-sensitive: the password policy %q is a different policy, and was not changed", lower)}}, nil
 }
 
 func readPasswordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

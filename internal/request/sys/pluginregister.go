@@ -19,14 +19,14 @@ import (
 
 // registration has the parameters of sys/plugins/catalog.
 type registration struct {
-	Type      string          `param:"type" help:"auth, database or secret."`
+	Type      string          `param:"type" help:"Type of the plugin: auth, database or secret."`
 	Name      string          `param:"name" help:"Name of the plugin."`
-	Version   string          `param:"version" help:"Semantic version. By default, the one that the plugin reports."`
+	Version   string          `param:"version" help:"Semantic version. The default is the version that the plugin reports."`
 	Command   string          `param:"command" help:"Name of the file in plugin_directory."`
 	SHA256    string          `param:"sha256" help:"SHA-256 of the file, in hexadecimal."`
-	OldSHA256 string          `param:"sha_256" of:"sha256" help:"The old name of sha256."`
+	OldSHA256 string          `param:"sha_256" of:"sha256" help:"Legacy name for sha256."`
 	Args      json.RawMessage `param:"args" help:"List of the plugin's arguments."`
-	Env       json.RawMessage `param:"env" help:"List of the plugin's variables, as NAME=VALUE."`
+	Env       json.RawMessage `param:"env" help:"List of the plugin's environment variables, as NAME=VALUE."`
 	Image     string          `param:"oci_image" help:"Not supported: plugins do not run in containers."`
 	Runtime   string          `param:"runtime" help:"Not supported: plugins do not run in containers."`
 	Download  bool            `param:"download" help:"Not supported: plugins are not downloaded."`

@@ -16,12 +16,12 @@ import (
 
 type reloadInput struct {
 	Plugin string   `param:"plugin" help:"Name of a plugin."`
-	Mounts []string `param:"mounts" help:"Paths of mounts; those of auth methods begin with auth/."`
+	Mounts []string `param:"mounts" help:"Mount paths. The paths of auth methods begin with auth/."`
 	reloadScope
 }
 
 type reloadScope struct {
-	Scope string `param:"scope" help:"Empty or global. Both do the same, because only the active node runs plugins."`
+	Scope string `param:"scope" help:"Empty or global. Both have the same effect, because only the active node runs plugins."`
 }
 
 type reloaded struct {
@@ -31,17 +31,17 @@ type reloaded struct {
 func (r pluginRoutes) reloadRoutes() []engine.Route {
 	answers := engine.Answers{engine.Update: engine.TopLevel{Data: reloaded{}}}
 	return []engine.Route{
-		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload has finished when it responds.", Fields: []engine.Field{{Name: "reload_id", Help: "From the response to the reload."}},
+		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload is complete when its request returns.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
 			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
-		{Path: "plugins/reload/backend", Help: "Restart the plugins of some mounts, or one plugin in this namespace and below it.", External: true,
+		{Path: "plugins/reload/backend", Help: "Restart the plugins of the given mounts, or restart one plugin in this namespace and its descendants.", External: true,
 			Fields: param.Fields[reloadInput](), Answers: answers, Write: call.Handle(r.reloadBackend)},
-		{Path: "plugins/reload/{type}/{name}", Help: "Restart one plugin in this namespace and below it.", External: true,
+		{Path: "plugins/reload/{type}/{name}", Help: "Restart one plugin in this namespace and its descendants.", External: true,
 			Fields: append(param.Fields[pluginPath](), param.Fields[reloadScope]()...), Answers: answers, Write: call.Handle(r.reloadTyped)},
 	}
 }
 
 func noReload(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "no reload is in progress: each has finished when it responds")
+	return nil, engine.Errorf(engine.NotFound, "no reload is in progress: a reload is complete when its request returns")
 }
 
 func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

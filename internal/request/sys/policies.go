@@ -32,8 +32,8 @@ type policyRules struct {
 func policyRoutes() []engine.Route {
 	fields := []engine.Field{
 		{Name: "name", Type: engine.Name, Help: "Name of the policy."},
-		{Name: "policy", Help: "The rules, in HCL or JSON, or either in base64."},
-		{Name: "rules", Help: "The same, by its old name.", Of: "policy"},
+		{Name: "policy", Help: "The rules, in HCL or JSON, optionally base64-encoded."},
+		{Name: "rules", Help: "Legacy name for policy.", Of: "policy"},
 	}
 	list := engine.TopLevel{Data: policyNames{}}
 	lists := engine.Answers{engine.Read: list, engine.List: list}

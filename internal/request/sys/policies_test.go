@@ -70,7 +70,7 @@ path "c/*" { capabilities = ["read"] }
 path "c/*/{{identity.entity.id}}" { capabilities = ["deny"] }
 path "c/**" { capabilities = ["deny"] }`
 	warnings := s.Must(s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(rules)+`}`).Warnings
-	if len(warnings) != 3 || !strings.Contains(warnings[0], "grants nothing") || !strings.Contains(warnings[1], "does NOT deny") || !strings.HasPrefix(warnings[2], `line 4: path "c/**"`) {
+	if len(warnings) != 3 || !strings.Contains(warnings[0], "does not grant or restrict") || !strings.Contains(warnings[1], "does NOT deny") || !strings.HasPrefix(warnings[2], `line 4: path "c/**"`) {
 		t.Errorf("warnings: %q", warnings)
 	}
 	got := activetest.Data(t, s.Must(s.Grant("p", rules), engine.Update, "sys/capabilities-self", `{"paths":"a/*/b,a/x/b,c/x,c/*x"}`))

@@ -26,13 +26,13 @@ type quotaRoutes struct{ quotas *quota.Store }
 func (q quotaRoutes) routes() []engine.Route {
 	name := engine.Field{Name: "name", Type: engine.Name, Help: "Name of the quota."}
 	return []engine.Route{
-		{Path: "quotas/config", Answers: engine.Answers{engine.Read: quotaConfig{}, engine.Update: engine.Nothing{}}, Help: "What holds for all rate limits.", AnyNode: true, Fields: param.Fields[quotaConfigInput](),
+		{Path: "quotas/config", Answers: engine.Answers{engine.Read: quotaConfig{}, engine.Update: engine.Nothing{}}, Help: "Configure the settings that apply to all rate limit quotas.", AnyNode: true, Fields: param.Fields[quotaConfigInput](),
 			Read: call.Handle(q.readQuotaConfig), Write: call.Handle(q.writeQuotaConfig)},
-		{Path: "quotas/rate-limit", Answers: engine.Answers{engine.List: engine.Keys{}}, Help: "List the rate limits.", AnyNode: true, List: call.Handle(q.listQuotas(quota.RateLimit))},
-		{Path: "quotas/rate-limit/{name}", Help: "How many requests clients may make.", AnyNode: true, Fields: append([]engine.Field{name}, param.Fields[rateLimitInput]()...),
+		{Path: "quotas/rate-limit", Answers: engine.Answers{engine.List: engine.Keys{}}, Help: "List the rate limit quotas.", AnyNode: true, List: call.Handle(q.listQuotas(quota.RateLimit))},
+		{Path: "quotas/rate-limit/{name}", Help: "Manage a rate limit quota, which limits how many requests clients can send.", AnyNode: true, Fields: append([]engine.Field{name}, param.Fields[rateLimitInput]()...),
 			Answers: engine.Answers{engine.Read: rateLimit{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(q.readQuota(quota.RateLimit)), Write: call.Handle(q.writeRateLimit), Delete: call.Handle(q.deleteQuota(quota.RateLimit))},
-		{Path: "quotas/lease-count", Answers: engine.Answers{engine.List: engine.Keys{}}, Help: "List the limits of leases.", AnyNode: true, List: call.Handle(q.listQuotas(quota.LeaseCount))},
-		{Path: "quotas/lease-count/{name}", Help: "How many leases there may be at a time.", AnyNode: true, Fields: append([]engine.Field{name}, param.Fields[leaseCountInput]()...),
+		{Path: "quotas/lease-count", Answers: engine.Answers{engine.List: engine.Keys{}}, Help: "List the lease count quotas.", AnyNode: true, List: call.Handle(q.listQuotas(quota.LeaseCount))},
+		{Path: "quotas/lease-count/{name}", Help: "Manage a lease count quota, which limits how many leases can exist at a time.", AnyNode: true, Fields: append([]engine.Field{name}, param.Fields[leaseCountInput]()...),
 			Answers: engine.Answers{engine.Read: leaseCount{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(q.readQuota(quota.LeaseCount)), Write: call.Handle(q.writeLeaseCount), Delete: call.Handle(q.deleteQuota(quota.LeaseCount))},
 	}
 }
@@ -55,8 +55,8 @@ type quotaRule struct {
 type rateLimit struct {
 	quotaRule
 	Rate          float64 `json:"rate"`
-	Interval      int64   `json:"interval" help:"Seconds."`
-	BlockInterval int64   `json:"block_interval" help:"Seconds."`
+	Interval      int64   `json:"interval" help:"In seconds."`
+	BlockInterval int64   `json:"block_interval" help:"In seconds."`
 	GroupBy       string  `json:"group_by"`
 	SecondaryRate float64 `json:"secondary_rate"`
 }
@@ -64,13 +64,13 @@ type rateLimit struct {
 type leaseCount struct {
 	quotaRule
 	MaxLeases int64 `json:"max_leases"`
-	Counter   int64 `json:"counter" help:"Leases that there are."`
+	Counter   int64 `json:"counter" help:"Current number of leases."`
 }
 
 // quotaConfigInput has the parameters that hold for all rate limits.
 type quotaConfigInput struct {
 	ExemptPaths     []string `param:"rate_limit_exempt_paths" help:"Paths that are exempt from rate limits. A final * is a wildcard."`
-	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Record requests that a rate limit refuses."`
+	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Write requests that a rate limit rejects to the audit log."`
 	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Tell clients their remaining requests, in X-Ratelimit-* headers."`
 }
 
@@ -86,15 +86,15 @@ type rateLimitInput struct {
 	Rate          *string        `param:"rate" help:"Number of requests allowed in each interval."`
 	Interval      *time.Duration `param:"interval" help:"Time window of the rate. The default is one second."`
 	BlockInterval *time.Duration `param:"block_interval" help:"How long to block a client that exceeds the rate."`
-	GroupBy       *string        `param:"group_by" enum:"ip,none,entity_then_ip,entity_then_none" help:"Whose requests count together: ip, none, entity_then_ip or entity_then_none."`
-	SecondaryRate *string        `param:"secondary_rate" help:"If requests are counted per entity: the rate for callers without one."`
-	Type          string         `param:"type" help:"rate-limit."`
+	GroupBy       *string        `param:"group_by" enum:"ip,none,entity_then_ip,entity_then_none" help:"How to group requests for counting: ip, none, entity_then_ip or entity_then_none."`
+	SecondaryRate *string        `param:"secondary_rate" help:"If requests are counted per entity, the rate for callers without an entity."`
+	Type          string         `param:"type" help:"Type of the quota: rate-limit."`
 }
 
 type leaseCountInput struct {
 	ruleInput
 	MaxLeases *int64 `param:"max_leases" help:"Maximum number of leases and tokens."`
-	Type      string `param:"type" help:"lease-count."`
+	Type      string `param:"type" help:"Type of the quota: lease-count."`
 }
 
 // set assigns given to value, unless given is nil.
@@ -207,7 +207,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 		}
 		set(&r.Inheritable, in.Inheritable)
 		if r.Inheritable && !whole {
-			return engine.Invalidf("only quotas of a namespace can be inheritable: give the path of one (\"\" is the root), or leave inheritable out")
+			return engine.Invalidf("only namespace quotas can be inheritable: set path to a namespace (\"\" is the root), or omit inheritable")
 		}
 		if err := change(&r); err != nil {
 			return err
@@ -224,7 +224,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 func checkQuotaPath(ctx context.Context, c *call.Call, r *quota.Rule) (whole bool, err error) {
 	if r.Path == "" {
 		if r.Role != "" {
-			return false, engine.Invalidf("a role is one of an auth method: give its path, such as auth/approle/")
+			return false, engine.Invalidf("a role quota needs an auth method: set path to the auth method's mount, such as auth/approle/")
 		}
 		return true, nil
 	}
@@ -235,7 +235,7 @@ func checkQuotaPath(ctx context.Context, c *call.Call, r *quota.Rule) (whole boo
 	n, below := c.Tree.Resolve("", literal)
 	if child := c.Tree.Child(n, below); child != nil && !strings.Contains(strings.TrimSuffix(below, "/"), "/") {
 		if r.Path = child.Path; glob || r.Role != "" {
-			return false, engine.Invalidf("path: a namespace takes neither \"*\" nor a role: give the namespace (%q), or a mount in it", child.Path)
+			return false, engine.Invalidf("path: a namespace cannot be combined with \"*\" or a role: use only the namespace (%q), or a mount in it", child.Path)
 		}
 		return true, nil
 	}
@@ -253,7 +253,7 @@ func checkQuotaPath(ctx context.Context, c *call.Call, r *quota.Rule) (whole boo
 		r.Path = strings.TrimSuffix(r.Path, "/")
 	}
 	if r.Role != "" && (r.Path != n.Path+m.Entry.Path || !m.Entry.Auth()) {
-		return false, engine.Invalidf("a role is one of an auth method: path must be the method's, such as auth/approle/")
+		return false, engine.Invalidf("a role quota needs an auth method: set path to the auth method's mount, such as auth/approle/")
 	}
 	return false, nil
 }
@@ -272,7 +272,7 @@ func (in *rateLimitInput) change(r *quota.Rule) error {
 		return err
 	}
 	if r.Rate <= 0 {
-		return engine.Invalidf("rate must be more than 0")
+		return engine.Invalidf("rate must be greater than 0")
 	}
 	set(&r.Interval, in.Interval)
 	set(&r.BlockInterval, in.BlockInterval)
@@ -285,7 +285,7 @@ func (in *rateLimitInput) change(r *quota.Rule) error {
 		return err
 	}
 	if r.SecondaryRate > 0 && !strings.HasPrefix(r.GroupBy, "entity") {
-		return engine.Invalidf("secondary_rate is for group_by entity_then_ip and entity_then_none")
+		return engine.Invalidf("secondary_rate requires group_by to be entity_then_ip or entity_then_none")
 	}
 	return nil
 }
@@ -297,7 +297,7 @@ func setRate(name string, rate *float64, given *string) error {
 	}
 	v, err := strconv.ParseFloat(*given, 64)
 	if err != nil || v < 0 || math.IsInf(v, 0) || math.IsNaN(v) || v > 1e9 {
-		return engine.Invalidf("%s must be a number more than 0, and at most a billion", name)
+		return engine.Invalidf("%s must be a number greater than 0 and at most one billion", name)
 	}
 	*rate = v
 	return nil
@@ -311,7 +311,7 @@ func (q quotaRoutes) writeLeaseCount(ctx context.Context, c *call.Call, req *eng
 	return nil, q.putQuota(ctx, c, quota.LeaseCount, req, &in.ruleInput, func(r *quota.Rule) error {
 		set(&r.MaxLeases, in.MaxLeases)
 		if r.MaxLeases <= 0 {
-			return engine.Invalidf("max_leases must be more than 0")
+			return engine.Invalidf("max_leases must be greater than 0")
 		}
 		return nil
 	})

@@ -69,17 +69,17 @@ type raftRoutes struct{ members Members }
 
 func (r raftRoutes) routes() []engine.Route {
 	return []engine.Route{
-		{Path: "storage/raft/configuration", Help: "The members of the Raft cluster.", Answers: engine.Answers{engine.Read: raftConfiguration{}}, Read: r.raftConfiguration},
-		{Path: "storage/raft/remove-peer", Help: "End the membership of a node.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: r.removePeer, Fields: []engine.Field{
-			{Name: "server_id", Required: true, Help: "The node's id, as storage/raft/configuration shows it."},
-			{Name: "dr_operation_token", Help: "Taken and ignored: it is for Enterprise's DR secondaries."}}},
-		{Path: "storage/raft/autopilot/state", Help: "The Raft cluster as autopilot sees it.", Answers: engine.Answers{engine.Read: autopilot.State{}}, Read: r.autopilotState},
-		{Path: "storage/raft/autopilot/configuration", Help: "What autopilot may do.", External: true, Fields: param.Fields[autopilotInput](),
+		{Path: "storage/raft/configuration", Help: "List the members of the Raft cluster.", Answers: engine.Answers{engine.Read: raftConfiguration{}}, Read: r.raftConfiguration},
+		{Path: "storage/raft/remove-peer", Help: "Remove a node from the Raft cluster.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: r.removePeer, Fields: []engine.Field{
+			{Name: "server_id", Required: true, Help: "ID of the node, as shown by storage/raft/configuration."},
+			{Name: "dr_operation_token", Help: "Accepted but ignored. It applies only to Vault Enterprise DR secondaries."}}},
+		{Path: "storage/raft/autopilot/state", Help: "Read the state of the Raft cluster, as reported by autopilot.", Answers: engine.Answers{engine.Read: autopilot.State{}}, Read: r.autopilotState},
+		{Path: "storage/raft/autopilot/configuration", Help: "Configure autopilot.", External: true, Fields: param.Fields[autopilotInput](),
 			Answers: engine.Answers{engine.Read: autopilotConfig{}, engine.Update: engine.Nothing{}},
 			Read:    r.autopilotConfig, Write: r.setAutopilotConfig},
-		{Path: "storage/raft/cluster-ca", Help: "The CA of the port between nodes.", Answers: engine.Answers{engine.Read: ClusterCA{}}, External: true, Read: r.clusterCA},
-		{Path: "storage/raft/cluster-ca/rotate", Help: "Replace the CA of the port between nodes.", Answers: engine.Answers{engine.Update: ClusterCA{}}, Sudo: true, External: true, Write: r.rotateClusterCA},
-		{Path: "ha-status", Help: "The active node and the standbys it has heard from.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: haStatus{}}}, Read: r.haStatus},
+		{Path: "storage/raft/cluster-ca", Help: "Read the CA of the cluster port.", Answers: engine.Answers{engine.Read: ClusterCA{}}, External: true, Read: r.clusterCA},
+		{Path: "storage/raft/cluster-ca/rotate", Help: "Rotate the CA of the cluster port.", Answers: engine.Answers{engine.Update: ClusterCA{}}, Sudo: true, External: true, Write: r.rotateClusterCA},
+		{Path: "ha-status", Help: "List the active node and the standbys that have contacted it.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: haStatus{}}}, Read: r.haStatus},
 	}
 }
 
@@ -118,7 +118,7 @@ func (r raftRoutes) raftConfiguration(context.Context, *engine.Request) (*engine
 func (r raftRoutes) removePeer(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	id := req.Data.String("server_id")
 	if id == "" {
-		return nil, engine.Invalidf("no server_id is given: name the node to remove, as \"operator raft list-peers\" shows it")
+		return nil, engine.Invalidf("missing server_id: specify the node to remove, as shown by \"operator raft list-peers\"")
 	}
 	return nil, r.members.RemovePeer(ctx, id)
 }
@@ -135,12 +135,12 @@ func (r raftRoutes) autopilotState(ctx context.Context, _ *engine.Request) (*eng
 type autopilotInput struct {
 	CleanupDeadServers             bool          `param:"cleanup_dead_servers" help:"Remove nodes that are unreachable for longer than the dead server threshold."`
 	LastContactThreshold           time.Duration `param:"last_contact_threshold" help:"A node is unhealthy after this long without contact with the leader."`
-	DeadServerLastContactThreshold time.Duration `param:"dead_server_last_contact_threshold" help:"How long a node is unreachable before it counts as dead. At least 1m."`
-	MaxTrailingLogs                int64         `param:"max_trailing_logs" help:"A node is unhealthy if it is more log entries behind than this."`
-	MinQuorum                      int64         `param:"min_quorum" help:"Cleanup never leaves fewer voters than this. It needs at least 3."`
+	DeadServerLastContactThreshold time.Duration `param:"dead_server_last_contact_threshold" help:"How long a node must be unreachable before it is considered dead. At least 1m."`
+	MaxTrailingLogs                int64         `param:"max_trailing_logs" help:"A node is unhealthy if it is behind by more than this many log entries."`
+	MinQuorum                      int64         `param:"min_quorum" help:"Dead server cleanup never leaves fewer voters than this. Cleanup requires a value of at least 3."`
 	ServerStabilizationTime        time.Duration `param:"server_stabilization_time" help:"How long a new node must be healthy before it becomes a voter."`
-	DisableUpgradeMigration        bool          `param:"disable_upgrade_migration" help:"Kept, and without effect: upgrades are not migrated."`
-	DROperationToken               string        `param:"dr_operation_token" help:"Taken and ignored: it is for Enterprise's DR secondaries."`
+	DisableUpgradeMigration        bool          `param:"disable_upgrade_migration" help:"Stored, but has no effect, because there are no automated upgrade migrations."`
+	DROperationToken               string        `param:"dr_operation_token" help:"Accepted but ignored. It applies only to Vault Enterprise DR secondaries."`
 }
 
 func (r raftRoutes) autopilotConfig(ctx context.Context, _ *engine.Request) (*engine.Response, error) {

@@ -20,8 +20,8 @@ import (
 func remountRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(remount), Fields: []engine.Field{
-			{Name: "from", Required: true, Help: "The mount's path; an auth method's begins with auth/."}, {Name: "to", Required: true, Help: "Its new path."}}},
-		{Path: "remount/status/{migration_id}", Help: "Status of a move: in-progress until its leases and service tokens are invalid, then success.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "As the move answered."}}, Read: call.Handle(remountStatus)},
+			{Name: "from", Required: true, Help: "Current path of the mount. For an auth method, it begins with auth/."}, {Name: "to", Required: true, Help: "New path of the mount."}}},
+		{Path: "remount/status/{migration_id}", Help: "Read the status of a move. It is in-progress until the mount's leases and service tokens are invalid, and then success.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "ID that sys/remount returned."}}, Read: call.Handle(remountStatus)},
 	}
 }
 

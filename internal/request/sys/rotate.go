@@ -43,17 +43,17 @@ type rotateRoutes struct{ keys Keyring }
 func (r rotateRoutes) routes() []engine.Route {
 	rotate := func(ctx context.Context, _ *engine.Request) (*engine.Response, error) { return nil, r.keys.Rotate(ctx) }
 	routes := []engine.Route{
-		{Path: "key-status", Help: "The active encryption key.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: keyStatus{}}}, Read: r.keyStatus},
-		{Path: "rotate", Help: "Make a new encryption key for what is written from now on.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Sudo: true, External: true, Write: rotate},
-		{Path: "rotate/keyring", Help: "Make a new encryption key for what is written from now on.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Sudo: true, External: true, Write: rotate},
+		{Path: "key-status", Help: "Read the status of the active encryption key.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: keyStatus{}}}, Read: r.keyStatus},
+		{Path: "rotate", Help: "Rotate the encryption key. New writes use the new key.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Sudo: true, External: true, Write: rotate},
+		{Path: "rotate/keyring", Help: "Rotate the encryption key. New writes use the new key.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, Sudo: true, External: true, Write: rotate},
 	}
 	for _, path := range []string{"rotate/config", "rotate/keyring/config"} {
-		routes = append(routes, engine.Route{Path: path, Help: "When the encryption key is rotated automatically.", Fields: param.Fields[rotateInput](), External: true,
+		routes = append(routes, engine.Route{Path: path, Help: "Configure automatic rotation of the encryption key.", Fields: param.Fields[rotateInput](), External: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: rotateConfig{}}, engine.Update: engine.Nothing{}},
 			Read:    r.readRotateConfig, Write: r.writeRotateConfig})
 	}
 	for path, stored := range map[string]string{"rekey/backup": BarrierBackupPath, "rekey/recovery-key-backup": RecoveryBackupPath, "rekey-recovery-key/backup": RecoveryBackupPath} {
-		routes = append(routes, engine.Route{Path: path, Help: "The copy of the PGP-encrypted key shares of the last rekey.", Sudo: true,
+		routes = append(routes, engine.Route{Path: path, Help: "Read or delete the backup of the PGP-encrypted key shares from the last rekey.", Sudo: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: RekeyBackup{}}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(readBackup(stored)), Delete: call.Handle(deleteBackup(stored))})
 	}
@@ -68,14 +68,14 @@ type keyStatus struct {
 
 type rotateConfig struct {
 	MaxOperations uint64 `json:"max_operations"`
-	Interval      any    `json:"interval" help:"A duration such as \"48h0m0s\", or the number 0 for none."`
+	Interval      any    `json:"interval" help:"A duration such as \"48h0m0s\", or the number 0 if there is no interval."`
 	Enabled       bool   `json:"enabled"`
 }
 
 // rotateInput has the parameters of automatic key rotation.
 type rotateInput struct {
-	MaxOperations int64         `param:"max_operations" help:"Encryptions after which the key is rotated, 1,000,000 to 3,865,470,566."`
-	Interval      time.Duration `param:"interval" help:"Age at which the key is rotated, at least 24h; 0 for none."`
+	MaxOperations int64         `param:"max_operations" help:"Number of encryptions after which the key is rotated, from 1,000,000 to 3,865,470,566."`
+	Interval      time.Duration `param:"interval" help:"Age at which the key is rotated. It must be at least 24h, or 0 to disable rotation by age."`
 	Enabled       bool          `param:"enabled" default:"true" help:"Whether the key is rotated automatically."`
 }
 

@@ -9,7 +9,7 @@ import (
 // sanitizedRoutes serve sys/config/state, with the configuration of this node without secrets
 // (https://developer.hashicorp.com/vault/api-docs/system/config-state).
 func sanitizedRoutes(config map[string]any) []engine.Route {
-	return []engine.Route{{Path: "config/state/sanitized", Help: "The configuration of the node that answers, without anything that may be secret.", RootOnly: true, AnyNode: true,
+	return []engine.Route{{Path: "config/state/sanitized", Help: "Read this node's configuration, without any values that may be secret.", RootOnly: true, AnyNode: true,
 		Answers: engine.Answers{engine.Read: engine.TopLevel{Data: sanitizedConfig{}}},
 		Read: func(context.Context, *engine.Request) (*engine.Response, error) {
 			return &engine.Response{TopLevel: true, Data: config}, nil
@@ -27,11 +27,11 @@ type sanitizedConfig struct {
 	LogFile         string                       `json:"log_file"`
 	PIDFile         string                       `json:"pid_file"`
 	DisableMlock    bool                         `json:"disable_mlock"`
-	DefaultLeaseTTL int64                        `json:"default_lease_ttl" help:"Seconds."`
-	MaxLeaseTTL     int64                        `json:"max_lease_ttl" help:"Seconds."`
+	DefaultLeaseTTL int64                        `json:"default_lease_ttl" help:"In seconds."`
+	MaxLeaseTTL     int64                        `json:"max_lease_ttl" help:"In seconds."`
 	PluginDirectory string                       `json:"plugin_directory"`
 	AllowAudit      bool                         `json:"unsafe_allow_api_audit_creation"`
-	AuditFile       string                       `json:"suggested_audit_file" help:"A file_path in audit_directories. Empty if the server could write none of them when it started."`
+	AuditFile       string                       `json:"suggested_audit_file" help:"A suggested file_path in one of the audit_directories. Empty if none of them was writable when the server started."`
 	AllowPrefix     bool                         `json:"allow_audit_log_prefixing"`
 	Listeners       []sanitizedListener          `json:"listeners" api:"null"`
 	Seals           []sanitizedSeal              `json:"seals"`
@@ -60,8 +60,8 @@ type sanitizedDevice struct {
 
 type sanitizedLockouts struct {
 	Threshold int64 `json:"lockout_threshold"`
-	Duration  int64 `json:"lockout_duration" help:"Seconds."`
-	Reset     int64 `json:"lockout_counter_reset" help:"Seconds."`
+	Duration  int64 `json:"lockout_duration" help:"In seconds."`
+	Reset     int64 `json:"lockout_counter_reset" help:"In seconds."`
 	Disable   bool  `json:"disable_lockout"`
 }
 

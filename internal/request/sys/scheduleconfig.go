@@ -15,14 +15,14 @@ import (
 
 // snapshotPlan has the parameters of a schedule of snapshots.
 type snapshotPlan struct {
-	StorageType   string        `param:"storage_type" help:"local or aws-s3."`
+	StorageType   string        `param:"storage_type" help:"Where to store snapshots: local or aws-s3."`
 	Interval      time.Duration `param:"interval" help:"Time between two snapshots."`
 	OnChange      time.Duration `param:"on_change" help:"Also take a snapshot this long after a change of secrets, keys, policies, roles or mounts. 0 turns it off."`
 	PathPrefix    string        `param:"path_prefix" help:"For local, an absolute directory on the nodes. For aws-s3, the prefix in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
-	Retain        int64         `param:"retain" help:"How many of the newest snapshots to keep; 1 if not given. With on_change, also the last snapshot of that many intervals."`
+	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change, the last snapshot of that many intervals is also kept."`
 	Thinning      schedule.Thinning
-	LocalMaxSpace int64 `param:"local_max_space" help:"Bytes that all snapshots of a local schedule may use on a node; 0 is no limit."`
+	LocalMaxSpace int64 `param:"local_max_space" help:"Bytes that all snapshots of a local schedule may use on a node. 0 is unlimited."`
 	S3            schedule.S3
 	Autoload      bool   `param:"autoload_enabled" help:"Must be false: load a snapshot when you need it."`
 	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
@@ -78,7 +78,7 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 		return nil, err
 	}
 	if twin != "" {
-		return nil, engine.Invalidf("the schedule %q writes files of the same names to the same folder, and each would delete the other's: give this one its own path_prefix or file_prefix", twin)
+		return nil, engine.Invalidf("the schedule %q uses the same location and file names, so the two would delete each other's snapshots: use a different path_prefix or file_prefix", twin)
 	}
 	var resp *engine.Response
 	if p.S3 != nil {
@@ -108,7 +108,7 @@ func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p sc
 	case err != nil:
 		return nil, engine.Invalidf("the schedule was not saved: %v", err)
 	case *first.plan.S3 != *p.S3 || first.plan.PathPrefix != p.PathPrefix:
-		return nil, engine.Invalidf("another request changed the schedule while this one tested the bucket: send it again")
+		return nil, engine.Invalidf("another request changed the schedule while the bucket was being tested: try again")
 	}
 	return first.warnings, nil
 }
@@ -131,7 +131,7 @@ func (in snapshotPlan) validateSchedule() error {
 	t := in.Thinning
 	switch {
 	case in.Interval < time.Second:
-		return engine.Invalidf("interval is required, and is a second at least")
+		return engine.Invalidf("interval is required, and must be at least 1s")
 	case in.OnChange != 0 && in.OnChange < time.Second:
 		return engine.Invalidf("on_change must be at least 1s, or 0 to turn it off")
 	case in.Retain < 1:
@@ -141,7 +141,7 @@ func (in snapshotPlan) validateSchedule() error {
 	case in.OnChange > 0 && t.Recent < schedule.MinRecent:
 		return engine.Invalidf("with on_change, retain_recent must be at least %.0fm: otherwise a few writes would push out every older snapshot", schedule.MinRecent.Minutes())
 	case in.FilePrefix == "" || len(in.FilePrefix) > 128 || strings.ContainsFunc(in.FilePrefix, func(r rune) bool { return r == '/' || r < ' ' || r == 0x7f }):
-		return engine.Invalidf("file_prefix must be the beginning of a file's name, of 1 to 128 bytes")
+		return engine.Invalidf("file_prefix must be a valid file name prefix of 1 to 128 bytes")
 	case in.Autoload:
 		return engine.Invalidf("autoload_enabled is not supported: load a snapshot when you need it, with sys/storage/raft/snapshot-auto/snapshot-load/NAME")
 	}
@@ -157,7 +157,7 @@ func (in snapshotPlan) validateStorage(d engine.Data) error {
 		case d.String("aws_s3_bucket") != "":
 			return engine.Invalidf("aws_s3_bucket needs storage_type=aws-s3")
 		case !path.IsAbs(in.PathPrefix) || strings.ContainsRune(in.PathPrefix, 0):
-			return engine.Invalidf("path_prefix must be the absolute path of a folder")
+			return engine.Invalidf("path_prefix must be the absolute path of a directory")
 		case in.LocalMaxSpace < 0:
 			return engine.Invalidf("local_max_space cannot be negative")
 		}

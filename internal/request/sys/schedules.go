@@ -18,11 +18,11 @@ func (s scheduleRoutes) routes() []engine.Route {
 	const auto = "storage/raft/snapshot-auto/"
 	name := []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}}
 	return []engine.Route{
-		{Path: auto + "config", Help: "List the schedules of snapshots.", Sudo: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPlans)},
-		{Path: auto + "config/{name}", Help: "Read, write or delete a schedule of snapshots.", Sudo: true, Fields: append(name[:1:1], param.Fields[snapshotPlan]()...),
+		{Path: auto + "config", Help: "List the snapshot schedules.", Sudo: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPlans)},
+		{Path: auto + "config/{name}", Help: "Read, write or delete a snapshot schedule.", Sudo: true, Fields: append(name[:1:1], param.Fields[snapshotPlan]()...),
 			Answers: engine.Answers{engine.Read: param.Answer[snapshotPlan]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
-		{Path: auto + "status/{name}", Help: "Read the status of a schedule of snapshots.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
+		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
 		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
 		{Path: auto + "resume/{name}", Help: "Resume a schedule that a restored cluster has paused.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
 		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
@@ -38,7 +38,7 @@ type snapshotPlanStatus struct {
 	NextStart         time.Time `json:"next_snapshot_start"`
 	Start             time.Time `json:"snapshot_start"`
 	URL               string    `json:"snapshot_url"`
-	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that is in no good snapshot; 0 if there is none."`
+	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that no valid snapshot contains. 0 if there is no such change."`
 	StorageType       string    `json:"storage_type"`
 	Paused            bool      `json:"paused" help:"This cluster is a restored copy, and the original still writes to the bucket."`
 }
@@ -50,16 +50,16 @@ type storedSnapshots struct {
 type storedSnapshot struct {
 	URL       string    `json:"url"`
 	Created   time.Time `json:"created"`
-	Size      int64     `json:"size" help:"Bytes."`
+	Size      int64     `json:"size" help:"Size in bytes."`
 	ClusterID string    `json:"cluster_id"`
-	WriterID  string    `json:"writer_id" help:"Changes with every restore. Empty for a local file."`
+	WriterID  string    `json:"writer_id" help:"Identifies the snapshot's writer. It changes with every restore. Empty for a local file."`
 	Own       bool      `json:"own" help:"Whether this schedule's retention applies to the snapshot."`
 }
 
 type backupSummary struct {
 	Offsite       bool   `json:"offsite" help:"Whether any schedule writes to a bucket."`
-	Last          string `json:"last_offsite_snapshot" help:"Time of the newest good snapshot in a bucket, RFC 3339; empty if there is none."`
-	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is in no bucket; 0 if there is none, or no bucket."`
+	Last          string `json:"last_offsite_snapshot" help:"Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none."`
+	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket."`
 	Healthy       bool   `json:"healthy" help:"Whether there are schedules that write to a bucket, and all of them work."`
 	Problem       string `json:"problem" help:"Why healthy is false."`
 }

@@ -6,13 +6,13 @@ import "github.com/strongroom/strongroom/engine"
 func sealChangeRoutes() []engine.Route {
 	progress := engine.Bare{Data: SealChange{}}
 	return []engine.Route{
-		{Path: "seals/status", Help: "The configured and the enrolled seals of every node, with their health.", External: true,
+		{Path: "seals/status", Help: "List the configured and enrolled seals of every node, with their health.", External: true,
 			Read: notStreamed, Answers: engine.Answers{engine.Read: engine.Bare{Data: ClusterSeals{}}}},
-		{Path: "seals/apply", Help: "Start, read or cancel a change to the seals that the active node is configured with.", Sudo: true, External: true,
+		{Path: "seals/apply", Help: "Start, read or cancel a seal change, which applies the seals in the active node's configuration.", Sudo: true, External: true,
 			Fields: []engine.Field{{Name: "nonce", Help: "Cancel only the change with this nonce."}},
 			Read:   notStreamed, Write: notStreamed, Delete: notStreamed,
 			Answers: engine.Answers{engine.Read: progress, engine.Update: progress, engine.Delete: engine.Nothing{}}},
-		{Path: "seals/update", Help: "Enter a key share to approve the change of seals.", Sudo: true, External: true,
+		{Path: "seals/update", Help: "Submit a key share to approve the seal change.", Sudo: true, External: true,
 			Fields: []engine.Field{{Name: "key", Help: "One key share."}, {Name: "nonce", Help: "Nonce of the change."}},
 			Write:  notStreamed, Answers: engine.Answers{engine.Update: progress}},
 	}
@@ -30,7 +30,7 @@ type NodeSeals struct {
 	Version string     `json:"version"`
 	Active  bool       `json:"active"`
 	Sealed  bool       `json:"sealed"`
-	Error   string     `json:"error,omitempty" help:"Why the node gave no report."`
+	Error   string     `json:"error,omitempty" help:"Why the node did not report its seals."`
 	Seals   []NodeSeal `json:"seals" api:"null"`
 }
 
@@ -39,7 +39,7 @@ type NodeSeal struct {
 	Name           string `json:"name"`
 	Type           string `json:"type"`
 	Priority       int    `json:"priority"`
-	Key            string `json:"key" help:"Names the configured key. It is not a secret."`
+	Key            string `json:"key" help:"Identifier of the configured key. It is not a secret."`
 	Configured     bool   `json:"configured"`
 	Enrolled       bool   `json:"enrolled"`
 	Disabled       bool   `json:"disabled"`
@@ -60,7 +60,7 @@ type SealChange struct {
 	Complete bool       `json:"complete"`
 	Plan     []SealStep `json:"plan" api:"null"`
 	Warnings []string   `json:"warnings" api:"null"`
-	Waiting  []string   `json:"waiting_nodes,omitempty" help:"After completion: the nodes that have not confirmed their per-node copy."`
+	Waiting  []string   `json:"waiting_nodes,omitempty" help:"After the change completes, the nodes that have not yet confirmed their per-node copy."`
 }
 
 // The values of SealStep.Action.
@@ -73,7 +73,7 @@ const (
 
 // SealStep is what a change does to one seal.
 type SealStep struct {
-	Action      string `json:"action" help:"keep, add, remove or change key."`
+	Action      string `json:"action" help:"Planned action: keep, add, remove or change key."`
 	Name        string `json:"name"`
 	Type        string `json:"type"`
 	Key         string `json:"key"`

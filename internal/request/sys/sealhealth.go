@@ -6,19 +6,19 @@ type SealBackendStatus struct {
 	Healthy        bool          `json:"healthy" help:"Every enabled seal works, and at least one enrolled seal does."`
 	UnhealthySince string        `json:"unhealthy_since,omitempty"`
 	Backends       []SealBackend `json:"backends"`
-	FullyWrapped   bool          `json:"fully_wrapped" help:"No change of the seals is pending, and no migration."`
+	FullyWrapped   bool          `json:"fully_wrapped" help:"No seal change or seal migration is pending."`
 }
 
 // SealBackend is one seal on one node. It is shown without a token, so it holds no error text, host or key name.
 type SealBackend struct {
 	Name           string `json:"name"`
 	Type           string `json:"type"`
-	Configured     bool   `json:"configured" help:"This node's configuration has the seal."`
+	Configured     bool   `json:"configured" help:"The seal is in this node's configuration."`
 	Disabled       bool   `json:"disabled"`
 	Enrolled       bool   `json:"enrolled" help:"The cluster stores a copy of the unseal key for the seal."`
 	Healthy        bool   `json:"healthy"`
 	UnhealthySince string `json:"unhealthy_since,omitempty"`
 	LastCheck      string `json:"last_check,omitempty"`
-	Problem        string `json:"problem,omitempty" help:"The kind of failure, such as unreachable. The node's log has the error."`
-	Pending        string `json:"pending,omitempty" help:"The change that waits for consent: add, remove or change-key."`
+	Problem        string `json:"problem,omitempty" help:"The type of failure, such as unreachable. The node's log has the error."`
+	Pending        string `json:"pending,omitempty" help:"The change that is waiting for approval: add, remove or change-key."`
 }

@@ -13,10 +13,10 @@ func snapshotRoutes() []engine.Route {
 	restored := engine.Maybe{Data: engine.Bare{Data: Restored{}}}
 	const streamed = "storage/raft/snapshot"
 	return []engine.Route{
-		{Path: streamed, Help: "Take a snapshot, or restore one of this cluster.", Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored},
+		{Path: streamed, Help: "Take a snapshot, or restore a snapshot of this cluster.", Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored},
 			External: true, Read: notStreamed, Write: notStreamed},
-		{Path: streamed + "-force", Help: "Restore a snapshot, of any cluster.", Answers: engine.Answers{engine.Update: restored}, External: true, Write: notStreamed},
-		{Path: streamed + "-import", Help: "Import a snapshot of Vault or OpenBao into this new cluster.", Sudo: true, RootOnly: true, Answers: engine.Answers{engine.Update: takeover.Report{}},
+		{Path: streamed + "-force", Help: "Restore a snapshot, even if it is from another cluster.", Answers: engine.Answers{engine.Update: restored}, External: true, Write: notStreamed},
+		{Path: streamed + "-import", Help: "Import a Vault or OpenBao snapshot into this new cluster.", Sudo: true, RootOnly: true, Answers: engine.Answers{engine.Update: takeover.Report{}},
 			Fields: importFields(), External: true, Write: notStreamed},
 	}
 }
@@ -25,7 +25,7 @@ func snapshotRoutes() []engine.Route {
 func importFields() []engine.Field {
 	return []engine.Field{
 		{Name: "key", Type: engine.StringList, Help: "Form field: an unseal key of the snapshot. Repeat it for each key."},
-		{Name: "unwrapped_key", Help: "Form field: instead of key, for a snapshot under an auto seal: the key that the seal has unwrapped, in base64."},
+		{Name: "unwrapped_key", Help: "Form field: for a snapshot that uses an auto seal, the key that the seal has unwrapped, in base64. Send it instead of key."},
 		{Name: "namespace", Help: "Form field: the namespace to import into."},
 		{Name: "dry_run", Type: engine.Bool, Help: "Form field: report only, and import nothing."},
 		{Name: "fail_on_loss", Type: engine.Bool, Help: "Form field: import nothing if anything would be left out."},

@@ -23,7 +23,7 @@ const maxRandom = 128 << 10
 // (https://developer.hashicorp.com/vault/api-docs/system/tools).
 func toolRoutes() []engine.Route {
 	random, sum := param.Fields[randomInput](), param.Fields[hashInput]()
-	const randomHelp, hashHelp = "Random bytes.", "The hash of an input."
+	const randomHelp, hashHelp = "Generate random bytes.", "Compute the hash of the input."
 	return []engine.Route{
 		{Path: "tools/random", Help: randomHelp, Fields: random, Answers: engine.Answers{engine.Update: toolRandom{}}, Write: randomBytes},
 		{Path: "tools/random/{urlbytes}", Help: randomHelp, Fields: random, Answers: engine.Answers{engine.Update: toolRandom{}}, Write: randomBytes},
@@ -42,17 +42,17 @@ type toolHash struct {
 }
 
 type randomInput struct {
-	URLBytes string `param:"urlbytes" help:"How many bytes, or where they come from."`
-	Source   string `param:"source" help:"platform, seal or all: they are the same here."`
-	Bytes    int64  `param:"bytes" default:"32" help:"How many bytes."`
-	Format   string `param:"format" help:"hex or base64."`
+	URLBytes string `param:"urlbytes" help:"Number of bytes, or the entropy source."`
+	Source   string `param:"source" help:"Entropy source: platform, seal or all. All three behave the same."`
+	Bytes    int64  `param:"bytes" default:"32" help:"Number of bytes to generate."`
+	Format   string `param:"format" help:"Output encoding: hex or base64."`
 }
 
 type hashInput struct {
-	URLAlgorithm string `param:"urlalgorithm" help:"The algorithm."`
-	Algorithm    string `param:"algorithm" help:"sha2-224, sha2-256, sha2-384, sha2-512, sha3-224, sha3-256, sha3-384 or sha3-512."`
-	Input        string `param:"input" help:"What to hash, in base64."`
-	Format       string `param:"format" help:"hex or base64."`
+	URLAlgorithm string `param:"urlalgorithm" help:"Hash algorithm, given in the URL."`
+	Algorithm    string `param:"algorithm" help:"Hash algorithm: sha2-224, sha2-256, sha2-384, sha2-512, sha3-224, sha3-256, sha3-384 or sha3-512."`
+	Input        string `param:"input" help:"Data to hash, in base64."`
+	Format       string `param:"format" help:"Output encoding: hex or base64."`
 }
 
 func isSource(name string) bool { return name == "platform" || name == "seal" || name == "all" }
@@ -72,7 +72,7 @@ func randomBytes(_ context.Context, req *engine.Request) (*engine.Response, erro
 	}
 	switch {
 	case source != "" && !isSource(source):
-		return nil, engine.Invalidf("unsupported entropy source %q: it is platform, seal or all", source)
+		return nil, engine.Invalidf("unsupported entropy source %q: use platform, seal or all", source)
 	case n < 1:
 		return nil, engine.Invalidf(`"bytes" cannot be less than 1`)
 	case n > maxRandom:
@@ -109,7 +109,7 @@ func hashData(_ context.Context, req *engine.Request) (*engine.Response, error) 
 	name := cmp.Or(in.URLAlgorithm, in.Algorithm)
 	h := hasher(name)
 	if h == nil {
-		return nil, engine.Invalidf("unsupported algorithm %q: it is sha2- or sha3-, and 224, 256, 384 or 512", name)
+		return nil, engine.Invalidf("unsupported algorithm %q: use sha2- or sha3-, followed by 224, 256, 384 or 512", name)
 	}
 	input, err := base64.StdEncoding.DecodeString(in.Input)
 	if err != nil {

@@ -15,17 +15,17 @@ import (
 // the mounts in which its policies grant it something.
 func uiRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "internal/ui/mounts", Help: "The mounts the calling token can use, and those that anyone may know of (listing_visibility).", Public: true, Self: true, AnyNode: true,
+		{Path: "internal/ui/mounts", Help: "List the mounts that the calling token can use, and those that listing_visibility makes public.", Public: true, Self: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: uiMounts{}}, Read: call.Handle(listUIMounts)},
-		{Path: call.Preflight, Help: "The mount that a path falls in.", Answers: engine.Answers{engine.Read: uiMount{}}, Self: true, AnyNode: true, Read: call.Handle(readUIMount)},
-		{Path: "internal/ui/namespaces", Help: "The namespaces the calling token can use.", Answers: engine.Answers{engine.Read: engine.Keys{}}, Self: true, AnyNode: true, Read: call.Handle(uiNamespaces)},
-		{Path: "internal/ui/resultant-acl", Help: "What the calling token's policies grant together.", Answers: engine.Answers{engine.Read: resultantACL{}}, Self: true, AnyNode: true, Read: call.Handle(readResultantACL)},
+		{Path: call.Preflight, Help: "Read the mount that contains a path.", Answers: engine.Answers{engine.Read: uiMount{}}, Self: true, AnyNode: true, Read: call.Handle(readUIMount)},
+		{Path: "internal/ui/namespaces", Help: "List the namespaces that the calling token can use.", Answers: engine.Answers{engine.Read: engine.Keys{}}, Self: true, AnyNode: true, Read: call.Handle(uiNamespaces)},
+		{Path: "internal/ui/resultant-acl", Help: "Read the combined permissions of the calling token's policies.", Answers: engine.Answers{engine.Read: resultantACL{}}, Self: true, AnyNode: true, Read: call.Handle(readResultantACL)},
 		{Path: "internal/ui/feature-flags", Help: "Kept for compatibility.", Public: true, AnyNode: true, Answers: engine.Answers{engine.Read: uiFeatureFlags{}}, Read: uiFeatures},
 		{Path: "replication/status", Help: "Kept for compatibility: there is no replication between clusters.", Public: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: replicationStatus{}}}, Read: noReplication},
-		{Path: "replication/{kind}/status", Help: "The same, of one kind.", Public: true, AnyNode: true, Fields: []engine.Field{{Name: "kind", Help: "dr or performance."}},
+		{Path: "replication/{kind}/status", Help: "Read the status of one replication type. There is no replication between clusters.", Public: true, AnyNode: true, Fields: []engine.Field{{Name: "kind", Help: "Replication type: dr or performance."}},
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: replicationMode{}}}, Read: noReplicationOf},
-		{Path: "experiments", Help: "Kept for compatibility: there are none.", Public: true, AnyNode: true, Answers: engine.Answers{engine.Read: experiments{}}, Read: noExperiments},
+		{Path: "experiments", Help: "Kept for compatibility: there are no experiments.", Public: true, AnyNode: true, Answers: engine.Answers{engine.Read: experiments{}}, Read: noExperiments},
 	}
 }
 
@@ -116,7 +116,7 @@ func readUIMount(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 		m, _, ok = p.Routing.Find(rest)
 	}
 	if !ok || !c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path) { // the same answer for both: mounts are not told to strangers
-		return nil, engine.Errorf(engine.Denied, "preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at %q", strings.TrimSuffix(path, "/")+"/")
+		return nil, engine.Errorf(engine.Denied, "preflight capability check returned 403: the token cannot see a mount at %q; check the spelling and the token's policies", strings.TrimSuffix(path, "/")+"/")
 	}
 	out := describe(m)
 	out["path"] = below + m.Entry.Path
@@ -146,7 +146,7 @@ func noReplication(context.Context, *engine.Request) (*engine.Response, error) {
 
 func noReplicationOf(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	if kind := req.Data.String("kind"); kind != "dr" && kind != "performance" {
-		return nil, engine.Errorf(engine.NotFound, "unsupported path: replication is dr or performance")
+		return nil, engine.Errorf(engine.NotFound, "unsupported path: the replication type must be dr or performance")
 	}
 	return &engine.Response{TopLevel: true, Data: map[string]any{"mode": "disabled"}}, nil
 }

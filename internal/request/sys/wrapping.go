@@ -17,12 +17,12 @@ import (
 // (https://developer.hashicorp.com/vault/api-docs/system/wrapping-wrap and the
 // pages beside it). The gateway does the wrapping itself, as for every request.
 func wrappingRoutes() []engine.Route {
-	tok := []engine.Field{{Name: "token", Help: "The wrapping token; without it, the calling token."}}
+	tok := []engine.Field{{Name: "token", Help: "The wrapping token. The default is the calling token."}}
 	return []engine.Route{
-		{Path: "wrapping/wrap", Help: "Wrap the given data: the request needs X-Vault-Wrap-TTL.", FreeForm: true, Answers: engine.Answers{engine.Update: map[string]any{}}, Write: call.Handle(wrapData)},
-		{Path: "wrapping/unwrap", Help: "What a wrapping token stands for, once.", Fields: tok, Answers: engine.Answers{engine.Update: nil}, Write: call.Handle(unwrap)},
-		{Path: "wrapping/rewrap", Help: "A new wrapping token in place of one, for as long again.", Fields: tok, Answers: engine.Answers{engine.Update: engine.Envelope{}}, Write: call.Handle(rewrap)},
-		{Path: "wrapping/lookup", Help: "When and for what a wrapping token was made; leaves it as it is.", Fields: tok, Public: true, Answers: engine.Answers{engine.Read: wrappingInfo{}, engine.Update: wrappingInfo{}},
+		{Path: "wrapping/wrap", Help: "Wrap the given data. The request must set X-Vault-Wrap-TTL.", FreeForm: true, Answers: engine.Answers{engine.Update: map[string]any{}}, Write: call.Handle(wrapData)},
+		{Path: "wrapping/unwrap", Help: "Return the response that a wrapping token wraps. A token can be unwrapped only once.", Fields: tok, Answers: engine.Answers{engine.Update: nil}, Write: call.Handle(unwrap)},
+		{Path: "wrapping/rewrap", Help: "Replace a wrapping token with a new one that has the same TTL.", Fields: tok, Answers: engine.Answers{engine.Update: engine.Envelope{}}, Write: call.Handle(rewrap)},
+		{Path: "wrapping/lookup", Help: "Look up when and for which path a wrapping token was created. This does not use up the token.", Fields: tok, Public: true, Answers: engine.Answers{engine.Read: wrappingInfo{}, engine.Update: wrappingInfo{}},
 			Read: call.Handle(lookupWrapping), Write: call.Handle(lookupWrapping)},
 	}
 }
@@ -30,7 +30,7 @@ func wrappingRoutes() []engine.Route {
 type wrappingInfo struct {
 	Path string `json:"creation_path"`
 	Time string `json:"creation_time"`
-	TTL  int64  `json:"creation_ttl" help:"Seconds."`
+	TTL  int64  `json:"creation_ttl" help:"In seconds."`
 }
 
 func wrapData(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -39,7 +39,7 @@ func wrapData(ctx context.Context, c *call.Call, req *engine.Request) (*engine.R
 	}
 	data := json.RawMessage(bytes.TrimSpace(req.Body))
 	if len(data) == 0 || data[0] != '{' {
-		return nil, engine.Invalidf("missing data: the body is the JSON object to wrap")
+		return nil, engine.Invalidf("missing data: the body must be the JSON object to wrap")
 	}
 	return &engine.Response{Data: data}, nil
 }

@@ -4,28 +4,28 @@ package tokenapi
 
 // tokenInfo is a token as look-ups answer it.
 type tokenInfo struct {
-	ID               string            `json:"id" help:"The token, if the request had it."`
+	ID               string            `json:"id" help:"The token itself, if the request included it."`
 	Accessor         string            `json:"accessor"`
 	DisplayName      string            `json:"display_name"`
 	EntityID         string            `json:"entity_id"`
 	Policies         []string          `json:"policies"`
 	IdentityPolicies []string          `json:"identity_policies,omitempty"`
 	Meta             map[string]string `json:"meta" api:"null"`
-	Path             string            `json:"path" help:"Where it was made."`
+	Path             string            `json:"path" help:"API path that created the token."`
 	NamespacePath    string            `json:"namespace_path"`
 	Type             string            `json:"type" enum:"service,batch"`
 	Orphan           bool              `json:"orphan"`
 	Renewable        bool              `json:"renewable"`
-	TTL              int64             `json:"ttl" help:"Seconds left."`
-	CreationTTL      int64             `json:"creation_ttl" help:"Seconds."`
-	ExplicitMaxTTL   int64             `json:"explicit_max_ttl" help:"Seconds; 0: none."`
-	Period           int64             `json:"period,omitempty" help:"Seconds."`
-	CreationTime     int64             `json:"creation_time" help:"Seconds since 1970."`
+	TTL              int64             `json:"ttl" help:"Remaining lifetime, in seconds."`
+	CreationTTL      int64             `json:"creation_ttl" help:"In seconds."`
+	ExplicitMaxTTL   int64             `json:"explicit_max_ttl" help:"In seconds. 0 means no limit."`
+	Period           int64             `json:"period,omitempty" help:"In seconds."`
+	CreationTime     int64             `json:"creation_time" help:"Unix time, in seconds."`
 	IssueTime        string            `json:"issue_time"`
-	ExpireTime       *string           `json:"expire_time" help:"null: it does not expire."`
+	ExpireTime       *string           `json:"expire_time" help:"Expiry time, or null if the token never expires."`
 	LastRenewal      string            `json:"last_renewal,omitempty"`
-	LastRenewalTime  int64             `json:"last_renewal_time,omitempty" help:"Seconds since 1970."`
-	NumUses          int               `json:"num_uses" help:"Uses left; 0: no limit."`
+	LastRenewalTime  int64             `json:"last_renewal_time,omitempty" help:"Unix time, in seconds."`
+	NumUses          int               `json:"num_uses" help:"Remaining uses. 0 is unlimited."`
 	BoundCIDRs       []string          `json:"bound_cidrs,omitempty"`
 	Role             string            `json:"role,omitempty"`
 }

@@ -17,20 +17,20 @@ import (
 
 // creation has the parameters of auth/token/create, create-orphan and create/ROLE.
 type creation struct {
-	ID              string            `param:"id" help:"The token itself; for root tokens to choose."`
-	Policies        []string          `param:"policies" help:"Policies; the caller's own, or the role's, if none is given."`
+	ID              string            `param:"id" help:"Value of the new token. Only a root token can set it."`
+	Policies        []string          `param:"policies" help:"Policies of the token. The default is the caller's policies, or the role's."`
 	Meta            map[string]string `param:"meta" help:"Metadata, shown with the token."`
-	NoParent        bool              `param:"no_parent" help:"Make an orphan."`
-	NoDefaultPolicy bool              `param:"no_default_policy" help:"Leave the default policy out."`
-	Renewable       bool              `param:"renewable" default:"true" help:"Whether it can be renewed."`
-	TTL             time.Duration     `param:"ttl" help:"Its life."`
-	Lease           time.Duration     `param:"lease" help:"The same, by its old name." of:"ttl"`
-	ExplicitMaxTTL  time.Duration     `param:"explicit_max_ttl" help:"A bound no renewal passes."`
-	Period          time.Duration     `param:"period" help:"Life that each renewal gives anew, without a maximum."`
-	DisplayName     string            `param:"display_name" help:"Its name in listings."`
-	NumUses         int64             `param:"num_uses" help:"How often it can be used; 0 is no limit."`
-	Type            string            `param:"type" help:"\"service\", or \"batch\" for one that is not stored."`
-	EntityAlias     string            `param:"entity_alias" help:"Alias of the entity it stands for; with a role that lists it."`
+	NoParent        bool              `param:"no_parent" help:"Create an orphan token, which has no parent."`
+	NoDefaultPolicy bool              `param:"no_default_policy" help:"Do not add the default policy."`
+	Renewable       bool              `param:"renewable" default:"true" help:"Whether the token can be renewed."`
+	TTL             time.Duration     `param:"ttl" help:"Initial lifetime of the token."`
+	Lease           time.Duration     `param:"lease" help:"Legacy name for ttl." of:"ttl"`
+	ExplicitMaxTTL  time.Duration     `param:"explicit_max_ttl" help:"Hard limit on the token's lifetime, including renewals."`
+	Period          time.Duration     `param:"period" help:"Makes the token periodic: each renewal resets its lifetime to this, with no maximum."`
+	DisplayName     string            `param:"display_name" help:"Display name of the token."`
+	NumUses         int64             `param:"num_uses" help:"Number of requests that the token allows. 0 is unlimited."`
+	Type            string            `param:"type" help:"Token type: \"service\" or \"batch\". Batch tokens are not stored."`
+	EntityAlias     string            `param:"entity_alias" help:"Name of the entity alias to associate with the token. It requires a role that allows the alias."`
 }
 
 func createToken(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -168,11 +168,11 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 	case c.Token.Type == token.Batch:
 		return engine.Invalidf("batch tokens cannot create more tokens")
 	case c.Token.MaxUses > 0:
-		return engine.Invalidf("a token with num_uses cannot create tokens, because they would escape its limit: use a token without one")
+		return engine.Invalidf("a token with num_uses cannot create tokens, because they would bypass its limit: use a token without num_uses")
 	case spec.Raw != "" && !c.Token.Root():
 		return engine.Invalidf("only a root token may choose the id of a new token: leave id out")
 	case strings.ContainsAny(spec.Raw, "\r\n\t ."):
-		return engine.Invalidf("a token id must not hold blanks or '.'")
+		return engine.Invalidf("a token id must not contain whitespace or '.'")
 	case in.NoParent && !sudo && role == nil: // a role decides whose child the token is
 		return engine.Invalidf("no_parent needs sudo on %s: leave it out, and use auth/token/create-orphan or a role with orphan=true", path)
 	case in.Period > 0 && !sudo:
@@ -224,7 +224,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	if slices.Contains(want, "root") {
 		if !maker.Root() {
-			return engine.Invalidf("only a root token can grant the root policy: ask for other policies, or run \"vault operator generate-root\"")
+			return engine.Invalidf("only a root token can grant the root policy: request other policies, or run \"vault operator generate-root\"")
 		}
 		spec.NeverExpires = spec.Type != token.Batch && maker.Expires == 0 && spec.TTL == 0 && spec.ExplicitMaxTTL == 0 && spec.Period == 0
 		return nil

@@ -20,7 +20,7 @@ var roleName = engine.Field{Name: "role_name", Help: "Name of the role."}
 func tokenRoleRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, AnyNode: true, List: call.Handle(listTokenRoles)},
-		{Path: "roles/{role_name}", Help: "What tokens made by a role may be.", Fields: append([]engine.Field{roleName}, param.Fields[token.Role]()...), AnyNode: true, Exists: call.Handle(tokenRoleExists),
+		{Path: "roles/{role_name}", Help: "Manage a token role, which sets the properties and limits of the tokens created with it.", Fields: append([]engine.Field{roleName}, param.Fields[token.Role]()...), AnyNode: true, Exists: call.Handle(tokenRoleExists),
 			Answers: engine.Answers{engine.Read: tokenRole{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(readTokenRole), Write: call.Handle(writeTokenRole), Delete: call.Handle(deleteTokenRole)},
 	}

@@ -24,28 +24,28 @@ import (
 func Routes() []engine.Route {
 	tok := []engine.Field{{Name: "token", Help: "The token."}}
 	acc := []engine.Field{{Name: "accessor", Help: "Accessor of the token."}}
-	own := []engine.Field{{Name: "token", Help: "Without effect: it is the calling token."}}
-	increment := engine.Field{Name: "increment", Type: engine.Duration, Help: "Life asked for, from now."}
+	own := []engine.Field{{Name: "token", Help: "Without effect: this endpoint always uses the calling token."}}
+	increment := engine.Field{Name: "increment", Type: engine.Duration, Help: "Requested lifetime, counted from now."}
 	create := param.Fields[creation]()
 	login, nothing := engine.Answers{engine.Update: engine.Envelope{}}, engine.Answers{engine.Update: engine.Nothing{}}
 	info := engine.Answers{engine.Update: tokenInfo{}}
 	routes := []engine.Route{
-		{Path: "create", Help: "Make a token.", Fields: create, Answers: login, Write: call.Handle(createToken)},
-		{Path: "create/{role_name}", Help: "Make a token by a role.", Fields: append(create, roleName), Answers: login, Write: call.Handle(createByRole)},
-		{Path: "create-orphan", Help: "Make a token without a parent.", Fields: create, Answers: login, Write: call.Handle(createOrphan)},
-		{Path: "lookup-self", Help: "The calling token.", Fields: own, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}}, AnyNode: true, Read: call.Handle(lookup(callingToken)), Write: call.Handle(lookup(callingToken))},
+		{Path: "create", Help: "Create a token.", Fields: create, Answers: login, Write: call.Handle(createToken)},
+		{Path: "create/{role_name}", Help: "Create a token with a role.", Fields: append(create, roleName), Answers: login, Write: call.Handle(createByRole)},
+		{Path: "create-orphan", Help: "Create a token without a parent.", Fields: create, Answers: login, Write: call.Handle(createOrphan)},
+		{Path: "lookup-self", Help: "Look up the calling token.", Fields: own, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}}, AnyNode: true, Read: call.Handle(lookup(callingToken)), Write: call.Handle(lookup(callingToken))},
 		{Path: "lookup", Help: "Look up a token, or the calling token if none is given.", Fields: tok, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}},
 			Read: call.Handle(lookup(inBodyOrCaller)), Write: call.Handle(lookup(inBodyOrCaller))},
-		{Path: "lookup-accessor", Help: "What the token with an accessor is.", Fields: acc, Answers: info, Write: call.Handle(lookup(ByAccessor))},
+		{Path: "lookup-accessor", Help: "Look up a token by its accessor.", Fields: acc, Answers: info, Write: call.Handle(lookup(ByAccessor))},
 		{Path: "renew-self", Help: "Renew the calling token.", Fields: append(own, increment), Answers: login, Write: call.Handle(renew(callingToken))},
 		{Path: "renew", Help: "Renew a token.", Fields: append(tok, increment), Answers: login, Write: call.Handle(renew(MustExist))},
-		{Path: "renew-accessor", Help: "Renew the token with an accessor.", Fields: append(acc, increment), Answers: login, Write: call.Handle(renew(ByAccessor))},
-		{Path: "revoke-self", Help: "End the calling token and all made with it.", Answers: nothing, Write: call.Handle(revoke(callingToken))},
-		{Path: "revoke", Help: "End a token and all made with it.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
-		{Path: "revoke-accessor", Help: "End the token with an accessor and all made with it.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
-		{Path: "revoke-orphan", Help: "End a token but not what was made with it.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
+		{Path: "renew-accessor", Help: "Renew a token by its accessor.", Fields: append(acc, increment), Answers: login, Write: call.Handle(renew(ByAccessor))},
+		{Path: "revoke-self", Help: "Revoke the calling token, with its child tokens and leases.", Answers: nothing, Write: call.Handle(revoke(callingToken))},
+		{Path: "revoke", Help: "Revoke a token, with its child tokens and leases.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
+		{Path: "revoke-accessor", Help: "Revoke a token by its accessor, with its child tokens and leases.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
+		{Path: "revoke-orphan", Help: "Revoke a token, and leave its child tokens as orphans.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
 		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(accessors)},
-		{Path: "tidy", Help: "Look for what stands for no token any more.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
+		{Path: "tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
 	}
 	return append(routes, tokenRoleRoutes()...)
 }
@@ -219,13 +219,13 @@ func revoke(find Finder) call.Handler {
 			return nil, nil // there is nothing to revoke
 		}
 		if err == errBadAccessor {
-			return &engine.Response{Warnings: []string{"nothing was revoked: this accessor belongs to no valid token"}}, nil
+			return &engine.Response{Warnings: []string{"nothing was revoked: this accessor does not belong to a valid token"}}, nil
 		}
 		if err != nil {
 			return nil, err
 		}
 		if t.Type == token.Batch {
-			return nil, engine.Invalidf("batch tokens cannot be revoked: they end with their time, or with their parent")
+			return nil, engine.Invalidf("batch tokens cannot be revoked: they are valid until they expire or their parent is revoked")
 		}
 		p.Tokens.Revoke(c.Tx, t)
 		return nil, nil
@@ -249,7 +249,7 @@ func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 		return nil, err
 	}
 	if t.Type == token.Batch {
-		return nil, engine.Invalidf("batch tokens cannot be revoked: they end with their time, or with their parent")
+		return nil, engine.Invalidf("batch tokens cannot be revoked: they are valid until they expire or their parent is revoked")
 	}
 	return nil, p.Tokens.RevokeOrphan(ctx, c.Tx, t)
 }
