@@ -6,10 +6,11 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// ImportToken converts the token parameters of a role that Vault stored into those of a request.
+// ImportToken converts the token parameters of a role stored by Vault into request parameters.
 //
-// Vault also stores a parameter's legacy form if the role was written with it, and then shows both. legacy lists these in pairs:
-// the stored name, then the API name without "token_". As in Vault, the current form takes precedence if it is set.
+// If a role was written with a parameter's legacy name, Vault stores that form too, and returns both. legacy lists such
+// parameters in pairs: the stored name, then the API name without "token_". As in Vault, the current form takes precedence
+// if it is set.
 func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 	for pair := range slices.Chunk(legacy, 2) {
 		stored, name, current := pair[0], pair[1], "token_"+pair[1]

@@ -15,22 +15,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Vault and OpenBao store of a secret id only HMAC-SHA256(role's key, secret id). That is stored here under a hash of its own, so that
-// whoever learns it cannot log in with it.
+// Vault and OpenBao store only HMAC-SHA256(role's key, secret ID), not the secret ID itself. The import hashes that HMAC again,
+// separately from ordinary secret IDs, so that an attacker who learns the HMAC cannot log in with it.
 
-// vaultHash is what the old server knows text by: a secret id, or a role's name.
+// vaultHash returns the HMAC under which Vault stores value, which is a secret ID or a role name.
 func vaultHash(key, value string) string {
 	h := hmac.New(sha256.New, []byte(key))
 	h.Write([]byte(value))
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// importedHash is hash for a secret id of which only the old hash is known.
+// importedHash returns the storage hash of an imported secret ID, for which only Vault's HMAC is known.
 func importedHash(key []byte, uid, vaultHMAC string) string {
 	return hash(key, uid+"/imported", vaultHMAC)
 }
 
-// vaultSecretID is a secret id as the old server stores it.
+// vaultSecretID is a secret ID in Vault's storage format.
 type vaultSecretID struct {
 	Accessor   string            `json:"secret_id_accessor"`
 	Uses       int64             `json:"secret_id_num_uses"`
@@ -56,7 +56,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 			nameToHash = cmp.Or(spellings[name], name)
 		}
 		r.Set("local_secret_ids", idPrefix == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name")
-		// Two older forms of secret_id_bound_cidrs: a list, and before that a string with commas.
+		// secret_id_bound_cidrs has two legacy forms: a list, and an even older comma-separated string.
 		r.Token("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
 		if stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period")); err != nil || !stored {
 			return err
@@ -66,7 +66,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	if err != nil {
 		return err
 	}
-	// Indexes are rebuilt. The remaining secret IDs belong to roles that were deleted, or were reported as not imported.
+	// Skip the indexes, which are rebuilt. Any remaining secret IDs belong to roles that were deleted, or that were already
+	// reported as not imported.
 	for _, prefix := range []string{"accessor/", "accessor_local/", "role_id/", "salt", "secret_id/", "secret_id_local/"} {
 		if err := from.Pass(prefix); err != nil {
 			return err
@@ -75,7 +76,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	return nil
 }
 
-// mixedCaseNames returns the role names that have capitals, by their lower case. Roles from before Vault 0.9.1 hash that spelling.
+// mixedCaseNames returns the role names that contain uppercase letters, keyed by their lowercase form.
+// Roles created before Vault 0.9.1 hash the original spelling.
 func mixedCaseNames(ctx context.Context, from takeover.Foreign) (map[string]string, error) {
 	names := map[string]string{}
 	return names, takeover.Each(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
@@ -86,7 +88,7 @@ func mixedCaseNames(ctx context.Context, from takeover.Foreign) (map[string]stri
 	})
 }
 
-// importSecretIDs takes over the secret ids of a role, which are stored below a folder.
+// importSecretIDs imports a role's secret IDs, which Vault stores under prefix.
 func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, into takeover.Target, name, hmacKey, prefix string) error {
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		r, err := m.roles.Load(ctx, req, name)

@@ -36,7 +36,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	})
 }
 
-// convertRole converts a stored role into the parameters of a request.
+// convertRole converts a stored role into request parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	r.Drop("Name").Rename("Certificate", "certificate", "DisplayName", "display_name", "AllowedNames", "allowed_names", "AllowedCommonNames", "allowed_common_names",
 		"AllowedDNSSANs", "allowed_dns_sans", "AllowedEmailSANs", "allowed_email_sans", "AllowedURISANs", "allowed_uri_sans",
@@ -47,8 +47,8 @@ func convertRole(r takeover.Record) takeover.Record {
 	return auth.ImportToken(r, "Policies", "policies", "TTL", "ttl", "MaxTTL", "max_ttl", "Period", "period", "BoundCIDRs", "bound_cidrs")
 }
 
-// importCRLs imports the revoked serial numbers, which is all that Vault stores of a CRL.
-// It reports whether the CRLs will reject here all that they would have rejected there.
+// importCRLs imports the revoked serial numbers, which are the only part of a CRL that Vault stores.
+// It reports whether the imported CRLs will reject every certificate that they would have rejected in Vault.
 func importCRLs(ctx context.Context, from takeover.Foreign, into takeover.Target) (complete bool, err error) {
 	complete = true
 	for key, err := range from.Keys("crls/") {

@@ -21,14 +21,14 @@ import (
 )
 
 const (
-	defaultOCSPCacheSize = 100              // answers that are kept, unless ocsp_cache_size says otherwise
-	ocspRequestTimeout   = 5 * time.Second  // for one question
-	ocspTotalTimeout     = 20 * time.Second // for all of a login
+	defaultOCSPCacheSize = 100              // responses to cache if ocsp_cache_size is not set
+	ocspRequestTimeout   = 5 * time.Second  // for one request
+	ocspTotalTimeout     = 20 * time.Second // for all requests of one login
 	maxOCSPResponseSize  = 64 << 10         // bytes
 	clockSkew            = 5 * time.Minute
 )
 
-// ocspConfig says how a role asks OCSP servers whether a certificate has been revoked.
+// ocspConfig holds a role's settings for checking certificate revocation with OCSP.
 type ocspConfig struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
 	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"In PEM." help:"Additional CAs that may sign OCSP responses, in PEM."`
@@ -38,10 +38,10 @@ type ocspConfig struct {
 	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, only the response's own expiry applies."`
 	Retries  int64    `json:"ocsp_max_retries,omitempty" default:"4" help:"Number of retries for a server that does not respond. The default is 4."`
 
-	signers []*x509.Certificate // of CAs
+	signers []*x509.Certificate // parsed from CAs
 }
 
-// compile checks and parses the rule.
+// compile validates the settings and parses the CA certificates.
 func (r *ocspConfig) compile() error {
 	r.signers = nil
 	if r.CAs != "" {
@@ -66,7 +66,7 @@ func isHTTPURL(rawURL string) bool {
 	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 }
 
-// ocspChecker asks OCSP servers, and keeps their answers as long as these say. Safe for concurrent use.
+// ocspChecker queries OCSP servers and caches their responses until they expire. It is safe for concurrent use.
 type ocspChecker struct {
 	client *http.Client
 
@@ -74,10 +74,11 @@ type ocspChecker struct {
 	cache map[ocspCacheKey]ocspResult
 }
 
-// ocspCacheKey is whether a certificate is good by the rules of a role, of which each version is another.
+// ocspCacheKey identifies a certificate and the role that it was checked for. Each version of a role has a different pointer,
+// so changing a role invalidates its cached results.
 type ocspCacheKey struct {
 	role        *role
-	fingerprint string // its fingerprint
+	fingerprint string
 }
 
 type ocspResult struct {
@@ -93,7 +94,8 @@ func newOCSPChecker() *ocspChecker {
 // Close implements engine.Closer.
 func (m *Method) Close() { m.ocsp.client.CloseIdleConnections() }
 
-// check refuses the first certificate of chain unless OCSP servers say that it is good. peer is what the client showed.
+// check returns an error unless OCSP reports the first certificate of chain as good. If the status cannot be determined and the
+// role has ocsp_fail_open set, check succeeds. peer holds the certificates that the client presented.
 func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Certificate, cacheSize int64) error {
 	leaf := chain[0]
 	key := ocspCacheKey{r, proof(leaf)}
@@ -116,7 +118,7 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 	return nil
 }
 
-// cacheResult remembers a verdict, and forgets others if there are too many.
+// cacheResult adds a result to the cache, and evicts arbitrary entries if the cache is full.
 func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -129,7 +131,7 @@ func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	a.cache[key] = v
 }
 
-// findIssuer is the certificate among others that signed c; nil if it is not there.
+// findIssuer returns the candidate that signed c, or nil if there is none.
 func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
 	for _, o := range candidates {
 		if c.CheckSignatureFrom(o) == nil {
@@ -139,7 +141,8 @@ func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certi
 	return nil
 }
 
-// queryServers asks the servers one after the other, until one knows the certificate, or all.
+// queryServers queries the servers in order until one returns the certificate's status. With ocsp_query_all_servers, it
+// continues until all have responded or one reports the certificate as revoked.
 func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, ocspTotalTimeout)
 	defer cancel()
@@ -176,7 +179,7 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	return *good, nil
 }
 
-// queryServer asks one server, and again if it does not answer.
+// queryServer queries one server, and retries if the request fails.
 func (a *ocspChecker) queryServer(ctx context.Context, r *role, server string, body []byte, leaf, issuer *x509.Certificate) (v ocspResult, err error) {
 	for n := range r.Retries + 1 {
 		if n > 0 {
@@ -206,7 +209,7 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 	resp, err := a.client.Do(req)
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
-			err = e.Err // its text has the URL again
+			err = e.Err // the outer error would repeat the URL
 		}
 		return nil, err
 	}
@@ -217,7 +220,8 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 	return io.ReadAll(io.LimitReader(resp.Body, maxOCSPResponseSize))
 }
 
-// verifyResponse reads an answer that the issuer, a responder of its, or another authority of the role has signed.
+// verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer, by one of the role's OCSP CAs,
+// or by a responder that one of them has delegated to.
 func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	var resp *ocsp.Response
 	var err error

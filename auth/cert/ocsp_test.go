@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// responder is an OCSP server on loopback that answers as sign says; nil: not at all.
+// responder is an OCSP server on loopback. It returns the response that sign creates, or status 503 if sign is nil.
 type responder struct {
 	url      string
 	requests atomic.Int64
@@ -39,7 +39,7 @@ func newResponder(t *testing.T) *responder {
 	return r
 }
 
-// setResponse has an authority, or who is called by, answer with a status.
+// setResponse makes the responder return status for certificates of ca, in a response signed by signer.
 func (r *responder) setResponse(t *testing.T, status int, ca, signer identity, edit func(*ocsp.Response)) {
 	r.sign = func(q *ocsp.Request) []byte {
 		a := ocsp.Response{Status: status, SerialNumber: q.SerialNumber, ThisUpdate: time.Now(), NextUpdate: time.Now().Add(time.Hour), RevokedAt: time.Now()}
@@ -65,7 +65,7 @@ func TestOCSP(t *testing.T) {
 	for name, c := range map[string]struct {
 		role object
 		set  func()
-		want string // "": the client logs in
+		want string // the expected error, or "" if the login succeeds
 	}{
 		"good":                {nil, func() { one.setResponse(t, ocsp.Good, ca, ca, nil) }, ""},
 		"good, by a delegate": {nil, func() { one.setResponse(t, ocsp.Good, ca, delegate, nil) }, ""},
@@ -102,7 +102,7 @@ func TestOCSP(t *testing.T) {
 	}
 }
 
-// An answer is kept as long as it says, and a server that does not answer is asked again.
+// A response is cached until it expires, and a failed request is retried.
 func TestOCSPAnswersAreKept(t *testing.T) {
 	f, ca, server := mount(t), authority(t, nil, 1, "ca"), newResponder(t)
 	client := issue(t, &ca, 10, nil)

@@ -14,7 +14,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
 		err := takeover.Each(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
-			// Vault stores the whole request, but uses only a value that is a string.
+			// Vault stores the whole request, but uses only its "value" field, and only if that is a string.
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
@@ -34,7 +34,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	switch {
 	case err != nil:
 		return err
-	case !complete: // the missing policies could have denied something
+	case !complete: // the missing policies might contain deny rules
 		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack its policies. Write that team or user first, then the configuration")
 	case r.Blank("organization_id"):
 		into.Alert("config", "not imported, so nobody can log in: it has no organization_id, and the name may have a new owner. Check the name, and write the configuration again")
@@ -44,7 +44,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	return nil
 }
 
-// ImportProof implements takeover.ProofImporter. Vault stores the GitHub token of a login with its lease.
+// ImportProof implements takeover.ProofImporter. Vault stores each login's GitHub token in its lease.
 func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
 	c, err := m.loadConfig(ctx, req)
 	token, parseErr := parseToken(internal.Text("token"))

@@ -21,7 +21,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 		if r.Text("callback_mode") != "direct" {
 			r.Drop("poll_interval")
 		}
-		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // roles older than these fields
+		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // for roles that predate these fields
 			if r.Blank(field) {
 				r.Set(field, oldDefault)
 			}
@@ -31,7 +31,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	})
 }
 
-// importConfig stores the configuration without asking the provider, which this server need not reach yet.
+// importConfig stores the configuration without contacting the provider, which may not be reachable from this server yet.
 func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	value, err := from.Get(configKey)
 	if err != nil || value == nil {
@@ -44,7 +44,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	if r.Blank("provider_config") {
 		r.Drop("provider_config")
 	}
-	if !r.Blank("unsupported_critical_cert_extensions") { // it only relaxes a check
+	if !r.Blank("unsupported_critical_cert_extensions") { // safe to drop, because it only relaxes a check
 		into.Lost("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has such an extension")
 		r.Drop("unsupported_critical_cert_extensions")
 	}

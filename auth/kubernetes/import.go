@@ -10,7 +10,7 @@ import (
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		if r.Blank("disable_iss_validation") { // absent before Vault 1.4, which checked the issuer; the API's default does not
+		if r.Blank("disable_iss_validation") { // Vault before 1.4 lacks the field and checked the issuer, unlike the API's default
 			r.Set("disable_iss_validation", false)
 		}
 		if !r.Blank("use_annotations_as_alias_metadata") {

@@ -35,7 +35,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	if complete {
 		return nil
 	}
-	// The missing policies could have denied something.
+	// The missing policies might contain deny rules, so remove the configuration to block all logins.
 	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that group or user first, then the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
@@ -43,7 +43,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	})
 }
 
-// importEntry imports a group or a user. It reports whether logins get the policies from it that they got in Vault.
+// importEntry imports a group or a user. It reports whether the entry grants the same policies as it did in Vault.
 func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, caseSensitive bool) (bool, error) {
 	value, err := from.Get(key)
 	if err != nil {
@@ -55,14 +55,14 @@ func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	}
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
-	if !caseSensitive && name != strings.ToLower(name) { // stored while names were case-sensitive; here it would take effect
+	if !caseSensitive && name != strings.ToLower(name) { // written while names were case-sensitive; importing it would activate it
 		into.Note(path, "skipped: it had no effect, because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
 }
 
-// convertConfig converts the stored configuration into the parameters of a request.
+// convertConfig converts the stored configuration into request parameters.
 func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 	if r.Text("schema") != openLDAP {
 		dropRotationSettings(r, into, "schema")
@@ -72,7 +72,7 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").Token()
 }
 
-// dropRotationSettings drops settings that affect only the rotation of bindpass, and never a login.
+// dropRotationSettings drops settings that affect only the rotation of bindpass, not logins. It reports those that were set.
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.Blank(name) {

@@ -7,12 +7,12 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import implements takeover.Importer. Passwords are stored as bcrypt hashes there too.
+// Import implements takeover.Importer. Vault also stores passwords as bcrypt hashes, so the hashes are imported unchanged.
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	return takeover.Each(ctx, from, "user/", func(name string, r takeover.Record) error {
 		if hash := r.Bytes("PasswordHash"); len(hash) > 0 {
 			r.Set("password_hash", string(hash))
-		} else if r.Blank("Password") { // as Vault stored it before it hashed passwords
+		} else if r.Blank("Password") { // the plaintext field of Vault versions that did not hash passwords
 			into.Lost("users/"+name, "the user has no password")
 			return nil
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importedKey holds the locks of an import from its commit until the active node has loaded them.
+// importedKey is where imported locks are stored between the import's commit and the moment the active node loads them.
 const importedKey = "core/imported-lockouts"
 
-// Lock is a name that another server has locked out.
+// Lock is a user lockout imported from another server.
 type Lock struct {
 	Namespace string    `json:"namespace"`
 	Accessor  string    `json:"accessor"`
@@ -27,7 +27,7 @@ func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
 	return storage.PutJSON(tx, importedKey, append(existing, locks...))
 }
 
-// LoadImported moves what PutImported has stored into g. From then on they are locks like any other.
+// LoadImported moves the locks stored by PutImported into g, where they behave like any other lock.
 func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	tx := storage.Begin(store)
 	var locks []Lock

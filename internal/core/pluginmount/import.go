@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/catalog"
 )
 
-// Import implements takeover.Importer. The records are the plugin's own, so they are copied as they are.
+// Import implements takeover.Importer. The plugin defines the format of its records, so they are copied unchanged.
 func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	for key, err := range from.Keys("") {
 		if err != nil {

@@ -12,8 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/request/openapi"
 )
 
-// enforceMFA has the enforceMFA factors proved that a login needs: spec is what it gets. The codes may come with the request. Otherwise the login is held,
-// without a token, until sys/mfa/validate brings them.
+// enforceMFA checks the second factors that a login requires. spec describes the token that the login will receive.
+// If the request includes the passcodes, they are validated immediately. Otherwise enforceMFA stores the login as pending,
+// and no token is issued until the client sends the passcodes to sys/mfa/validate.
 func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec token.Spec) (pending bool, err error) {
 	namespaces := v.Line()
 	if enforced, err := l.factors.Any(ctx, v.Tx, namespaces); err != nil || !enforced {
@@ -48,16 +49,16 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 	return true, nil
 }
 
-// newMFARequirement describes the needs of a waiting login to the client.
+// newMFARequirement builds the response that tells the client which second factors a pending login requires.
 func newMFARequirement(id string, requirements []mfa.Need) *openapi.MFARequirement {
 	out := &openapi.MFARequirement{RequestID: id, Constraints: map[string]openapi.MFAConstraint{}}
 	for _, n := range requirements {
 		c := openapi.MFAConstraint{Any: []openapi.MFAMethod{}}
-		for _, o := range n.Options { // clients offer the first
+		for _, o := range n.Options { // clients offer the first method
 			c.Any = append(c.Any, openapi.MFAMethod{Type: o.Type(), ID: o.ID, UsesPasscode: o.TOTP != nil, Name: o.Name, SelfEnrol: o.CanEnrol})
 		}
 		name := n.Name
-		if _, taken := out.Constraints[name]; taken { // by an enforcement of another namespace
+		if _, taken := out.Constraints[name]; taken { // an enforcement in another namespace has the same name
 			name += " (" + n.Namespace + ")"
 		}
 		out.Constraints[name] = c

@@ -5,14 +5,15 @@ import (
 	"github.com/strongroom/strongroom/engine/param"
 )
 
-// ExportInput says who can open an export.
+// ExportInput specifies who can decrypt an export.
 type ExportInput struct {
 	AgeRecipients []string `param:"age_recipients" help:"age public keys (age1…). Each matching private key can decrypt the export."`
 	PGPKeys       []string `param:"pgp_keys" help:"PGP public keys, in base64 or ASCII armor. Each matching private key can decrypt the export."`
 	Unencrypted   bool     `param:"unencrypted" help:"Return all data in plaintext."`
 }
 
-// exportRoutes give sys/storage/export its place among the routes, for authorization, audit and help: httpapi serves the stream.
+// exportRoutes returns the route for sys/storage/export, which is used only for authorization, audit and help.
+// Package httpapi serves the stream itself.
 func exportRoutes() []engine.Route {
 	return []engine.Route{{
 		Path: "storage/export", Help: "Export all of the cluster's data, decrypted from storage and encrypted to a PGP or age key.", Sudo: true, RootOnly: true, External: true,
@@ -20,7 +21,7 @@ func exportRoutes() []engine.Route {
 	}}
 }
 
-// ParseExport reads the body of such a request.
+// ParseExport parses the body of an export request.
 func ParseExport(body []byte) (*ExportInput, error) {
 	data, unknown, err := engine.Decode(param.Fields[ExportInput](), body, nil, nil)
 	if err != nil {
