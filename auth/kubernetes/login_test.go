@@ -185,7 +185,7 @@ func TestLoginRedirect(t *testing.T) {
 		w.WriteHeader(http.StatusTemporaryRedirect)
 	}
 	_, err := f.login(roleName, s.token(t, "longhorn-system", "default", nil))
-	wantError(t, "redirect", err, engine.Upstream, "redirects (status 307), which is not followed")
+	wantError(t, "redirect", err, engine.Upstream, "returned a redirect (status 307), which this server does not follow")
 	if elsewhere.asked != 0 {
 		t.Error("the redirect was followed")
 	}
@@ -302,7 +302,7 @@ func TestReviewer(t *testing.T) {
 	config(object{"disable_local_ca_jwt": true, "kubernetes_ca_cert": srv.ca()})
 	srv.answer = func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 401, nil) }
 	_, err = f.login(roleName, jwt)
-	wantError(t, "own token refused", err, engine.Denied, "permission denied: "+srv.URL+" does not accept the jwt")
+	wantError(t, "own token refused", err, engine.Denied, "permission denied: "+srv.URL+" does not accept the login jwt")
 	srv.answer = func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 403, nil) }
 	_, err = f.login(roleName, jwt)
 	wantError(t, "own token without rights", err, engine.Denied, "bind the cluster role system:auth-delegator")

@@ -150,7 +150,7 @@ func TestUserErrors(t *testing.T) {
 	}{
 		{"users/new", object{}, "missing password"},
 		{"users/new", object{"password": "x", "password_hash": "y"}, "cannot be supplied together"},
-		{"users/new", object{"password": strings.Repeat("x", 73)}, "longer than 72 bytes"},
+		{"users/new", object{"password": strings.Repeat("x", 73)}, "longer than bcrypt's limit of 72 bytes"},
 		{"users/new", object{"password": "x", "token_policies": "root"}, "root"},
 		{"users/" + strings.Repeat("x", 513), object{"password": "x"}, "at most 512 bytes"},
 		{"users/u ", object{"password": "x"}, "without leading or trailing spaces"},

@@ -94,7 +94,7 @@ func TestParseErrors(t *testing.T) {
 		{"\n\nrule \"a\" {}", `line 3: unknown key "rule"; a policy consists of path`},
 		{`path "a/+*" {}`, `"+*" is not a pattern; end with "+"`},
 		{`path "/" {}`, `the path is empty; write "*"`},
-		{"path \"secret/{{identity.entity.mood}}/*\" {}", "unknown template {{identity.entity.mood}}; there are identity.entity.id"},
+		{"path \"secret/{{identity.entity.mood}}/*\" {}", "unknown template {{identity.entity.mood}}; the supported templates are identity.entity.id"},
 		{"path \"secret/{{identity.entity.id\" {}", "\"{{\" without \"}}\" after it"},
 		{"path \"secret/identity.entity.id}}\" {}", "\"}}\" without \"{{\" before it"},
 		{"path \"a\" {\n path \"b\" {}\n}", `line 2: path "a": path blocks cannot be nested`},

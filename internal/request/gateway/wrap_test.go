@@ -210,7 +210,7 @@ func TestPolicyDemandsWrapping(t *testing.T) {
 		"path \"sys/policy/Reader\" {\n capabilities = [\"read\"]\n min_wrapping_ttl = \"30s\"\n}\npath \"sys/policy/reader\" { capabilities = [\"read\"] }\n"+
 		"path \"secret/metadata/app/*\" {\n capabilities = [\"read\"]\n max_wrapping_ttl = \"90s\"\n}")
 	for ttl, want := range map[time.Duration]string{
-		0: "wrapped", 10 * time.Second: "at least 30s", 30 * time.Second: "", 90 * time.Second: "", 91 * time.Second: "at most 1m30s",
+		0: "response wrapping", 10 * time.Second: "at least 30s", 30 * time.Second: "", 90 * time.Second: "", 91 * time.Second: "at most 1m30s",
 	} {
 		_, err := s.Wrapped(ttl, tok, engine.Read, "secret/data/app/db", "")
 		switch {
@@ -220,7 +220,7 @@ func TestPolicyDemandsWrapping(t *testing.T) {
 			t.Errorf("wrapped for %s: %v, want %q", ttl, err, want)
 		}
 	}
-	s.Fails(engine.Denied, "wrapped", tok, engine.Read, "secret/metadata/app/db", "") // a maximum alone demands it too
+	s.Fails(engine.Denied, "response wrapping", tok, engine.Read, "secret/metadata/app/db", "") // a maximum alone demands it too
 	s.Wrap(tok, engine.Read, "secret/metadata/app/db", "")
 	s.Fails(engine.Denied, "permission denied", tok, engine.Read, "sys/policy/Reader", "")
 	s.Fails(engine.Denied, "permission denied", tok, engine.Read, "secret/data/app/none", "")
