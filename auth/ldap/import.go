@@ -13,7 +13,7 @@ import (
 func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	caseSensitive := false
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		r = importedConfig(r, into)
+		r = convertConfig(r, into)
 		caseSensitive = !r.Blank("case_sensitive_names")
 		return r
 	}); err != nil {
@@ -35,15 +35,15 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	if complete {
 		return nil
 	}
-	// The missing policies could have denied something.
-	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that first, then the configuration")
+	// The missing policies might contain deny rules, so remove the configuration to block all logins.
+	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that group or user first, then the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
 		return nil
 	})
 }
 
-// importEntry imports a group or a user. It reports whether logins get the policies from it that they got in Vault.
+// importEntry imports a group or a user. It reports whether the entry grants the same policies as it did in Vault.
 func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, caseSensitive bool) (bool, error) {
 	value, err := from.Get(key)
 	if err != nil {
@@ -55,25 +55,25 @@ func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	}
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
-	if !caseSensitive && name != strings.ToLower(name) { // stored while names were case-sensitive; here it would take effect
-		into.Note(path, "skipped: it had no effect, because its name has capitals and case_sensitive_names is off")
+	if !caseSensitive && name != strings.ToLower(name) { // written while names were case-sensitive; importing it would activate it
+		into.Note(path, "skipped: it had no effect, because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
 }
 
-// importedConfig converts the stored configuration into the parameters of a request.
-func importedConfig(r takeover.Record, into takeover.Target) takeover.Record {
+// convertConfig converts the stored configuration into request parameters.
+func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 	if r.Text("schema") != openLDAP {
-		dropRotation(r, into, "schema")
+		dropRotationSettings(r, into, "schema")
 	}
-	dropRotation(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
+	dropRotationSettings(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
 	return ldapconn.ImportServer(r).Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names",
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").Token()
 }
 
-// dropRotation drops settings that affect only the rotation of bindpass, and never a login.
-func dropRotation(r takeover.Record, into takeover.Target, names ...string) {
+// dropRotationSettings drops settings that affect only the rotation of bindpass, not logins. It reports those that were set.
+func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.Blank(name) {
 			into.Lost("config", name+" is not supported. Logins work; check that config/rotate-root suits your directory before you call it")

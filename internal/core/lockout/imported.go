@@ -7,10 +7,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importedKey holds the locks of an import from its commit until the active node has loaded them.
+// importedKey is where imported locks are stored between the import's commit and the moment the active node loads them.
 const importedKey = "core/imported-lockouts"
 
-// Lock is a name that another server has locked out.
+// Lock is a user lockout imported from another server.
 type Lock struct {
 	Namespace string    `json:"namespace"`
 	Accessor  string    `json:"accessor"`
@@ -20,14 +20,14 @@ type Lock struct {
 
 // PutImported stores locks for LoadImported.
 func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
-	var earlier []Lock
-	if _, err := storage.GetJSON(ctx, tx, importedKey, &earlier); err != nil {
+	var existing []Lock
+	if _, err := storage.GetJSON(ctx, tx, importedKey, &existing); err != nil {
 		return err
 	}
-	return storage.PutJSON(tx, importedKey, append(earlier, locks...))
+	return storage.PutJSON(tx, importedKey, append(existing, locks...))
 }
 
-// LoadImported moves what PutImported has stored into g. From then on they are locks like any other.
+// LoadImported moves the locks stored by PutImported into g, where they behave like any other lock.
 func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	tx := storage.Begin(store)
 	var locks []Lock
@@ -35,8 +35,8 @@ func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 		return err
 	}
 	for _, l := range locks {
-		if left := time.Until(l.Until); left > 0 {
-			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: left})
+		if remaining := time.Until(l.Until); remaining > 0 {
+			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: remaining})
 		}
 	}
 	tx.Delete(importedKey)
