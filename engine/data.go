@@ -171,7 +171,7 @@ func (d *Data) set(f Field, raw json.RawMessage) error {
 	v, err := convert(f.Type, raw)
 	if f.Default == true && string(raw) == `""` {
 		// Most such flags are checks, such as bind_secret_id. A script's unset variable must not turn one off.
-		err = fmt.Errorf("it is empty: send true or false, or leave it out")
+		err = fmt.Errorf("the value is empty: send true or false, or omit the field")
 	}
 	if err != nil {
 		return Invalidf("invalid value for field %q: %v", f.Name, err)
@@ -255,7 +255,7 @@ func convert(t Type, raw json.RawMessage) (any, error) {
 	}
 	if t == Object {
 		if raw[0] != '{' {
-			return nil, fmt.Errorf("an object is needed")
+			return nil, fmt.Errorf("expected an object")
 		}
 		return raw, nil
 	}
@@ -278,13 +278,13 @@ func convert(t Type, raw json.RawMessage) (any, error) {
 			if f, ferr := strconv.ParseFloat(text, 64); ferr == nil && f >= -1<<63 && f < 1<<63 && f == math.Trunc(f) {
 				return int64(f), nil
 			}
-			return nil, fmt.Errorf("a whole number is needed")
+			return nil, fmt.Errorf("expected a whole number")
 		}
 		return n, nil
 	case Bool:
 		b, err := strconv.ParseBool(cmp.Or(strings.ToLower(text), "false"))
 		if err != nil {
-			return nil, fmt.Errorf("true or false is needed")
+			return nil, fmt.Errorf("expected true or false")
 		}
 		return b, nil
 	case Duration:
@@ -322,7 +322,7 @@ func scalar(raw json.RawMessage) (string, error) {
 	case '"':
 		return unquote(raw), nil
 	case '{', '[':
-		return "", fmt.Errorf("a single value is needed")
+		return "", fmt.Errorf("expected a single value")
 	}
 	return string(raw), nil
 }
@@ -383,7 +383,7 @@ func toMap(raw json.RawMessage) (map[string]string, error) {
 	if len(items) > 0 && items[0][0] == '{' { // [{"k": "v"}], as HCL 1 has maps
 		for _, it := range items {
 			if it[0] != '{' {
-				return nil, fmt.Errorf("a list has either objects or pairs of the form key=value")
+				return nil, fmt.Errorf("a list cannot mix objects and key=value pairs")
 			}
 			if err := addObject(out, it); err != nil {
 				return nil, err
@@ -398,7 +398,7 @@ func toMap(raw json.RawMessage) (map[string]string, error) {
 	for _, p := range pairs {
 		k, v, ok := strings.Cut(p, "=")
 		if !ok {
-			return nil, fmt.Errorf("pairs of the form key=value are needed")
+			return nil, fmt.Errorf("expected key=value pairs")
 		}
 		out[strings.TrimSpace(k)] = strings.TrimSpace(v)
 	}
@@ -442,7 +442,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(goDuration(text))
 	if err != nil {
-		return 0, fmt.Errorf("a duration such as 90, 30s, 24h or 7d is needed, of at most 292 years")
+		return 0, fmt.Errorf("expected a duration such as 90, 30s, 24h or 7d, up to 292 years")
 	}
 	if d < 0 {
 		return 0, fmt.Errorf("a duration cannot be negative")

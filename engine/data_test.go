@@ -25,7 +25,7 @@ func TestDecodeTypes(t *testing.T) {
 	invalid := func(name, why string) string {
 		return fmt.Sprintf("invalid value for field %q: %s", name, why)
 	}
-	const whole, single, boolean = "a whole number is needed", "a single value is needed", "true or false is needed"
+	const whole, single, boolean = "expected a whole number", "expected a single value", "expected true or false"
 	for _, c := range []struct {
 		body string
 		want any    // of the one parameter in the body
@@ -72,12 +72,12 @@ func TestDecodeTypes(t *testing.T) {
 		{body: `{"m":{}}`, want: map[string]string{}},
 		{body: `{"m":"{\"a\": \"b,c\"}"}`, want: map[string]string{"a": "b,c"}},
 		{body: `{"m":[{"a":"b"},{"c":1}]}`, want: map[string]string{"a": "b", "c": "1"}},
-		{body: `{"m":[{"a":"b"},"c=d"]}`, err: invalid("m", "a list has either objects or pairs of the form key=value")},
+		{body: `{"m":[{"a":"b"},"c=d"]}`, err: invalid("m", "a list cannot mix objects and key=value pairs")},
 		{body: `{"m":{"a":{}}}`, err: invalid("m", `"a": `+single)},
-		{body: `{"m":"secret"}`, err: invalid("m", "pairs of the form key=value are needed")},
+		{body: `{"m":"secret"}`, err: invalid("m", "expected key=value pairs")},
 		{body: `{"o":{"x": 1.50}}`, want: json.RawMessage(`{"x": 1.50}`)},
-		{body: `{"o":[1]}`, err: invalid("o", "an object is needed")},
-		{body: `{"o":"{}"}`, err: invalid("o", "an object is needed")},
+		{body: `{"o":[1]}`, err: invalid("o", "expected an object")},
+		{body: `{"o":"{}"}`, err: invalid("o", "expected an object")},
 		{body: `{"a":[1, {"b":null}]}`, want: json.RawMessage(`[1, {"b":null}]`)},
 		{body: `{"a":"x"}`, want: json.RawMessage(`"x"`)},
 	} {
@@ -161,8 +161,8 @@ func TestDecodeErrors(t *testing.T) {
 		`["hunter2"]`:                   "failed to parse JSON input: the body must be a JSON object",
 		`{"a":hunter2}`:                 "failed to parse JSON input: not valid JSON at byte 6",
 		`{"b":1} {}`:                    "failed to parse JSON input: not valid JSON at byte 9",
-		`{"c":"x","b":"hunter2"}`:       `invalid value for field "b": a whole number is needed`,
-		`{"c":"hunter2","a":"y","b":0}`: `invalid value for field "a": a whole number is needed`,
+		`{"c":"x","b":"hunter2"}`:       `invalid value for field "b": expected a whole number`,
+		`{"c":"hunter2","a":"y","b":0}`: `invalid value for field "a": expected a whole number`,
 	} {
 		for range 8 { // maps have no order; the error has
 			_, _, err := Decode(required, []byte(body), nil, nil)
@@ -184,7 +184,7 @@ func TestDecodeErrors(t *testing.T) {
 }
 
 func TestParseDuration(t *testing.T) {
-	const needed = "a duration such as 90, 30s, 24h or 7d is needed, of at most 292 years"
+	const needed = "expected a duration such as 90, 30s, 24h or 7d, up to 292 years"
 	for text, want := range map[string]any{
 		"":            time.Duration(0),
 		"0":           time.Duration(0),

@@ -25,7 +25,7 @@ func NewRouter(routes []Route) (*Router, error) {
 		c := compiled{route: route}
 		for seg := range strings.SplitSeq(route.Path, "/") {
 			if c.rest != "" {
-				return nil, fmt.Errorf("engine: route %q goes on after {%s...}", route.Path, c.rest)
+				return nil, fmt.Errorf("engine: route %q has segments after {%s...}", route.Path, c.rest)
 			}
 			if name, ok := strings.CutSuffix(strings.TrimPrefix(seg, "{"), "...}"); ok && seg[0] == '{' {
 				c.rest = name

@@ -30,7 +30,7 @@ func Factory(engine.Env) (engine.Engine, error) { return Cubbyhole{}, nil }
 func (Cubbyhole) Routes() []engine.Route {
 	return []engine.Route{{
 		Path: "{path...}",
-		Help: "Data that the calling token alone can see, and that is gone when it ends.",
+		Help: "Data that only the calling token can access. It is deleted when the token expires or is revoked.",
 		Fields: []engine.Field{
 			{Name: "path", Type: engine.Any, Help: "Path of the value, or of the folder to list."},
 		},
@@ -63,7 +63,7 @@ func write(_ context.Context, req *engine.Request) (*engine.Response, error) {
 		return nil, err
 	}
 	if len(req.Body) > maxData {
-		return nil, engine.Errorf(engine.TooLarge, "the value is %d bytes of JSON, at most %d are allowed", len(req.Body), maxData)
+		return nil, engine.Errorf(engine.TooLarge, "the value is %d bytes of JSON, but the limit is %d", len(req.Body), maxData)
 	}
 	if !utf8.Valid(req.Body) {
 		return nil, engine.Invalidf("the data must be valid UTF-8; encode binary values, for example with base64")
@@ -91,7 +91,7 @@ func checkPath(path string) error {
 	}
 	for seg := range strings.SplitSeq(path, "/") {
 		if seg == "" || seg == "." || seg == ".." {
-			return engine.Invalidf("the path must not have the segment %q", seg)
+			return engine.Invalidf("the path must not contain the segment %q", seg)
 		}
 	}
 	return nil

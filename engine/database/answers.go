@@ -26,7 +26,7 @@ type CommonSettings struct {
 
 // Details are the settings of a connection that depend on the kind of the database. No password or key is among them.
 type Details struct {
-	URL            string `json:"connection_url,omitempty" help:"A password in it is masked."`
+	URL            string `json:"connection_url,omitempty" help:"Connection string, with any password masked."`
 	Username       string `json:"username,omitempty"`
 	MaxOpen        *int   `json:"max_open_connections,omitempty"`
 	MaxIdle        *int   `json:"max_idle_connections,omitempty"`
@@ -86,7 +86,7 @@ type StaticRole struct {
 // StaticCredentials are a user that stays.
 type StaticCredentials struct {
 	Credentials
-	TTL int64 `json:"ttl" help:"Seconds until the password is changed."`
+	TTL int64 `json:"ttl" help:"Seconds until the password is rotated."`
 	Rotation
 }
 

@@ -55,13 +55,13 @@ func (b *backend) connectionRoutes() []engine.Route {
 	named := name("Name of the connection.")
 	fields := slices.Concat([]engine.Field{named}, commonFields(), sqlFields(), kindFields())
 	return []engine.Route{
-		{Path: "config", Help: "The names of all connections.", Fields: listFields(), Answers: lists(), List: list(connectionPrefix)},
+		{Path: "config", Help: "List the connections.", Fields: listFields(), Answers: lists(), List: list(connectionPrefix)},
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(engine.Either{Connection{}, PluginConnection{}}), Exists: exists(connectionPrefix), External: true,
 			Read: readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
-		{Path: "reset/{name}", Help: "Close a connection's pool and connect anew.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
-		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections of a plugin. They reconnect on their next use.", External: true, Write: b.servers.reload,
+		{Path: "reset/{name}", Help: "Close a connection's pool and reconnect.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
+		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections that use a plugin. They reconnect on their next use.", External: true, Write: b.servers.reload,
 			Fields: []engine.Field{{Name: "plugin_name", Required: true, Help: "Name of the plugin."}}, Answers: engine.Answers{engine.Update: Reloaded{}}},
-		{Path: "rotate-root/{name}", Help: "Change the password of the connection's own user to one that nobody knows.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
+		{Path: "rotate-root/{name}", Help: "Rotate the password of the connection's own user. The new password cannot be read.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
 	}
 }
 
@@ -140,7 +140,7 @@ func (c *connection) settings(password string) dbms.Settings {
 func (b *backend) server(ctx context.Context, c *connection) (srv server, pending bool, err error) {
 	k := kindOf(b, c)
 	if k.open == nil {
-		return nil, false, engine.Invalidf("the connection %q is of the kind %q, which this server does not have", c.name, c.Plugin)
+		return nil, false, engine.Invalidf("the connection %q uses the plugin %q, which this server does not have", c.name, c.Plugin)
 	}
 	srv, err = b.servers.get(c.name, k, c.settings(c.Password))
 	if err != nil || c.Root.Pending == "" {
@@ -239,7 +239,7 @@ func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 	}
 	sameUser := !d.Has("username") || d.String("username") == c.Username
 	if sameUser && isStoredPassword(c, d) {
-		return []string{"an unfinished rotate-root will replace this password; to cancel it, set a different password in the database, and write that one"}
+		return []string{"an unfinished rotate-root will replace this password; to cancel the rotation, set a different password in the database and write it to this connection"}
 	}
 	req.Work.Remove(c.Root.Next, rootWork+c.name)
 	c.Root = root{}
@@ -272,7 +272,7 @@ func (b *backend) verify(ctx context.Context, srv server, c *connection) ([]stri
 		durability, err = v.Check(ctx)
 	}
 	if err != nil {
-		return nil, engine.Invalidf("error creating database object: error verifying connection: %v; verify_connection=false stores it all the same", err)
+		return nil, engine.Invalidf("error creating database object: error verifying connection: %v; set verify_connection=false to store the connection anyway", err)
 	}
 	return durability.Warnings, nil
 }
@@ -305,7 +305,7 @@ func (b *backend) reset(ctx context.Context, req *engine.Request) (*engine.Respo
 		err = srv.Run(ctx, nil, dbms.Values{})
 	}
 	if err != nil {
-		return nil, upstream(fmt.Sprintf("the connection %q was closed, and cannot be opened", c.name), err)
+		return nil, upstream(fmt.Sprintf("the connection %q was closed and cannot be reopened", c.name), err)
 	}
 	return nil, nil
 }

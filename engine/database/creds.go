@@ -93,7 +93,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 func (b *backend) make(ctx context.Context, until time.Time, c *connection, r *role, v dbms.Values) error {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
-	what := fmt.Sprintf("no user was made for the role %q", r.name)
+	what := fmt.Sprintf("no user was created for the role %q", r.name)
 	srv, _, err := b.server(ctx, c)
 	if err != nil {
 		return engine.NothingDone{Err: upstream(what, err)}
@@ -114,7 +114,7 @@ func (b *backend) make(ctx context.Context, until time.Time, c *connection, r *r
 func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte) error {
 	var l lent
 	if err := json.Unmarshal(revoke, &l); err != nil {
-		return fmt.Errorf("database: decode what a lease keeps: %w", err)
+		return fmt.Errorf("database: decode lease data: %w", err)
 	}
 	if l.Name == "" {
 		if l.Maker != b.id { // otherwise pluginUser has deleted the user, or logged its name
@@ -140,9 +140,9 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 		found, err = engine.Once(req, "drop", func() (bool, error) { return srv.Drop(ctx, statements, l.Name) }) // a plugin may fail for a user that is gone
 	}
 	if err == nil && !found && b.mayBegin(l) {
-		return engine.Errorf(engine.Unavailable, "the user %q is not there, and may yet be made by the node that was asked for it: its lease ends when that is over, within a minute", l.Name)
+		return engine.Errorf(engine.Unavailable, "the user %q does not exist, but another node may still be creating it: the lease will be revoked within a minute", l.Name)
 	}
-	return upstream(fmt.Sprintf("the user %q stays", l.Name), err)
+	return upstream(fmt.Sprintf("the user %q was not deleted", l.Name), err)
 }
 
 // mayBegin says whether the user of l may yet be made. What this backend began is
@@ -157,7 +157,7 @@ func (b *backend) mayBegin(l lent) bool {
 func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease engine.Lease) (engine.Lease, error) {
 	var l lent
 	if err := json.Unmarshal(lease.Revoke, &l); err != nil {
-		return lease, fmt.Errorf("database: decode what a lease keeps: %w", err)
+		return lease, fmt.Errorf("database: decode lease data: %w", err)
 	}
 	if l.Name == "" {
 		return lease, engine.Invalidf("the lease has no user, because its creation was interrupted: request new credentials")
@@ -192,5 +192,5 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, lease eng
 			return true, srv.Run(ctx, statements, dbms.Values{Name: l.Name, Expiration: time.Now().Add(lease.TTL + grace)})
 		})
 	}
-	return lease, upstream("the user does not live longer", err)
+	return lease, upstream("the user's expiration was not extended", err)
 }

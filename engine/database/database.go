@@ -115,7 +115,7 @@ func name(help string) engine.Field {
 }
 
 func listFields() []engine.Field {
-	return []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}}
+	return []engine.Field{{Name: "after", Help: "List only the names after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}}
 }
 
 // list lists the names below prefix.

@@ -71,7 +71,7 @@ func (f *fakeServer) Close() { f.db.mu.Lock(); defer f.db.mu.Unlock(); f.db.clos
 
 func (f *fakeServer) Run(c ctx, statements []string, v dbms.Values) error {
 	if c.Err() != nil {
-		return &dbms.Failure{Text: "no answer in time", Doubt: true}
+		return &dbms.Failure{Text: "did not respond in time", Doubt: true}
 	}
 	if first := f.db.first; first != nil && len(statements) > 0 {
 		f.db.first = nil
@@ -278,7 +278,7 @@ func TestLostAnswers(t *testing.T) {
 	m.must(engine.Update, "static-roles/app", object{"db_name": "pg", "username": "app", "rotation_schedule": "0 0 1 1 *", "rotation_window": "1h"})
 	db.lose = true
 	m.fails(engine.Update, "rotate-role/app", nil, engine.Upstream, "could not be changed")
-	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "is not known")
+	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "may or may not have changed")
 	if db.password("app") != m.static("app").Pending || db.password("admin") != m.connection("pg").Root.Pending {
 		t.Error("a password was set that is stored nowhere")
 	}
@@ -374,7 +374,7 @@ func TestRefusedRotation(t *testing.T) {
 	old, admin := db.password("app"), db.password("admin")
 	db.refuse = "password"
 	m.fails(engine.Update, "rotate-role/app", nil, engine.Upstream, "refused")
-	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "stays as it is")
+	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "was not changed")
 	if c := m.connection("pg"); c.Password != admin || c.Root != (root{}) {
 		t.Errorf("connection %+v", c)
 	}

@@ -33,7 +33,7 @@ func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if refused[r.Text("db_name")] != nil {
-			into.Lost("roles/"+name, "not imported, because its connection is not")
+			into.Lost("roles/"+name, "not imported, because its connection was not imported")
 			return nil
 		}
 		return into.Write(ctx, "roles/"+name, credential(r.Lift("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
@@ -81,14 +81,14 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 		return false, err
 	}
 	if !stored {
-		into.Alert(at, "this server cannot drop the users that the old one has created in this database: revoke their leases there before the switch")
+		into.Alert(at, "this server cannot drop the users that the old server created in this database: revoke their leases on the old server before the switch")
 		return false, nil
 	}
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
-		into.Note(at, "its user needs GRANT SELECT (User, Host) ON mysql.user, which the old server did not: without it, no user is created or revoked")
+		into.Note(at, "the connection's user needs GRANT SELECT (User, Host) ON mysql.user to create and revoke users. The old server did not need this grant")
 	}
 	if scheduled {
-		into.Alert(at, "imported without the scheduled rotation of its own password: write to rotate-root on your own schedule")
+		into.Alert(at, "imported without scheduled rotation of the root password: write to rotate-root on your own schedule")
 	}
 	return true, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
@@ -96,7 +96,7 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(at, "every change of a user is now followed by ACL SAVE, and fails if that fails: set persistence_mode=none if the server has an ACL file that it cannot write")
+			into.Note(at, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the server cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
@@ -117,7 +117,7 @@ func (importing) Lent(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
 	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers kept none
 	if l.Connection == "" || l.Name == "" {
-		return nil, errors.New("it does not say which user of which database it is for")
+		return nil, errors.New("the lease does not identify its database user and connection")
 	}
 	return json.Marshal(l)
 }

@@ -25,7 +25,7 @@ func (i importing) importPluginConnection(ctx context.Context, into takeover.Tar
 		err = c.takePlugin(ctx, i.plugins, d)
 	}
 	if engine.KindOf(err) == engine.Invalid && err != nil {
-		into.Lost(at, fmt.Sprintf("not imported: %v. Without %s, its roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
+		into.Lost(at, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
 		return false, nil
 	}
 	if err != nil {

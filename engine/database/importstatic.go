@@ -44,10 +44,10 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 		at, c := "static-roles/"+name, refused[r.Text("db_name")]
 		switch {
 		case c != nil && (kinds()[c.Plugin].open == nil || !c.allows(name)):
-			into.Lost(at, "not imported, because its connection is not"+advice)
+			into.Lost(at, "not imported, because its connection was not imported"+advice)
 			return nil
 		case !old.Blank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
-			into.Lost(at, "not imported, because only passwords that the connection's user changes are supported"+advice)
+			into.Lost(at, "not imported, because static roles support only passwords that the connection's user rotates"+advice)
 			return nil
 		case c != nil:
 			into.Alert(at, "imported with its password, which is not rotated until you write its connection again")
@@ -115,10 +115,10 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 // duplicateReason explains why a second static role for one username is not imported. In MySQL, it may manage another account.
 func duplicateReason(plugin string) string {
 	if paramsOf(plugin) == (mysqlParams{}) {
-		return "not imported, because another static role of its connection has the same username. If this one rotates the account of another host, " +
-			"read its credentials on the old server before the switch, and create it again on a connection of its own"
+		return "not imported, because another static role on its connection has the same username. If this role rotates an account for a different host, " +
+			"read its credentials on the old server before the switch, and recreate it on a separate connection"
 	}
-	return "not imported: another static role has changed the password of the same user since. Read the credentials of that one"
+	return "not imported: another static role rotated the same user's password more recently. Read that role's credentials instead"
 }
 
 // oldRotation is an entry of the old server's write-ahead log: a password that the database may already have.

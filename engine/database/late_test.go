@@ -25,7 +25,7 @@ func TestNotYetMade(t *testing.T) {
 		}
 		for _, wait := range []time.Duration{0, operation, operation - 2*time.Second} {
 			time.Sleep(wait)
-			if err := other.Revoke(resp.Lease.Revoke); engine.KindOf(err) != engine.Unavailable || !strings.Contains(err.Error(), "may yet be made") {
+			if err := other.Revoke(resp.Lease.Revoke); engine.KindOf(err) != engine.Unavailable || !strings.Contains(err.Error(), "may still be creating it") {
 				t.Errorf("another node: %v", err)
 			}
 			if err := m.Revoke(resp.Lease.Revoke); err != nil {
@@ -56,7 +56,7 @@ func TestFrozenBeforeMaking(t *testing.T) {
 		m := node(t, lagging{storage.NewMem()}, db)
 		m.configured()
 		m.Before = func(req *engine.Request) { req.Storage.Put("lease", nil) } // as its lease is stored by a server
-		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "no answer in time")
+		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "did not respond in time")
 		if left := db.names(); len(left) != 2 {
 			t.Errorf("left are %v", left)
 		}
@@ -87,7 +87,7 @@ func TestOneKeeper(t *testing.T) {
 	if len(keeper) != 1 {
 		t.Fatalf("%q keep one user: %v", keeper, errs)
 	}
-	m.fails(engine.Update, "static-roles/late", settings, engine.Invalid, `kept by the static role "`+keeper+`"`)
+	m.fails(engine.Update, "static-roles/late", settings, engine.Invalid, `managed by the static role "`+keeper+`"`)
 	if s := m.static(keeper); s.Password != db.password("app") {
 		t.Error("another one's password was set")
 	}

@@ -122,7 +122,7 @@ func testMySQLPartialRotation(t *testing.T, db *mysqltest.Server) {
 	m.must(engine.Delete, "static-roles/fresh", nil)
 
 	m.must(engine.Update, "config/my", object{"username": "half", "root_rotation_statements": partial})
-	m.fails(engine.Update, "rotate-root/my", nil, engine.Upstream, "is not known")
+	m.fails(engine.Update, "rotate-root/my", nil, engine.Upstream, "may or may not have changed")
 	m.must(engine.Update, "rotate-root/my", nil)
 	if c := m.connection("my"); c.Root.Pending != "" || db.Login("half", c.Password) != nil {
 		t.Error("the stored password does not log in")
@@ -133,7 +133,7 @@ func testMySQLRotation(t *testing.T, db *mysqltest.Server) {
 	db.Query(t, `CREATE USER app@'127.0.0.1' IDENTIFIED BY 'first'; CREATE USER keeper@'127.0.0.%' IDENTIFIED BY 'first';
 		GRANT ALL ON *.* TO keeper@'127.0.0.%'`)
 	m := mountMySQL(t, db)
-	m.fails(engine.Update, "static-roles/none", object{"db_name": "my", "username": "none", "rotation_period": "1h"}, engine.Upstream, "no user of this name")
+	m.fails(engine.Update, "static-roles/none", object{"db_name": "my", "username": "none", "rotation_period": "1h"}, engine.Upstream, "no user with this name")
 	m.fails(engine.Read, "static-creds/none", nil, engine.Invalid, "unknown role")
 	m.must(engine.Update, "static-roles/app", object{"db_name": "my", "username": "app", "rotation_period": "1h"})
 	m.must(engine.Update, "rotate-root/my", nil)
@@ -184,10 +184,10 @@ func TestMySQLParameters(t *testing.T) {
 		t.Errorf("stored %s, which is not the vector", got)
 	}
 	for why, change := range map[string]object{
-		"does not take private_key":     {"private_key": "x"},
-		"tls_certificate_key must hold": {"tls_certificate_key": "x"},
-		"connection_url is missing":     {"connection_url": ""},
-		"cannot connect":                {"verify_connection": true},
+		"does not take private_key":        {"private_key": "x"},
+		"tls_certificate_key must contain": {"tls_certificate_key": "x"},
+		"connection_url is required":       {"connection_url": ""},
+		"cannot connect":                   {"verify_connection": true},
 	} {
 		m.fails(engine.Update, "config/my", change, engine.Invalid, why)
 	}
@@ -204,13 +204,13 @@ func TestMaskNeverReplacesAPassword(t *testing.T) {
 	} {
 		m.must(engine.Update, "config/db", object{"plugin_name": c.plugin, "connection_url": c.url, "verify_connection": false})
 		shown := fmt.Sprint(m.must(engine.Read, "config/db", nil)["connection_details"].(object)["connection_url"])
-		m.fails(engine.Update, "config/db", object{"connection_url": shown + c.edit}, engine.Invalid, "hides the stored password")
+		m.fails(engine.Update, "config/db", object{"connection_url": shown + c.edit}, engine.Invalid, "only the mask that a read shows")
 		if got := m.connection("db").URL; got != c.url {
 			t.Errorf("stored %s, want %s", got, c.url)
 		}
 		m.must(engine.Update, "config/db", object{"connection_url": c.url + c.edit})
 		m.must(engine.Update, "config/db", object{"connection_url": strings.Replace(c.url, "secret", "{{password}}", 1), "password": "secret"})
-		m.fails(engine.Update, "config/db", object{"connection_url": shown}, engine.Invalid, "hides the stored password")
+		m.fails(engine.Update, "config/db", object{"connection_url": shown}, engine.Invalid, "only the mask that a read shows")
 		m.must(engine.Delete, "config/db", nil)
 	}
 }

@@ -51,7 +51,7 @@ type MySQLDetails struct {
 
 func mysqlFields() []engine.Field {
 	return []engine.Field{
-		{Name: "tls_certificate_key", Help: "MySQL and MariaDB: client certificate and its private key, in PEM; it is never shown."},
+		{Name: "tls_certificate_key", Help: "MySQL and MariaDB: client certificate and its private key, in PEM format. It is never returned."},
 		{Name: "tls_server_name", Help: "MySQL and MariaDB: host name that the server's certificate must have."},
 		{Name: "tls_skip_verify", Type: engine.Bool, Help: "MySQL and MariaDB: do not verify the server's certificate. With tls_ca, skip only its host name."},
 	}
@@ -71,7 +71,7 @@ func (p mysqlParams) take(c *connection, d engine.Data) error {
 	takeStrings(d, map[string]*string{"tls_certificate_key": &c.Key, "tls_server_name": &c.MySQL.ServerName})
 	takeBools(d, map[string]*bool{"tls_skip_verify": &c.MySQL.SkipVerify})
 	if c.URL == "" {
-		return engine.Invalidf("connection_url is missing: give one such as %s", mysql.Example)
+		return engine.Invalidf("connection_url is required, such as %s", mysql.Example)
 	}
 	return nil
 }

@@ -55,11 +55,11 @@ func (c *connection) params() params { return paramsOf(c.Plugin) }
 // commonFields are the parameters that every kind has.
 func commonFields() []engine.Field {
 	return []engine.Field{
-		{Name: "plugin_name", Help: "Kind of the database: " + pluginNames(kinds()) + ", or a registered plugin."},
+		{Name: "plugin_name", Help: "Database plugin: " + pluginNames(kinds()) + ", or a registered plugin."},
 		{Name: "plugin_version", Help: "Version of a registered plugin."},
 		{Name: "username", Help: "Database user that creates the other users."},
 		{Name: "password", Help: "Password of that user. It is never returned."},
-		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Connect before the settings are stored."},
+		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Verify the connection before storing it."},
 		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},
 		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user, with {{username}} and {{password}}."},
 		{Name: "password_policy", Help: "Password policy for generated passwords."},
@@ -81,9 +81,9 @@ func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error
 	k, ok := kinds[c.Plugin]
 	switch {
 	case c.Plugin == "":
-		return k, engine.Invalidf("plugin_name is missing: give one of %s", pluginNames(kinds))
+		return k, engine.Invalidf("plugin_name is required: use one of %s", pluginNames(kinds))
 	case !ok:
-		return k, engine.Invalidf("plugin_name %q: this server knows %s only", c.Plugin, pluginNames(kinds))
+		return k, engine.Invalidf("unknown plugin_name %q: this server supports only %s", c.Plugin, pluginNames(kinds))
 	case before != "" && paramsOf(before) != c.params() || c.External != nil:
 		return k, c.otherKind(before)
 	}
@@ -118,7 +118,7 @@ func (c *connection) take(d engine.Data) (warnings []string, err error) {
 	case d.String("plugin_version") != "":
 		return nil, engine.Invalidf("plugin_version must be empty, because %s is built in", c.Plugin)
 	case d.String("auth_type") != "" || d.String("service_account_json") != "":
-		return nil, engine.Invalidf("auth_type and service_account_json are not supported: give username and password, or a client certificate")
+		return nil, engine.Invalidf("auth_type and service_account_json are not supported: use username and password, or a client certificate")
 	case unquotable(c.Username):
 		return nil, engine.Invalidf("username: %s", quotable)
 	}
@@ -137,9 +137,9 @@ func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) 
 			continue
 		}
 		if strings.HasPrefix(f.Name, "tls") && f.Name != "tls_skip_verify" || f.Name == "ca_cert" || f.Name == "private_key" {
-			return nil, engine.Invalidf("%s does not take %s: its own parameters are %s", c.Plugin, f.Name, strings.Join(own, ", "))
+			return nil, engine.Invalidf("%s does not accept %s: its parameters are %s", c.Plugin, f.Name, strings.Join(own, ", "))
 		}
-		warnings = append(warnings, fmt.Sprintf("%s is ignored, because %s does not take it", f.Name, c.Plugin))
+		warnings = append(warnings, fmt.Sprintf("%s is ignored, because %s does not use it", f.Name, c.Plugin))
 	}
 	return warnings, nil
 }

@@ -35,7 +35,7 @@ type pluginServer struct {
 func pluginKind(plugins engine.DatabasePlugins) kind {
 	return kind{open: func(s dbms.Settings) (server, error) {
 		if plugins == nil {
-			return nil, fmt.Errorf("the plugin %q cannot run, because this server runs no plugins: set plugin_directory", s.Plugin.Name)
+			return nil, fmt.Errorf("the plugin %q cannot run, because plugins are disabled on this server: set plugin_directory", s.Plugin.Name)
 		}
 		return openPlugin(plugins, s, false), nil
 	}}

@@ -56,7 +56,7 @@ func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Valu
 		u.record.Name, err = srv.(*pluginServer).newUser(ctx, u.role, displayName, v)
 		if err != nil && doubtful(err) {
 			u.record.logUnknown(u.backend, "display_name", displayName, "error", err)
-			return upstream(fmt.Sprintf("creating a user for the role %q failed, and the database may have one without a lease", u.role.name), err)
+			return upstream(fmt.Sprintf("failed to create a user for the role %q; the database may now have a user without a lease", u.role.name), err)
 		}
 	}
 	return upstream(fmt.Sprintf("no user was created for the role %q", u.role.name), err)
@@ -77,6 +77,6 @@ func (u *pluginUser) undo(ctx context.Context) {
 // logUnknown reports that a plugin may have created the user of l, whose name the server never stored.
 func (l lent) logUnknown(b *backend, details ...any) {
 	requested := time.Unix(l.Until, 0).Add(-newUserTimeout).UTC().Format(time.RFC3339)
-	b.logger.Error("a plugin may have created a database user that has no lease: look for a user of this role and time, and delete it",
+	b.logger.Error("a plugin may have created a database user that has no lease: find the user created for this role at this time, and delete it",
 		append([]any{"connection", l.Connection, "role", l.Role, "requested", requested}, details...)...)
 }

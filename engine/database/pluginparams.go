@@ -160,7 +160,7 @@ func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlug
 	takeStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
 		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid && c.Plugin != before {
-			return engine.Invalidf("plugin_name %q is not built in (%s are): %v", c.Plugin, pluginNames(kinds()), err)
+			return engine.Invalidf("plugin_name %q is not a built-in plugin (%s): %v", c.Plugin, pluginNames(kinds()), err)
 		}
 		return err
 	}
@@ -171,7 +171,7 @@ func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlug
 func (c *connection) takePluginConfig(req *engine.Request) error {
 	var given map[string]any
 	if len(bytes.TrimSpace(req.Body)) > 0 && json.Unmarshal(req.Body, &given) != nil {
-		return engine.Invalidf("a parameter is a number that is too large: send it as a string")
+		return engine.Invalidf("a numeric parameter is too large: send it as a string")
 	}
 	for _, name := range serverParameters() {
 		delete(given, name)

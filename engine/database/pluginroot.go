@@ -51,7 +51,7 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 			return false, false, err
 		}
 	case unchanged:
-		return false, false, &dbms.Failure{Text: "the plugin reported success, but only the old password logs in: check root_rotation_statements"}
+		return false, false, &dbms.Failure{Text: "the plugin reported success, but only the old password works: check root_rotation_statements"}
 	case newLogin != nil && c.Verify:
 		return false, false, newLogin
 	}

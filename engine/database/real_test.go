@@ -189,7 +189,7 @@ func TestUsersOfOthersStay(t *testing.T) {
 	m, pg := real(t)
 	pg.Query(t, `CREATE ROLE app2 LOGIN PASSWORD 'theirs'`)
 	m.must(engine.Update, "config/pg", object{"username_template": "app2"})
-	if _, err := m.Do(engine.Read, "creds/reader", nil); err == nil || !strings.Contains(err.Error(), "has a user of this name already") {
+	if _, err := m.Do(engine.Read, "creds/reader", nil); err == nil || !strings.Contains(err.Error(), "already has a user with this name") {
 		t.Errorf("lent another's user: %v", err)
 	} else if _, nothing := errors.AsType[engine.NothingDone](err); !nothing {
 		t.Errorf("the lease's end would drop it: %v", err)

@@ -287,7 +287,7 @@ func TestRedisWithoutACLFile(t *testing.T) {
 			t.Error("the configuration file was rewritten without being asked for")
 		}
 		m.server.Restart(t)
-		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "write the earlier one")
+		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "write the earlier password")
 
 		m.wantWarning("config/r", object{"password": redistest.Password, "persistence_mode": "rewrite"}, "")
 		m.wantWarning("rotate-root/r", nil, "")

@@ -56,8 +56,8 @@ func redisFields() []engine.Field {
 		{Name: "insecure_tls", Type: engine.Bool, Help: "Redis and Valkey: do not verify the server's certificate."},
 		{Name: "ca_cert", Help: "Redis and Valkey: CA of the server's certificate, in PEM."},
 		{Name: "persistence_mode", Enum: []string{"auto", "aclfile", "rewrite", "none"},
-			Help: "Redis and Valkey: how users are saved. auto: ACL SAVE if the server has an ACL file; aclfile: always ACL SAVE; rewrite: CONFIG REWRITE; none: never."},
-		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: accept a server with replicas or in a cluster, although users exist on this node only."},
+			Help: "Redis and Valkey: how users are saved. auto runs ACL SAVE if the server has an ACL file, and aclfile always runs it. rewrite runs CONFIG REWRITE. none does not save users."},
+		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow a server that has replicas or is in a cluster. Users are created on this node only."},
 	}
 }
 
@@ -77,7 +77,7 @@ func (redisParams) take(c *connection, d engine.Data) error {
 	}
 	if d.String("connection_url") != "" {
 		if d.String("host") != "" {
-			return engine.Invalidf("give either connection_url, or host and port")
+			return engine.Invalidf("set either connection_url, or host and port")
 		}
 		if err := takeRedisURL(c, d.String("connection_url")); err != nil {
 			return err
@@ -91,7 +91,7 @@ func (redisParams) take(c *connection, d engine.Data) error {
 func takeRedisURL(c *connection, raw string) error {
 	u, err := url.Parse(strings.Replace(raw, "{{username}}:{{password}}@", "", 1))
 	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != "" {
-		return engine.Invalidf("connection_url must look like valkey://user:password@host:6379, with valkeys or rediss for TLS, and without options")
+		return engine.Invalidf("connection_url must have the form valkey://user:password@host:6379, without options; use valkeys:// or rediss:// for TLS")
 	}
 	c.Redis.Host = u.Hostname()
 	c.Redis.Port, _ = strconv.Atoi(cmp.Or(u.Port(), "6379")) // it has only digits, and redis.Open checks the range
@@ -127,7 +127,7 @@ func checkRandomNames(c *connection) error {
 			}
 		}
 		if len(varies) < minRandom || strings.Contains(first, " ") {
-			return engine.Invalidf("username_template must generate names without spaces and with at least %d random characters, also for long role names: use {{random 20}}", minRandom)
+			return engine.Invalidf("username_template must generate names without spaces and with at least %d random characters, even for long role names: use {{random 20}}", minRandom)
 		}
 	}
 	return nil

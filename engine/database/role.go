@@ -38,9 +38,9 @@ func roleRoutes(b *backend) []engine.Route {
 		{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of a user, including renewals. 0 uses the mount's maximum."},
 	}, credentialFields()...)
 	return []engine.Route{
-		{Path: "roles", Help: "The names of all roles.", Fields: listFields(), Answers: lists(), List: list(rolePrefix)},
-		{Path: "roles/{name}", Help: "What users are made for a role.", Fields: fields, Answers: one(Role{}), Exists: exists(rolePrefix), Read: readRole, Write: writeRole, Delete: deleteRole},
-		{Path: "creds/{name}", Help: "Make a user of the database, for as long as its lease.", Fields: []engine.Field{named}, Answers: engine.Answers{engine.Read: Credentials{}}, Read: b.creds},
+		{Path: "roles", Help: "List the roles.", Fields: listFields(), Answers: lists(), List: list(rolePrefix)},
+		{Path: "roles/{name}", Help: "A role, which defines how database users are created.", Fields: fields, Answers: one(Role{}), Exists: exists(rolePrefix), Read: readRole, Write: writeRole, Delete: deleteRole},
+		{Path: "creds/{name}", Help: "Create a database user that exists until its lease expires.", Fields: []engine.Field{named}, Answers: engine.Answers{engine.Read: Credentials{}}, Read: b.creds},
 	}
 }
 
@@ -50,7 +50,7 @@ func (*backend) Recoveries() map[string]engine.Recovery {
 }
 
 func credentialFields() []engine.Field {
-	return []engine.Field{{Name: "credential_type", Help: "password."}, {Name: "credential_config", Type: engine.StringMap, Help: "Its only key is password_policy, which overrides the connection's."}}
+	return []engine.Field{{Name: "credential_type", Help: "Only password is supported."}, {Name: "credential_config", Type: engine.StringMap, Help: "Credential settings. The only key is password_policy, which overrides the connection's policy."}}
 }
 
 // credentialConfig is the credential_config of a role or a static role.
@@ -61,12 +61,12 @@ type credentialConfig struct {
 // takeCredential stores the request's credential_config. It refuses credentials other than passwords.
 func (c *credentialConfig) takeCredential(d engine.Data) error {
 	if t := cmp.Or(d.String("credential_type"), "password"); t != "password" {
-		return engine.Invalidf("credential_type %q is not supported: only password is", t)
+		return engine.Invalidf("credential_type %q is not supported: use password", t)
 	}
 	config := d.Map("credential_config")
 	for key := range config {
 		if key != "password_policy" {
-			return engine.Invalidf("credential_config: remove %q; passwords only take password_policy", key)
+			return engine.Invalidf("credential_config: remove %q; only password_policy is supported", key)
 		}
 	}
 	if d.Has("credential_config") {
@@ -132,9 +132,9 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	}
 	switch {
 	case r.Connection == "":
-		return nil, engine.Invalidf("database name (db_name) is missing: name a connection")
+		return nil, engine.Invalidf("database name (db_name) is missing: specify a connection")
 	case len(r.Creation) == 0 && !usesRules && (c == nil || c.External == nil):
-		return nil, engine.Invalidf("creation_statements are missing: give the statements that create a user, such as CREATE USER '{{name}}' IDENTIFIED BY '{{password}}' for MySQL, or CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' for PostgreSQL")
+		return nil, engine.Invalidf("creation_statements is required: provide the statements that create a user, such as CREATE USER '{{name}}' IDENTIFIED BY '{{password}}' for MySQL, or CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' for PostgreSQL")
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:
 		return nil, engine.Invalidf("default_ttl cannot be greater than max_ttl")
 	}

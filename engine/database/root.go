@@ -46,9 +46,9 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 		case err != nil:
 			return err
 		case c.Username == "" || c.Password == "":
-			return engine.Invalidf("unable to rotate root credentials: the connection %q has no username and password of its own", name)
+			return engine.Invalidf("unable to rotate root credentials: the connection %q does not set username and password", name)
 		case c.URL != "" && !strings.Contains(c.URL, "{{password}}") && (c.External == nil || maskAny(c.URL) != c.URL):
-			return engine.Invalidf("unable to rotate root credentials: connection_url of %q must name {{username}} and {{password}}, not the password itself", name)
+			return engine.Invalidf("unable to rotate root credentials: connection_url of %q must contain {{username}} and {{password}}, not the password itself", name)
 		}
 		if c.Root.Pending == "" {
 			if c.Root.Pending, err = c.password(ctx, req, ""); err != nil {
@@ -97,7 +97,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer, na
 		return err
 	}
 	if err := b.setRoot(ctx, committer, name); err != nil {
-		b.logger.Warn("the password of a connection could not be changed", "connection", name, "error", err)
+		b.logger.Warn("failed to rotate a connection's password", "connection", name, "error", err)
 	}
 	return nil
 }
@@ -115,9 +115,9 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	if !sure && err != nil {
 		b.servers.close(name)                                 // an open connection would hide that the old password no longer logs in
 		if lerr := postpone(ctx, committer, c); lerr != nil { // it stands in the queue as it is
-			b.logger.Warn("when to go on with the change of a connection's password could not be noted", "connection", name, "error", lerr)
+			b.logger.Warn("failed to schedule the retry of a connection's password rotation", "connection", name, "error", lerr)
 		}
-		return upstream(fmt.Sprintf("whether the password of the connection %q was changed is not known; the active node finds out by itself", name), err)
+		return upstream(fmt.Sprintf("the password of the connection %q may or may not have changed; the active node will check automatically", name), err)
 	}
 	serr := settled(committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		now, err := loadConnection(ctx, req.Storage, name)
@@ -135,7 +135,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	}))
 	b.servers.close(name)
 	if err != nil {
-		return upstream(fmt.Sprintf("the password of the connection %q stays as it is", name), err)
+		return upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
 	}
 	return serr
 }
@@ -202,5 +202,5 @@ func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool
 	if old.Run(ctx, nil, dbms.Values{}) != nil {
 		return false, false, err
 	}
-	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password by which the connection logs in"}
+	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password that the connection logs in with"}
 }

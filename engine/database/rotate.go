@@ -42,7 +42,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 			return err // it stands in the queue for another time, or not at all
 		}
 		if s.late(time.Now()) {
-			b.logger.Warn("a password could not be changed within its rotation_window, and will be at the next time of its schedule", "role", name)
+			b.logger.Warn("a password was not rotated within its rotation_window; it will be rotated at the next scheduled time", "role", name)
 			s.Tries, s.Planned = 0, s.Schedule.next(time.Now())
 			return s.save(req, s.Planned)
 		}
@@ -51,7 +51,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	})
 	if engine.KindOf(err) == engine.Invalid { // no connection, no password policy, or not allowed: an operator must correct it
 		if !retry {
-			b.logger.Warn("a password is not rotated until this is corrected", "role", name, "error", err)
+			b.logger.Warn("a password cannot be rotated until this error is fixed", "role", name, "error", err)
 		}
 		return failed(ctx, committer, name, "", false)
 	}
@@ -59,7 +59,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 		return err
 	}
 	if err := b.rotate(ctx, committer, name, true); err != nil {
-		b.logger.Warn("a password could not be changed, and it will be tried again", "role", name, "error", err)
+		b.logger.Warn("failed to rotate a password; will retry", "role", name, "error", err)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	}
 	if err != nil {
 		if ferr := failed(ctx, committer, name, s.Pending, connected && doubtful(err)); ferr != nil {
-			b.logger.Warn("that a password could not be changed could not be noted", "role", name, "error", ferr)
+			b.logger.Warn("failed to record a failed password rotation", "role", name, "error", ferr)
 		}
 		return upstream(fmt.Sprintf("the password of the static role %q could not be changed", name), err)
 	}
@@ -193,7 +193,7 @@ func settled(err error) error {
 	if err == nil {
 		return nil
 	}
-	return engine.Errorf(engine.Unavailable, "the password was changed, which could not be stored yet; the active node does so by itself")
+	return engine.Errorf(engine.Unavailable, "the password was changed but is not stored yet; the active node will store it automatically")
 }
 
 // failed notes that the password pending could not be set ("": that there is none to

@@ -32,14 +32,14 @@ func parseCron(text string) (cron.Schedule, error) {
 		return nil, engine.Invalidf("rotation_schedule: unknown time zone %q: use a name such as Europe/Berlin", zone)
 	}
 	if strings.ContainsAny(fields, "=@") {
-		return nil, engine.Invalidf("rotation_schedule: five fields are needed, such as 0 3 * * SAT")
+		return nil, engine.Invalidf("rotation_schedule: expected five fields, such as 0 3 * * SAT")
 	}
 	s, err := cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow).Parse("TZ=" + zone + " " + fields)
 	if err != nil {
-		return nil, engine.Invalidf("rotation_schedule: five fields are needed, such as 0 3 * * SAT: %v", err)
+		return nil, engine.Invalidf("rotation_schedule: expected five fields, such as 0 3 * * SAT: %v", err)
 	}
 	if s.Next(time.Unix(0, 0)).IsZero() {
-		return nil, engine.Invalidf("rotation_schedule: that time never comes")
+		return nil, engine.Invalidf("rotation_schedule: the schedule never matches a date")
 	}
 	return s, nil
 }
@@ -49,7 +49,7 @@ func (s *schedule) take(d engine.Data) error {
 	period, cron := d.Duration("rotation_period"), d.String("rotation_schedule") // 0 and "" stand for not given
 	switch {
 	case period != 0 && cron != "":
-		return engine.Invalidf("give rotation_period or rotation_schedule, not both")
+		return engine.Invalidf("set rotation_period or rotation_schedule, not both")
 	case period != 0:
 		s.Period, s.Cron, s.Window = int64(period.Seconds()), "", 0
 	case cron != "":
@@ -67,9 +67,9 @@ func (s *schedule) take(d engine.Data) error {
 			return engine.Invalidf("rotation_window must be at least an hour")
 		}
 	case s.Window != 0:
-		return engine.Invalidf("rotation_window needs a rotation_schedule: give one, or leave the window out")
+		return engine.Invalidf("rotation_window needs a rotation_schedule: set a schedule, or omit the window")
 	case s.Period == 0:
-		return engine.Invalidf("say when the password changes: give rotation_period, such as 24h, or rotation_schedule")
+		return engine.Invalidf("set rotation_period, such as 24h, or rotation_schedule")
 	case s.Period < int64(rotation.MinPeriod.Seconds()):
 		return engine.Invalidf("rotation_period must be 5 seconds or more")
 	}

@@ -35,12 +35,12 @@ func TestConnectionSettings(t *testing.T) {
 	}
 	for want, more := range map[string]object{
 		"this server knows postgresql-database-plugin only": {"plugin_name": "oracle-database-plugin"},
-		"plugin_name is missing":                            {"plugin_name": ""},
+		"plugin_name is required":                           {"plugin_name": ""},
 		"plugin_version must be empty":                      {"plugin_version": "v1.0.0"},
-		"connection_url is missing":                         {"connection_url": ""},
+		"connection_url is required":                        {"connection_url": ""},
 		"auth_type and service_account_json":                {"auth_type": "gcp_iam"},
 		"password_authentication must be":                   {"password_authentication": "md5"},
-		"username: a name may hold no quote":                {"username": `a"b`},
+		"username: a name must not contain a quote":         {"username": `a"b`},
 		"username_template":                                 {"username_template": "{{ nothing }}"},
 		"error verifying connection: login":                 {"password": "wrong"},
 	} {
@@ -73,7 +73,7 @@ func TestConnectionSettings(t *testing.T) {
 		t.Errorf("%d items left, %v", n, err)
 	}
 	m.must(engine.Update, "config/literal", with(object{"connection_url": "admin:first", "verify_connection": false}))
-	m.fails(engine.Update, "rotate-root/literal", nil, engine.Invalid, "must name {{username}} and {{password}}")
+	m.fails(engine.Update, "rotate-root/literal", nil, engine.Invalid, "must contain {{username}} and {{password}}")
 	m.must(engine.Update, "config/literal", object{"connection_url": "postgresql://admin:first@db"})
 	m.must(engine.Update, "config/literal", object{"connection_url": "postgresql://admin:*****@db", "password": ""}) // as it is read
 	if c := m.connection("literal"); c.URL != "postgresql://admin:first@db" {
@@ -87,11 +87,11 @@ func TestRoleSettings(t *testing.T) {
 	m, _ := fresh(t)
 	for want, body := range map[string]object{
 		"db_name":                           {"creation_statements": "x"},
-		"creation_statements are missing":   {"db_name": "pg"},
+		"creation_statements is required":   {"db_name": "pg"},
 		"default_ttl cannot be greater":     {"db_name": "pg", "creation_statements": "x", "default_ttl": "2h", "max_ttl": "1h"},
 		`credential_type "rsa_private_key"`: {"db_name": "pg", "creation_statements": "x", "credential_type": "rsa_private_key"},
 		"credential_config":                 {"db_name": "pg", "creation_statements": "x", "credential_config": object{"key_bits": "2048"}},
-		"must be a text, or a list of":      {"db_name": "pg", "creation_statements": object{}},
+		"must be a string or a list of":     {"db_name": "pg", "creation_statements": object{}},
 	} {
 		m.fails(engine.Update, "roles/bad", body, engine.Invalid, want)
 	}
@@ -124,17 +124,17 @@ func TestStaticSettings(t *testing.T) {
 	}
 	for want, more := range map[string]object{
 		"not both":                                {"rotation_period": 60, "rotation_schedule": "* * * * *"},
-		"say when the password changes":           {},
+		"set rotation_period, such as 24h":        {},
 		"5 seconds or more":                       {"rotation_period": 4},
 		"needs a rotation_schedule":               {"rotation_period": 60, "rotation_window": 3600},
 		"rotation_window must be at least":        {"rotation_schedule": "* * * * *", "rotation_window": 60},
 		"five fields":                             {"rotation_schedule": "@daily"},
 		"unknown time zone \"Mars\"":              {"rotation_schedule": "TZ=Mars 0 0 * * *"},
 		"unknown time zone \"Local\"":             {"rotation_schedule": "CRON_TZ=Local 0 0 * * *"},
-		"five fields are needed, such as":         {"rotation_schedule": "TZ=UTC"},
-		"never comes":                             {"rotation_schedule": "0 0 30 2 *"},
-		"username is missing":                     {"username": "", "rotation_period": 60},
-		"username: a name may":                    {"username": "it's", "rotation_period": 60},
+		"expected five fields, such as":           {"rotation_schedule": "TZ=UTC"},
+		"never matches a date":                    {"rotation_schedule": "0 0 30 2 *"},
+		"username is required":                    {"username": "", "rotation_period": 60},
+		"username: a name must":                   {"username": "it's", "rotation_period": 60},
 		"db_name is a required":                   {"db_name": "", "rotation_period": 60},
 		"does not exist: create it":               {"db_name": "none", "rotation_period": 60},
 		"the connection's own user":               {"username": "admin", "rotation_period": 60},

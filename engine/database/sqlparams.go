@@ -20,13 +20,13 @@ func sqlFields() []engine.Field {
 	return []engine.Field{
 		{Name: "connection_url", Help: "Connection string, with {{username}} and {{password}} as placeholders."},
 		{Name: "max_open_connections", Type: engine.Int, Help: "Maximum number of open connections. 0 means 4, and -1 is unlimited."},
-		{Name: "max_idle_connections", Type: engine.Int, Help: "Maximum number of idle connections. 0 uses the maximum of open connections, and -1 keeps none."},
+		{Name: "max_idle_connections", Type: engine.Int, Help: "Maximum number of idle connections. 0 uses max_open_connections, and -1 keeps none."},
 		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Maximum lifetime of a connection. 0 is unlimited."},
 		{Name: "disable_escaping", Type: engine.Bool, Help: "Do not URL-escape the username and password."},
-		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "password, or scram-sha-256 to send passwords hashed."},
+		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "How passwords are sent to the database: password (unhashed) or scram-sha-256 (hashed)."},
 		{Name: "tls_ca", Help: "CA of the database's certificate, in PEM."},
 		{Name: "tls_certificate", Help: "Client certificate, in PEM."},
-		{Name: "private_key", Help: "Key of the client certificate, in PEM; it is never shown."},
+		{Name: "private_key", Help: "Private key of the client certificate, in PEM format. It is never returned."},
 	}
 }
 
@@ -66,7 +66,7 @@ func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
 	switch {
 	case !d.Has("connection_url") || url == masked(c.URL):
 	case strings.Contains(url, stars) && c.URL != "" && !strings.Contains(c.URL, stars): // a copy from another server starts with the mask
-		return engine.Invalidf("connection_url contains *****, which only hides the stored password in a read: write the password there, or write {{password}} and give password")
+		return engine.Invalidf("connection_url contains *****, which is only the mask that a read shows: replace it with the password, or use {{password}} and set password")
 	default:
 		c.URL = url
 	}
@@ -99,7 +99,7 @@ func (p postgresParams) take(c *connection, d engine.Data) error {
 		}
 	}
 	if c.URL == "" {
-		return engine.Invalidf("connection_url is missing: give one such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
+		return engine.Invalidf("connection_url is required, such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
 	}
 	return nil
 }

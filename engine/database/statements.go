@@ -13,7 +13,7 @@ import (
 var hidden = regexp.MustCompile(`(?i)\b(?:ssl)?password\s*=\s*(?:'(?:[^'\\]|\\.)*'?|[^\s&]*)`)
 
 // quotable says what a name may be that statements hold between quotes.
-const quotable = `a name may hold no quote, backslash, semicolon, dollar sign, brace or control character, as statements name it between quotes`
+const quotable = `a name must not contain a quote, backslash, semicolon, dollar sign, brace or control character, because statements put it in quotes`
 
 // unquotable says whether name would end the quotes, of any kind, that it stands in.
 func unquotable(name string) bool {
@@ -52,7 +52,7 @@ func (c *connection) statements(d engine.Data, name string, had []string) ([]str
 			list = []string{text}
 		}
 	default:
-		return nil, engine.Invalidf("%s must be a text, or a list of texts", name)
+		return nil, engine.Invalidf("%s must be a string or a list of strings", name)
 	}
 	out := []string{}
 	for _, s := range list {

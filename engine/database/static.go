@@ -42,19 +42,19 @@ type static struct {
 func (b *backend) staticRoutes() []engine.Route {
 	named := name("Name of the static role.")
 	fields := append([]engine.Field{named,
-		{Name: "db_name", Help: "Connection in which the user is."},
+		{Name: "db_name", Help: "Connection to the user's database."},
 		{Name: "username", Help: "Existing database user whose password is rotated."},
-		{Name: "rotation_period", Type: engine.Duration, Help: "Time between changes of the password: 5 seconds or more."},
+		{Name: "rotation_period", Type: engine.Duration, Help: "Time between password rotations. The minimum is 5 seconds."},
 		{Name: "rotation_schedule", Help: "A cron schedule to use instead of the period, such as 0 3 * * SAT. It is in UTC, unless it starts with CRON_TZ=ZONE."},
-		{Name: "rotation_window", Type: engine.Duration, Help: "How late a scheduled rotation may still run: an hour or more. 0 is unlimited."},
+		{Name: "rotation_window", Type: engine.Duration, Help: "How late a scheduled rotation may still run. The minimum is an hour, and 0 is unlimited."},
 		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password, with {{name}} and {{password}}."},
 	}, credentialFields()...)
 	return []engine.Route{
-		{Path: "static-roles", Help: "The names of all static roles.", Fields: listFields(), Answers: lists(), List: list(staticPrefix)},
-		{Path: "static-roles/{name}", Help: "A user whose password is kept and changed.", Fields: fields, Answers: one(StaticRole{}), Exists: exists(staticPrefix), External: true,
+		{Path: "static-roles", Help: "List the static roles.", Fields: listFields(), Answers: lists(), List: list(staticPrefix)},
+		{Path: "static-roles/{name}", Help: "An existing database user whose password is stored and rotated.", Fields: fields, Answers: one(StaticRole{}), Exists: exists(staticPrefix), External: true,
 			Read: readStatic, Write: b.writeStatic, Delete: deleteStatic},
-		{Path: "static-creds/{name}", Help: "The user of a static role, and its password.", Fields: []engine.Field{named}, Answers: engine.Answers{engine.Read: StaticCredentials{}}, Read: staticCreds},
-		{Path: "rotate-role/{name}", Help: "Change the password of a static role now.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRole},
+		{Path: "static-creds/{name}", Help: "Read a static role's username and current password.", Fields: []engine.Field{named}, Answers: engine.Answers{engine.Read: StaticCredentials{}}, Read: staticCreds},
+		{Path: "rotate-role/{name}", Help: "Rotate the password of a static role now.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRole},
 	}
 }
 
@@ -177,7 +177,7 @@ func abandon(ctx context.Context, logger hclog.Logger, committer engine.Committe
 		return nil
 	})
 	if err != nil {
-		logger.Warn("a static role whose password could not be set stays, and will be tried again", "role", name, "error", err)
+		logger.Warn("failed to set the password of a static role; the role is kept and the rotation will be retried", "role", name, "error", err)
 	}
 	if stays && engine.KindOf(cause) == engine.Upstream {
 		return engine.Errorf(engine.Upstream, "%v. The database may have the new password, so the role is kept and the rotation is retried", cause)
@@ -203,7 +203,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 			continue
 		}
 		if *had != "" && *had != d.String(name) {
-			return engine.Invalidf("cannot update static account %s: delete the static role and write it anew", name)
+			return engine.Invalidf("cannot update static account %s: delete the static role and create it again", name)
 		}
 		*had = d.String(name)
 	}
@@ -211,7 +211,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 	case s.Connection == "":
 		return engine.Invalidf("db_name is a required field")
 	case s.Username == "":
-		return engine.Invalidf("username is missing: name an existing user of the database")
+		return engine.Invalidf("username is required: specify an existing database user")
 	case unquotable(s.Username):
 		return engine.Invalidf("username: %s", quotable)
 	}
@@ -226,7 +226,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 		return c.notAllowed(s.name)
 	}
 	if s.Username == c.Username {
-		return engine.Invalidf("%q is the connection's own user: rotate-root/%s changes its password", s.Username, c.name)
+		return engine.Invalidf("%q is the connection's own user: use rotate-root/%s to change its password", s.Username, c.name)
 	}
 	if s.Rotation, err = c.statements(d, "rotation_statements", s.Rotation); err != nil {
 		return err
@@ -255,7 +255,7 @@ func (s *static) keep(ctx context.Context, req *engine.Request) error {
 	case !found:
 		return storage.PutJSON(req.Storage, s.kept(), keeper{s.name})
 	case k.Role != s.name:
-		return engine.Invalidf("the password of the user %q of the connection %q is kept by the static role %q: read that one's credentials, or delete it first", s.Username, s.Connection, k.Role)
+		return engine.Invalidf("the user %q on the connection %q is already managed by the static role %q: read that role's credentials, or delete it first", s.Username, s.Connection, k.Role)
 	}
 	return nil
 }

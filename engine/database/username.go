@@ -39,9 +39,9 @@ func (c *connection) username(k kind, displayName, role string) (string, error) 
 	}
 	switch {
 	case err != nil:
-		return "", errors.New("username_template cannot be carried out")
+		return "", errors.New("username_template cannot be executed")
 	case name == "" || len(name) > limit:
-		return "", fmt.Errorf("username_template makes a name of %d bytes: 1 to %d are needed; shorten it with | truncate %[2]d", len(name), limit)
+		return "", fmt.Errorf("username_template generates a name of %d bytes, but the length must be 1 to %d: shorten it with | truncate %[2]d", len(name), limit)
 	case unquotable(name):
 		return "", errors.New("username_template: " + quotable)
 	}

@@ -68,7 +68,7 @@ func (b *backend) resolve(c *config) (endpoint, error) {
 	e := endpoint{url: host, ca: c.CACert, jwt: c.JWT}
 	if c.DisableLocal || !b.isOwnCluster(host) {
 		if c.JWT == "" {
-			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. The pod's own token is used only for the pod's own cluster, and only without disable_local_ca_jwt", host)
+			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. The pod's token is used only for the pod's own cluster, and only if disable_local_ca_jwt is false", host)
 		}
 		return e, nil
 	}
@@ -128,7 +128,7 @@ func (c *cluster) explain(err error) error {
 	case status != nil && status.Status == http.StatusUnauthorized:
 		text = c.URL() + " does not accept the engine's token, which may have expired or belong to another cluster: write the config with a valid service_account_jwt"
 	case status != nil && status.Status == http.StatusForbidden:
-		text = fmt.Sprintf("%s does not let the engine %s: check its RBAC. Kubernetes says: %s", c.URL(), status.What, cmp.Or(status.Message, "forbidden"))
+		text = fmt.Sprintf("%s does not allow the engine to %s: check the engine's RBAC permissions. Kubernetes returned: %s", c.URL(), status.What, cmp.Or(status.Message, "forbidden"))
 	case status != nil && status.Message != "":
 		text = fmt.Sprintf("%s failed to %s (status %d): %s", c.URL(), status.What, status.Status, status.Message)
 	case status != nil:

@@ -17,8 +17,8 @@ const configKey = "config"
 // config is the stored configuration.
 type config struct {
 	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. In a pod, the default is the pod's own cluster."`
-	CACert       string      `json:"kubernetes_ca_cert" help:"PEM CA of the API server. The default is the pod's ca.crt for its own cluster, and the system's CAs for others."`
-	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token with which the engine manages service accounts. For the pod's own cluster, the default is the pod's token."`
+	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. The default is the pod's ca.crt for the pod's own cluster, and the system CAs otherwise."`
+	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the pod's own cluster, the default is the pod's token."`
 	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the pod's own ca.crt and token."`
 }
 
@@ -52,11 +52,11 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	}
 	// Otherwise whoever may write the config could have the stored token sent to a host of their own.
 	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
-		return nil, engine.Invalidf(`the stored service_account_jwt is not sent to a new kubernetes_host: give the token again, or service_account_jwt="" to remove it`)
+		return nil, engine.Invalidf(`the stored service_account_jwt is not sent to a new kubernetes_host: provide the token again, or set service_account_jwt="" to remove it`)
 	}
 	var warnings []string
 	if strings.HasPrefix(host, "http://") {
-		warnings = append(warnings, "kubernetes_host is not https: tokens cross the network in the clear.")
+		warnings = append(warnings, "kubernetes_host does not use https, so tokens are sent unencrypted.")
 	}
 	return auth.Warn(warnings), storage.PutJSON(req.Storage, configKey, &c)
 }
@@ -69,7 +69,7 @@ func deleteConfig(_ context.Context, req *engine.Request) (*engine.Response, err
 // check looks at the environment only, as in Vault.
 func (b *backend) check(context.Context, *engine.Request) (*engine.Response, error) {
 	if b.pod.Host() == "" {
-		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: give kubernetes_host in the config")
+		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: set kubernetes_host in the config")
 	}
 	return nil, nil
 }

@@ -61,7 +61,7 @@ func TestStoredTokenIsNotRevealed(t *testing.T) {
 	if err != nil || strings.Contains(enginetest.JSON(t, resp), shared.admin) {
 		t.Errorf("the config has the token, or: %v", err)
 	}
-	f.fails("config", object{"kubernetes_host": shared.URL}, engine.Invalid, "give the token again")
+	f.fails("config", object{"kubernetes_host": shared.URL}, engine.Invalid, "provide the token again")
 	f.must("config", object{"kubernetes_host": f.proxy.URL + "/"})
 }
 

@@ -20,7 +20,7 @@ type credsRequest struct {
 	Namespace   string   `json:"kubernetes_namespace" help:"Namespace of the service account. Optional if the role allows exactly one."`
 	ClusterWide bool     `json:"cluster_role_binding" help:"Bind the ClusterRole in every namespace, with a ClusterRoleBinding."`
 	TTL         int64    `json:"ttl" param:",seconds" help:"Lifetime of the token. 0 uses the role's default."`
-	Audiences   []string `json:"audiences" help:"Audiences of the token. The default is the role's."`
+	Audiences   []string `json:"audiences" help:"Audiences of the token. The default is the role's audiences."`
 }
 
 // Credentials is the response with a token.
@@ -80,13 +80,13 @@ func (r *role) admit(in *credsRequest) error {
 	case in.Namespace == "":
 		return engine.Invalidf("kubernetes_namespace is required, because the role allows more than one namespace")
 	case len(content.IsDNS1123Label(in.Namespace)) > 0:
-		return engine.Invalidf("kubernetes_namespace %.100q is not a valid name of a namespace", in.Namespace)
+		return engine.Invalidf("kubernetes_namespace %.100q is not a valid namespace name", in.Namespace)
 	case !r.lists(in.Namespace) && r.Selector == "":
 		return errNamespace(in.Namespace)
 	case in.ClusterWide && r.RoleType != kube.ClusterRole:
 		return engine.Invalidf("cluster_role_binding needs a role with kubernetes_role_type=ClusterRole")
 	case in.ClusterWide && r.restrictsClusterBinding():
-		return engine.Invalidf("cluster_role_binding grants rights in every namespace, but the role allows only some: leave it out, or write the role with allow_cluster_role_binding=true")
+		return engine.Invalidf("cluster_role_binding grants permissions in every namespace, but the role allows only some namespaces: omit it, or set allow_cluster_role_binding=true on the role")
 	}
 	return nil
 }

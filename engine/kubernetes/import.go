@@ -35,18 +35,18 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
-			into.Note("roles/"+name, "as in Vault, callers can get rights in every namespace with cluster_role_binding: write allow_cluster_role_binding=false unless they need that")
+			into.Note("roles/"+name, "as in Vault, callers can use cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless they need that")
 		}
 		return into.Write(ctx, "roles/"+name, r.Drop("name"))
 	}); err != nil {
 		return err
 	}
 	if generates {
-		into.Note("config", "grant the engine's service account the verb get on the service accounts, roles and bindings that it creates: Vault did not need it")
+		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that it creates. Vault did not need this permission")
 	}
 	return takeover.Each(ctx, from, "wal/", func(_ string, r takeover.Record) error {
 		r.Lift("data")
-		into.Lost("creds/", "Vault had not finished with the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
+		into.Lost("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
 		return nil
 	})
 }
@@ -71,11 +71,11 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		return storage.PutJSON(req.Storage, importedKey, c.id)
 	})
 	if unusable != nil {
-		into.Alert("config", "tokens can be neither issued nor revoked yet: "+unusable.Error())
+		into.Alert("config", "tokens cannot be issued or revoked yet: "+unusable.Error())
 	}
 	if inPod {
-		into.Note("config", "it now refers to the cluster that this server runs in. If Vault ran in another cluster, write that cluster's host, CA and token at once: "+
-			"until then, revoking an imported lease may succeed and leave its objects there")
+		into.Note("config", "the config now refers to the cluster that this server runs in. If Vault ran in another cluster, write that cluster's host, CA and token immediately. "+
+			"Until then, revoking an imported lease may succeed without deleting its objects")
 	}
 	return err
 }
@@ -84,7 +84,7 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 func (*backend) Lent(internal takeover.Record) ([]byte, error) {
 	namespace, roleType := internal.Text("service_account_namespace"), internal.Text("created_role_type")
 	if namespace == "" || !internal.Blank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
-		return nil, errors.New("it does not say which objects of Kubernetes it is for")
+		return nil, errors.New("the lease does not identify its Kubernetes objects")
 	}
 	objects := slices.DeleteFunc([]kube.Ref{
 		kube.NewRef(roleType, namespace, internal.Text("created_role")),

@@ -54,10 +54,10 @@ func (b *backend) Routes() []engine.Route {
 			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    readConfig, Write: b.writeConfig, Delete: deleteConfig,
 		},
-		{Path: "check", Help: "Check that the server's environment names an API server, as it does in a pod.", Answers: engine.Answers{engine.Read: engine.Nothing{}}, Read: b.check},
+		{Path: "check", Help: "Check that the server's environment variables specify an API server, as they do in a pod.", Answers: engine.Answers{engine.Read: engine.Nothing{}}, Read: b.check},
 		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: b.roles.List},
 		{
-			Path: "roles/{name}", Help: "Which service account a token is for, and in which namespaces.", Fields: b.roles.Fields(nameHelp),
+			Path: "roles/{name}", Help: "A role, which defines the service account and the namespaces that tokens are generated for.", Fields: b.roles.Fields(nameHelp),
 			Answers: engine.Answers{engine.Read: param.Answer[engineRole]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  b.roles.Exists, Read: b.readRole, Write: b.writeRole, Delete: b.roles.Delete,
 		},

@@ -149,11 +149,11 @@ func TestRevokeAfterConfigChange(t *testing.T) {
 		forward.ServeHTTP(w, r)
 	})
 	f.must("config", object{"kubernetes_ca_cert": f.proxyCA() + string(shared.CA)})
-	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "restore the config for "+f.proxy.URL)
+	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "Restore the config for "+f.proxy.URL)
 	other := newFixture(t)
 	other.intercept(f.hook)
 	f.must("config", other.config())
-	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "restore the config for "+f.proxy.URL)
+	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "Restore the config for "+f.proxy.URL)
 
 	f.must("config", f.config())
 	f.intercept(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })
@@ -176,7 +176,7 @@ func TestFailingAPIServer(t *testing.T) {
 		w.WriteHeader(http.StatusForbidden)
 		fmt.Fprintf(w, `{"kind":"Status","message":%q}`, r.Header.Get("Authorization"))
 	})
-	f.fails("creds/r", nil, engine.Upstream, "does not let the engine get the Role")
+	f.fails("creds/r", nil, engine.Upstream, "does not allow the engine to get the Role")
 	f.intercept(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
 	f.Engine.(*backend).timeout = 100 * time.Millisecond
 	f.fails("creds/r", nil, engine.Upstream, "no answer in time")

@@ -12,7 +12,7 @@ type Settings struct {
 // Version is a version of a secret.
 type Version struct {
 	Created   string `json:"created_time"`
-	Deleted   string `json:"deletion_time" help:"When it was, or will be; empty: it is not."`
+	Deleted   string `json:"deletion_time" help:"When the version was or will be deleted. Empty if no deletion is set."`
 	Destroyed bool   `json:"destroyed"`
 }
 
@@ -46,7 +46,7 @@ type Metadata struct {
 	DeleteAfter string                       `json:"delete_version_after"`
 	Custom      map[string]string            `json:"custom_metadata" api:"null"`
 	UpdatedBy   *Author                      `json:"last_updated_by" help:"Who last wrote, deleted or undeleted a version."`
-	Versions    map[string]AttributedVersion `json:"versions" help:"By number."`
+	Versions    map[string]AttributedVersion `json:"versions" help:"Keyed by version number."`
 	LastRead    string                       `json:"last_read,omitempty" help:"The day in UTC on which the data was last read. Missing if no read is recorded."`
 	RotateAfter string                       `json:"rotate_after,omitempty" help:"Such as 2160h0m0s."`
 	ExpiresAt   string                       `json:"expires_at,omitempty" help:"RFC 3339."`
@@ -61,7 +61,7 @@ type AttributedVersion struct {
 
 // Author is the client that made a change.
 type Author struct {
-	Actor     string `json:"actor" help:"Display name of its token."`
+	Actor     string `json:"actor" help:"Display name of the client's token."`
 	ClientID  string `json:"client_id,omitempty" help:"The entity's ID, or a hash of the token's policies."`
 	EntityID  string `json:"entity_id,omitempty"`
 	Operation string `json:"operation"`

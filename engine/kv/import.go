@@ -22,7 +22,7 @@ import (
 func compact(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	if err := json.Compact(&out, data); err != nil || out.Len() == 0 || out.Bytes()[0] != '{' {
-		return nil, engine.Invalidf("the stored data is no JSON object")
+		return nil, engine.Invalidf("the stored data is not a JSON object")
 	}
 	return out.Bytes(), checkData(out.Bytes())
 }
@@ -265,7 +265,7 @@ func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeove
 	}
 	for n := range s.versions {
 		if n < first || n > s.current {
-			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "other versions between it and the current one are missing")
+			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "versions are missing between this version and the current one")
 		}
 	}
 	for n := first; n <= s.current; n++ {

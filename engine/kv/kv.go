@@ -72,7 +72,7 @@ func checkPath(path string) error {
 		case "":
 			return engine.Invalidf("the path must not have empty segments")
 		case ".", "..":
-			return engine.Invalidf("the path must not have the segment %q", seg)
+			return engine.Invalidf("the path must not contain the segment %q", seg)
 		}
 	}
 	return nil
@@ -81,7 +81,7 @@ func checkPath(path string) error {
 // checkData bounds data, the JSON of one secret.
 func checkData(data []byte) error {
 	if len(data) > maxData {
-		return engine.Errorf(engine.TooLarge, "the secret is %d bytes of JSON, at most %d are allowed", len(data), maxData)
+		return engine.Errorf(engine.TooLarge, "the secret is %d bytes of JSON, but the limit is %d", len(data), maxData)
 	}
 	if !utf8.Valid(data) {
 		return engine.Invalidf("the data must be valid UTF-8; encode binary values, for example with base64")

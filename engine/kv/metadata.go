@@ -130,10 +130,10 @@ func (s *secret) configure(ctx context.Context, req *engine.Request, operation s
 	}
 	var warnings []string
 	if c.CASRequired && d.Has("cas_required") && !s.casRequired {
-		warnings = append(warnings, `"cas_required" is set to false, but the mount's configuration requires it; the mount's applies`)
+		warnings = append(warnings, `"cas_required" is set to false, but the mount's configuration requires it and takes precedence`)
 	}
 	if d.Has("delete_version_after") && c.DeleteAfter != 0 && s.deleteAfter > c.DeleteAfter {
-		warnings = append(warnings, fmt.Sprintf(`"delete_version_after" is set to %s, but the mount's configuration says %s; the mount's applies`, s.deleteAfter, c.DeleteAfter))
+		warnings = append(warnings, fmt.Sprintf(`"delete_version_after" is set to %s, but the mount's value of %s takes precedence`, s.deleteAfter, c.DeleteAfter))
 	}
 	s.save(time.Now().UnixNano())
 	if err := s.updateExpiry(ctx, d); err != nil {
@@ -172,7 +172,7 @@ func (s *secret) patchCustom(raw json.RawMessage, values map[string]string) erro
 func (s *secret) setCustom(values map[string]string) error {
 	const failed = "custom_metadata: "
 	if n := len(values); n > maxCustomKeys {
-		return engine.Invalidf(failed+"%d keys are too many; the limit is %d", n, maxCustomKeys)
+		return engine.Invalidf(failed+"%d keys exceed the limit of %d", n, maxCustomKeys)
 	}
 	unprintable := func(s string) bool { return strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) }
 	for k, v := range values {

@@ -64,7 +64,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	same, kept := s.version(n)
 	inPlace := pinned && !from.Copy && kept && same.created == oldVersion.created
 	if inPlace && n != s.current && same.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
-		warning := fmt.Sprintf(`Version %d is readable in the live secret. To make it the current one, use "vault kv rollback".`, n)
+		warning := fmt.Sprintf(`Version %d is still readable in the live secret. To make it the current version, use "vault kv rollback".`, n)
 		return engine.Recovered{Outcome: engine.Unchanged, Version: n, Warnings: []string{warning}}, nil
 	}
 	refill := inPlace && same.destroyed
@@ -101,7 +101,7 @@ func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, 
 	case err != nil:
 		return 0, v, nil, engine.Invalidf("nothing to recover: the snapshot does not have that version. Read the secret's metadata in the snapshot")
 	case !v.readable(time.Now().UnixNano()):
-		return 0, v, nil, engine.Invalidf("nothing to recover: version %d is deleted or destroyed in the snapshot too. Name another version, or load an earlier snapshot", n)
+		return 0, v, nil, engine.Invalidf("nothing to recover: version %d is also deleted or destroyed in the snapshot. Specify another version, or load an earlier snapshot", n)
 	}
 	data, err := s.load(ctx, n)
 	return n, v, data, err

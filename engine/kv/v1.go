@@ -20,11 +20,11 @@ type plain struct{}
 func (plain) Routes() []engine.Route {
 	return []engine.Route{{
 		Path: "{path...}",
-		Help: "A secret: its data, as it was written.",
+		Help: "A secret, stored exactly as it was written.",
 		Fields: []engine.Field{
 			{Name: "path", Type: engine.Any, Help: "Path of the secret, or of the folder to list."},
-			{Name: "after", Type: engine.Any, Help: "LIST and SCAN: begin after this name."},
-			{Name: "limit", Type: engine.Any, Help: "LIST and SCAN: answer at most so many names."},
+			{Name: "after", Type: engine.Any, Help: "For LIST and SCAN, return only the names after this one."},
+			{Name: "limit", Type: engine.Any, Help: "For LIST and SCAN, the maximum number of names to return."},
 		},
 		Answers:  engine.Answers{engine.Read: map[string]any{}, engine.List: engine.Keys{}, engine.Scan: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		FreeForm: true,

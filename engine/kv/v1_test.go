@@ -35,7 +35,7 @@ func TestV1(t *testing.T) {
 			{"PUT a", "null", "error 1: missing data fields", 0},
 			{"PUT a/", `{"a":1}`, "error 1: cannot write to a path ending in '/'", 0},
 			{"PUT a//b", `{"a":1}`, "error 1: the path must not have empty segments", 0},
-			{"PUT a", `{"a":"` + strings.Repeat("x", maxData) + `"}`, "error 7: the secret is 1048584 bytes of JSON, at most 1048576 are allowed", 0},
+			{"PUT a", `{"a":"` + strings.Repeat("x", maxData) + `"}`, "error 7: the secret is 1048584 bytes of JSON, but the limit is 1048576", 0},
 		},
 		"list": {
 			{"LIST ", "", notFound, 0},

@@ -24,56 +24,56 @@ const (
 // Routes serves the paths of the versioned API.
 func (versioned) Routes() []engine.Route {
 	path := engine.Field{Name: "path", Type: engine.String, Required: true, Help: "Path of the secret."}
-	version := engine.Field{Name: "version", Type: engine.Int, Help: "Version to read; 0 is the current one."}
-	maxVersions := engine.Field{Name: "max_versions", Type: engine.Int, Help: "Versions to keep; 0 for the default."}
-	casRequired := engine.Field{Name: "cas_required", Type: engine.Bool, Help: "Every write must give options.cas."}
-	versions := []engine.Field{path, {Name: "versions", Type: engine.StringList, Help: "Numbers of the versions."}}
+	version := engine.Field{Name: "version", Type: engine.Int, Help: "Version to read. 0 reads the current version."}
+	maxVersions := engine.Field{Name: "max_versions", Type: engine.Int, Help: "Number of versions to keep. 0 uses the default."}
+	casRequired := engine.Field{Name: "cas_required", Type: engine.Bool, Help: "Require options.cas on every write."}
+	versions := []engine.Field{path, {Name: "versions", Type: engine.StringList, Help: "Version numbers."}}
 	nothing, never := engine.Answers{engine.Update: engine.Nothing{}}, engine.Answers{}
 	for _, op := range []engine.Operation{engine.Read, engine.Update, engine.Patch, engine.Delete, engine.List, engine.Scan} {
 		never[op] = engine.Never{}
 	}
 	return []engine.Route{
 		{
-			Path: "config", Help: "Settings for all secrets of the mount.",
+			Path: "config", Help: "Settings for all secrets in the mount.",
 			Fields: []engine.Field{maxVersions, casRequired,
-				{Name: "delete_version_after", Type: engine.String, Help: "Delete versions this long after they are written; a negative duration forbids it for all secrets."}},
+				{Name: "delete_version_after", Type: engine.String, Help: "Delete versions this long after they are written. A negative duration disables automatic deletion for all secrets."}},
 			Answers: engine.Answers{engine.Read: Settings{}, engine.Update: engine.Nothing{}},
 			Read:    readConfig, Write: writeConfig,
 		},
 		{
-			Path: "data/{path...}", Help: "The data of a secret, by version.",
+			Path: "data/{path...}", Help: "The versioned data of a secret.",
 			Fields: []engine.Field{path, version,
-				{Name: "data", Type: engine.Object, Help: "The secret: a JSON object. PATCH merges it into the current version (RFC 7396)."},
-				{Name: "options", Type: engine.Object, Help: `"cas": write only if the current version has this number; 0: only if there is none.`}},
+				{Name: "data", Type: engine.Object, Help: "The secret, as a JSON object. PATCH merges it into the current version (RFC 7396)."},
+				{Name: "options", Type: engine.Object, Help: `Set "cas" to write only if the current version has that number. With 0, the write succeeds only if the secret has no versions.`}},
 			Answers: engine.Answers{engine.Read: Secret{}, engine.Update: Written{}, engine.Patch: Written{}, engine.Delete: engine.Nothing{}, engine.List: engine.Never{}},
 			Exists:  exists,
 			Read:    readData, Write: writeData, Patch: patchData, Delete: deleteLatest, List: misplaced,
 		},
 		{Path: "delete/{path...}", Help: "Mark versions as deleted.", Fields: versions, Answers: nothing, Write: deleteVersions},
 		{Path: "undelete/{path...}", Help: "Restore deleted versions.", Fields: versions, Answers: nothing, Write: undeleteVersions},
-		{Path: "destroy/{path...}", Help: "Remove the data of versions for good.", Fields: versions, Answers: nothing, Write: destroyVersions},
+		{Path: "destroy/{path...}", Help: "Permanently remove the data of versions.", Fields: versions, Answers: nothing, Write: destroyVersions},
 		{
-			Path: "metadata/{path...}", Help: "The settings and versions of a secret; LIST names the secrets of a folder, SCAN those of its folders too.",
+			Path: "metadata/{path...}", Help: "A secret's settings and versions. LIST returns the secrets in a folder, and SCAN includes its subfolders.",
 			Fields: []engine.Field{{Name: "path", Type: engine.String, Help: "Path of the secret, or of the folder to list."},
 				maxVersions, casRequired,
-				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, if that is sooner than the mount says."},
-				{Name: "rotate_after", Type: engine.Duration, Help: "Report the secret as due this long after its current version was written. 0 clears it."},
-				{Name: "expires_at", Type: engine.String, Help: "Report the secret as expired from this date or RFC 3339 time. Reads still work. Empty clears it."},
-				{Name: "custom_metadata", Type: engine.StringMap, Help: "Texts of your own, up to 64."},
-				{Name: "exclude_deleted", Type: engine.Bool, Help: "LIST and SCAN: leave out secrets whose current version is deleted."},
-				{Name: "after", Type: engine.String, Help: "LIST and SCAN: begin after this name."},
-				{Name: "limit", Type: engine.Int, Help: "LIST and SCAN: answer at most so many names."}},
+				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, unless the mount's setting is shorter."},
+				{Name: "rotate_after", Type: engine.Duration, Help: "Report the secret as due for rotation this long after its current version was written. 0 clears the setting."},
+				{Name: "expires_at", Type: engine.String, Help: "Report the secret as expired from this date or RFC 3339 time. Reads still work. An empty value clears the setting."},
+				{Name: "custom_metadata", Type: engine.StringMap, Help: "Up to 64 key-value pairs of your choice. The values are strings."},
+				{Name: "exclude_deleted", Type: engine.Bool, Help: "For LIST and SCAN, omit secrets whose current version is deleted."},
+				{Name: "after", Type: engine.String, Help: "For LIST and SCAN, return only the names after this one."},
+				{Name: "limit", Type: engine.Int, Help: "For LIST and SCAN, the maximum number of names to return."}},
 			Answers: engine.Answers{engine.Read: Metadata{}, engine.List: engine.Keys{}, engine.Scan: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Patch: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  exists,
 			Read:    readMetadata, Write: writeMetadata, Patch: patchMetadata, Delete: deleteMetadata, List: listMetadata, Scan: scanMetadata,
 		},
 		{
 			Path: "subkeys/{path...}", Help: "The keys of a secret, without its values.",
-			Fields:  []engine.Field{path, version, {Name: "depth", Type: engine.Int, Help: "Levels to show; 0 for all."}},
+			Fields:  []engine.Field{path, version, {Name: "depth", Type: engine.Int, Help: "Number of nesting levels to return. 0 returns all levels."}},
 			Answers: engine.Answers{engine.Read: Subkeys{}},
 			Read:    readSubkeys,
 		},
-		{Path: "{path...}", Help: "No path of version 2.", FreeForm: true, Answers: never, Read: misplaced, Write: misplaced, Patch: misplaced, Delete: misplaced, List: misplaced, Scan: misplaced},
+		{Path: "{path...}", Help: "Any other path, which is invalid in KV version 2.", FreeForm: true, Answers: never, Read: misplaced, Write: misplaced, Patch: misplaced, Delete: misplaced, List: misplaced, Scan: misplaced},
 	}
 }
 

@@ -19,7 +19,7 @@ func change(ctx context.Context, req *engine.Request, operation string, edit fun
 	for i, text := range given {
 		var err error
 		if numbers[i], err = strconv.ParseUint(text, 10, 63); err != nil || numbers[i] == 0 {
-			return nil, engine.Invalidf("versions must be a list of version numbers, from 1")
+			return nil, engine.Invalidf("versions must be a list of positive version numbers")
 		}
 	}
 	s, err := open(ctx, req)

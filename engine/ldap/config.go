@@ -36,13 +36,13 @@ type config struct {
 	BindDN         string      `json:"binddn" param:",trim" help:"DN of the account that changes passwords. With upndomain, its login name."`
 	BindPass       auth.Secret `json:"bindpass" param:",writeonly" help:"Password of binddn. It is never returned."`
 	UPNDomain      string      `json:"upndomain,omitempty" param:",trim" help:"Active Directory domain: the engine binds as binddn@upndomain."`
-	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN of the search for a role that has no dn."`
-	UserAttr       string      `json:"userattr" param:",trim" help:"Attribute that holds a role's username. The default is cn, or userPrincipalName for the schema ad."`
-	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Kind of directory: openldap (the default), or ad for Active Directory."`
+	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN to search when a role has no dn."`
+	UserAttr       string      `json:"userattr" param:",trim" help:"Attribute that contains a role's username. The default is cn, or userPrincipalName if schema is ad."`
+	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory."`
 	CredentialType string      `json:"credential_type" default:"password" enum:"password" help:"Only password is supported."`
 	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. The default is 64 letters and digits."`
 	Length         int64       `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
-	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default of skip_import_rotation for new static roles."`
+	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`
 
 	Root rootRotation `json:"root,omitzero" param:"-"`
 	// Rejected is when the directory last rejected the bind account's password, in Unix seconds. 0: it has not since.
@@ -173,13 +173,13 @@ func (c *config) update(d engine.Data) error {
 	_, badLength := c.defaultPolicy()
 	switch {
 	case c.BindDN == "" || c.BindPass == "":
-		return engine.Invalidf("binddn and bindpass are required: name an account that may change passwords")
+		return engine.Invalidf("binddn and bindpass are required: specify an account that can change passwords")
 	case c.Schema != schemaOpenLDAP && c.Schema != schemaAD:
 		return engine.Invalidf("schema %q is not supported: use openldap or ad", c.Schema)
 	case c.CredentialType != "password":
 		return engine.Invalidf("credential_type %q is not supported: use password", c.CredentialType)
 	case c.ignoresCertificates():
-		return engine.Invalidf("certificate and client_tls_cert need TLS, but url has ldap://: use ldaps://, or set starttls=true")
+		return engine.Invalidf("certificate and client_tls_cert need TLS, but url uses ldap://: use ldaps://, or set starttls=true")
 	case !ldapconn.ValidAttribute(c.UserAttr):
 		return engine.Invalidf("userattr must be an attribute name, such as uid")
 	case badUserDN != nil:

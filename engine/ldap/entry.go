@@ -38,7 +38,7 @@ func (s *session) search(base string, scope int, filter string) (*ldap.Entry, er
 	result, err := s.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 2, 0, false, filter, attributes, nil))
 	switch {
 	case hasCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(result.Entries) > 1:
-		return nil, engine.Invalidf("several entries below %q match %s: give the role a dn, or narrow userdn", base, filter)
+		return nil, engine.Invalidf("several entries below %q match %s: set dn on the role, or narrow userdn", base, filter)
 	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax):
 		return nil, nil
 	case err != nil:
@@ -55,7 +55,7 @@ func (s *session) entryAt(dn string) (*ldap.Entry, error) {
 
 func (s *session) entryNamed(attribute, name string) (*ldap.Entry, error) {
 	if s.config.UserDN == "" {
-		return nil, engine.Invalidf("cannot search for %q, because the config has no userdn: set it, or name the entry by its DN", name)
+		return nil, engine.Invalidf("cannot search for %q, because the config has no userdn: set userdn, or specify the entry's DN", name)
 	}
 	return s.search(s.config.UserDN, ldap.ScopeWholeSubtree, "("+attribute+"="+ldap.EscapeFilter(name)+")")
 }
@@ -88,7 +88,7 @@ func (s *session) bindEntry() (*ldap.Entry, error) {
 	case strings.Contains(name, "@"):
 		return s.entryNamed("userPrincipalName", name)
 	case strings.Contains(name, `\`): // a search by NAME alone could find another domain's account
-		return nil, engine.Invalidf(`a binddn of the form DOMAIN\NAME does not identify an entry: give the account's DN or its userPrincipalName`)
+		return nil, engine.Invalidf(`a binddn of the form DOMAIN\NAME does not identify an entry: use the account's DN or its userPrincipalName`)
 	}
 	return s.entryNamed("sAMAccountName", name)
 }

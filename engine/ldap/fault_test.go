@@ -319,7 +319,7 @@ func TestRetriedCreationFailsUntilPasswordIsSet(t *testing.T) {
 	f := newFixture(t)
 	f.proxy.onChange(loseRequest)
 	for range 2 {
-		f.fails("static-role/ada", daily("ada"), engine.Upstream, "not known")
+		f.fails("static-role/ada", daily("ada"), engine.Upstream, "may or may not have changed")
 	}
 	f.proxy.restore()
 	f.write("static-role/ada", daily("ada"))

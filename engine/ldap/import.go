@@ -29,13 +29,13 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		return err
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, _ takeover.Record) error {
-		into.Lost("role/"+name, "not imported: dynamic roles are not supported. Revoke its leases on the old server before the switch")
+		into.Lost("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before the switch")
 		return nil
 	}); err != nil {
 		return err
 	}
 	if err := takeover.Each(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.Lost("library/"+name, "not imported: libraries of service accounts are not supported. Check its accounts in before the switch, then create a static role for each")
+		into.Lost("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each")
 		return nil
 	}); err != nil {
 		return err
@@ -68,7 +68,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	}
 	stored, err := into.TryWrite(ctx, configKey, r)
 	if err == nil && !stored {
-		into.Alert(configKey, "no password of this mount is rotated until you write its config. If the old server has rotated bindpass, reset it in the directory")
+		into.Alert(configKey, "no passwords are rotated in this mount until you write its config. If the old server has rotated bindpass, reset that password in the directory")
 	}
 	return err
 }
@@ -107,7 +107,7 @@ func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Targe
 			return from.Return("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.Lost("static-role/"+name, "not imported: only a rotation by binddn with a rotation_period is supported. Read its credentials on the old server before the switch")
+			into.Lost("static-role/"+name, "not imported: a static role must be rotated by binddn and have a rotation_period. Read its credentials on the old server before the switch")
 			return nil
 		}
 		all = append(all, old)
@@ -145,7 +145,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return nil
 	}
 	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
-		into.Lost("static-role/"+old.name, "not imported: another static role has changed the password of the same entry since. Read the credentials of that one")
+		into.Lost("static-role/"+old.name, "not imported: another static role rotated the same entry's password more recently. Read that role's credentials instead")
 		return nil
 	} else if err != nil {
 		return err

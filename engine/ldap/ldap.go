@@ -47,20 +47,20 @@ func (b *backend) Routes() []engine.Route {
 			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  configExists, Read: readConfig, Write: b.writeConfig, Delete: b.deleteConfig,
 		},
-		{Path: "rotate-root", Help: "Change the password of binddn to one that only this server knows.", Answers: done, External: true, Write: b.rotateRoot},
+		{Path: "rotate-root", Help: "Rotate the password of binddn. The new password cannot be read.", Answers: done, External: true, Write: b.rotateRoot},
 		{Path: "static-role", Help: "List the static roles.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listRoles},
 		{
 			Path: "static-role/{name...}", Help: "An entry whose password is stored and rotated.", External: true,
 			Fields: []engine.Field{name,
-				{Name: "username", Help: "Login name of the entry. Without dn, the entry is searched by it. It cannot be changed."},
+				{Name: "username", Help: "Login name of the entry. It is used to find the entry if dn is not set, and cannot be changed."},
 				{Name: "dn", Help: "DN of the entry. It takes precedence over username, and cannot be changed."},
-				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations: 5 seconds or more."},
-				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged, and unknown, until the first rotation. Only for a new role."},
+				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations. The minimum is 5 seconds."},
+				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. Applies only to a new role."},
 			},
 			Answers: engine.Answers{engine.Read: StaticRole{}, engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  roleExists, Read: readRole, List: listRoles, Write: b.writeRole, Delete: b.deleteRole,
 		},
-		{Path: "static-cred/{name...}", Help: "The current and the previous password of a static role.", Fields: []engine.Field{name},
+		{Path: "static-cred/{name...}", Help: "Read the current and previous passwords of a static role.", Fields: []engine.Field{name},
 			Answers: engine.Answers{engine.Read: StaticCredentials{}}, Read: readCredentials},
 		{Path: "rotate-role/{name...}", Help: "Rotate the password of a static role now.", Fields: []engine.Field{name}, Answers: done, External: true, Write: b.rotateRole},
 	}, unsupportedRoutes()...)
@@ -79,7 +79,7 @@ func unsupportedRoutes() []engine.Route {
 			Read:    refuse, List: refuse, Write: refuse, Delete: refuse,
 		}
 	}
-	return []engine.Route{route("role", "dynamic roles"), route("creds", "dynamic roles"), route("library", "libraries of service accounts")}
+	return []engine.Route{route("role", "dynamic roles"), route("creds", "dynamic roles"), route("library", "service account libraries")}
 }
 
 // Work runs a rotation that is due or was interrupted. Implements engine.Worker.
@@ -100,5 +100,5 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 
 // errNotStored reports a changed password whose confirmation could not be committed.
 func errNotStored(cause error) error {
-	return &engine.Error{Kind: engine.Unavailable, Text: "the password was changed, but is still stored as pending: the active node finishes the rotation by itself", Err: cause}
+	return &engine.Error{Kind: engine.Unavailable, Text: "the password was changed, but is still stored as pending: the active node will finish the rotation automatically", Err: cause}
 }

@@ -201,7 +201,7 @@ func newRole(d engine.Data) (*role, error) {
 	case !roleName.MatchString(r.name):
 		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-' and '.', with single slashes between them")
 	case r.Username == "":
-		return nil, engine.Invalidf("username is required: give the login name of an existing entry")
+		return nil, engine.Invalidf("username is required: specify the login name of an existing entry")
 	case r.DN != "" && !isDN(r.DN):
 		return nil, engine.Invalidf("dn must be a DN, such as uid=app,ou=people,dc=example,dc=com")
 	case !d.Has("rotation_period"):

@@ -40,7 +40,7 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 	}
 	err = b.rotate(ctx, committer, r, byWorker)
 	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid { // the retry is in the queue
-		b.logger.Warn("a password was not rotated, and will be tried again", "role", name, "error", err)
+		b.logger.Warn("failed to rotate a password; will retry", "role", name, "error", err)
 		return nil
 	}
 	return err
@@ -104,7 +104,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 			return err
 		}
 		if (r == nil) != (a.role.Next == 0) {
-			return engine.Errorf(engine.Unavailable, "the static role %q was created or deleted meanwhile: try again", a.role.name)
+			return engine.Errorf(engine.Unavailable, "the static role %q was created or deleted by a concurrent request: try again", a.role.name)
 		}
 		if r == nil {
 			r = new(*a.role)
@@ -134,7 +134,7 @@ func (a *attempt) set(s *session) error {
 	}
 	if !refused(err) {
 		a.probed = false
-		return engine.Errorf(engine.Upstream, "it is not known whether the password of %q was changed: %s. The rotation continues in the background", a.dn, describe(err, a.pending))
+		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. The rotation continues in the background", a.dn, describe(err, a.pending))
 	}
 	// Password history and minimum age are refused with these codes.
 	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform)
@@ -145,7 +145,7 @@ func (a *attempt) set(s *session) error {
 		a.probed = true
 	}
 	a.discard = !a.resumed || byPolicy
-	return engine.Errorf(engine.Upstream, "the directory refuses to change the password of %q: %s. Check the rights of binddn, and that password_policy meets the directory's rules",
+	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check the permissions of binddn, and that password_policy meets the directory's rules",
 		a.dn, describe(err, a.pending))
 }
 

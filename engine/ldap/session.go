@@ -83,7 +83,7 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 	case c.Server != s.config.Server: // the new password must not go to the old server
 		return engine.Errorf(engine.Upstream, "the config changed while connecting to the directory: try again")
 	case by == byWorker && time.Since(time.Unix(c.Rejected, 0)) < rejectedPause:
-		return engine.Errorf(engine.Upstream, "the directory rejected bindpass, so it is tried only once an hour: write the valid bindpass to the config")
+		return engine.Errorf(engine.Upstream, "the directory rejected bindpass, so the engine retries only once an hour: write the correct bindpass to the config")
 	}
 	s.config = c
 	ok, err := s.tryBind(c.bindName(), c.Root.Pending)
@@ -102,7 +102,7 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 	})
 	if !ok {
 		return &engine.Error{Kind: engine.Upstream, Err: err,
-			Text: "the directory rejects binddn and bindpass: check that the account is not locked, and write its valid password to the config"}
+			Text: "the directory rejected binddn and bindpass: check that the account is not locked, and write its correct password to the config"}
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func Parse(text string) (*template.Template, error) {
 	}
 	for _, n := range t.Root.Nodes {
 		if n.Type() != parse.NodeText && n.Type() != parse.NodeAction {
-			return nil, errors.New("it may hold texts and calls of functions only")
+			return nil, errors.New("it may contain only text and function calls")
 		}
 	}
 	return t, nil

@@ -39,7 +39,7 @@ func declared[T any]() *declaration {
 
 func declare(t reflect.Type) (*declaration, error) {
 	if t.Kind() != reflect.Struct {
-		return nil, fmt.Errorf("param: %v is no struct", t)
+		return nil, fmt.Errorf("param: %v is not a struct", t)
 	}
 	d := &declaration{of: t}
 	if err := d.read(t, nil); err != nil {
@@ -98,7 +98,7 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 	}
 	added := d.parameters[before:]
 	if len(added) == 0 {
-		return fmt.Errorf("a %v has no parameters: param:\"-\" leaves it out", f.Type)
+		return fmt.Errorf("%v has no parameters: use param:\"-\" to omit it", f.Type)
 	}
 	list, limited := f.Tag.Lookup("old")
 	if !limited {
@@ -112,7 +112,7 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 		}
 	}
 	if len(taken) > 0 && list != "-" {
-		return fmt.Errorf("no parameter of a %v was ever called %q", f.Type, taken)
+		return fmt.Errorf("%v has no parameter with the former name %q", f.Type, taken)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 		name = strings.TrimPrefix(stored, "-")
 	}
 	if name == "" {
-		return nil, fmt.Errorf("it has no name: give it a json or a param tag")
+		return nil, fmt.Errorf("it has no name: add a json or param tag")
 	}
 	old := f.Tag.Get("old")
 	p := &parameter{tag: f.Tag, options: options[1:], old: old, takesOld: old != ""}
@@ -145,11 +145,11 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	}
 	d, _, err := engine.Decode([]engine.Field{p.Field}, nil, map[string][]string{name: {text}}, nil)
 	if err != nil {
-		return nil, fmt.Errorf("its default: %w", err)
+		return nil, fmt.Errorf("invalid default: %w", err)
 	}
 	p.Default = given(d, p.Type, name)
 	if err := p.take(reflect.New(f.Type).Elem(), p.Default); err != nil {
-		return nil, fmt.Errorf("its default: %w", err)
+		return nil, fmt.Errorf("invalid default: %w", err)
 	}
 	return p, nil
 }
@@ -185,11 +185,11 @@ func (p *parameter) setType(t reflect.Type) error {
 	case t.ConvertibleTo(reflect.TypeFor[map[string]string]()):
 		p.Type = engine.StringMap
 	default:
-		return fmt.Errorf("no parameter has the type %v", t)
+		return fmt.Errorf("the type %v is not supported for parameters", t)
 	}
 	for _, option := range p.options {
 		if !meaning[option] {
-			return fmt.Errorf("the option %q says nothing of a %v", option, t)
+			return fmt.Errorf("the option %q does not apply to %v", option, t)
 		}
 	}
 	return nil

@@ -221,21 +221,21 @@ func TestWrongTags(t *testing.T) {
 	type hidden struct {
 		A int `json:"a" param:"-"`
 	}
-	wrong[outer](t, "param: param_test.outer.Inner: Depth: no parameter has the type float64")
-	wrong[string](t, "string is no struct")
+	wrong[outer](t, "param: param_test.outer.Inner: Depth: the type float64 is not supported for parameters")
+	wrong[string](t, "string is not a struct")
 	wrong[struct{ Name string }](t, ".Name: it has no name")
 	wrong[struct {
 		Name string `json:"-"`
 	}](t, ".Name: it has no name")
 	wrong[struct {
 		A string `json:"a" param:",secnods"`
-	}](t, `.A: the option "secnods" says nothing of a string`)
+	}](t, `.A: the option "secnods" does not apply to string`)
 	wrong[struct {
 		A string `json:"a" param:",seconds"`
-	}](t, `.A: the option "seconds" says nothing of a string`)
+	}](t, `.A: the option "seconds" does not apply to string`)
 	wrong[struct {
 		A bool `json:"a" param:",lower"`
-	}](t, `.A: the option "lower" says nothing of a bool`)
+	}](t, `.A: the option "lower" does not apply to bool`)
 	wrong[struct {
 		A bool `json:"a" default:"maybe"`
 	}](t, ".A: its default: ")

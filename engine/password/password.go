@@ -67,21 +67,21 @@ func Parse(text string) (_ *Policy, err error) {
 		} `hcl:"rule"`
 	}
 	if err := hcl.Decode(&source, text); err != nil {
-		return nil, fmt.Errorf("the policy is neither HCL nor JSON of a policy's form: %w", err)
+		return nil, fmt.Errorf("the policy is not a valid password policy in HCL or JSON: %w", err)
 	}
 	p := &Policy{length: source.Length}
 	switch {
 	case p.length < minLength || p.length > maxLength:
-		return nil, fmt.Errorf("length must be %d to %d", minLength, maxLength)
+		return nil, fmt.Errorf("length must be between %d and %d", minLength, maxLength)
 	case len(source.Rules) == 0:
-		return nil, errors.New("at least one rule \"charset\" is needed")
+		return nil, errors.New("at least one \"charset\" rule is required")
 	case len(source.Rules) > maxRules:
-		return nil, fmt.Errorf("at most %d rules are read", maxRules)
+		return nil, fmt.Errorf("at most %d rules are allowed", maxRules)
 	}
 	needed := 0
 	for _, r := range source.Rules {
 		if r.Kind != "charset" {
-			return nil, fmt.Errorf("rule %q is not known: use \"charset\"", r.Kind)
+			return nil, fmt.Errorf("unknown rule %q: use \"charset\"", r.Kind)
 		}
 		charset, err := characters(r.Charset)
 		if err != nil {
@@ -95,7 +95,7 @@ func Parse(text string) (_ *Policy, err error) {
 		p.all = append(p.all, charset...)
 	}
 	if needed > p.length {
-		return nil, fmt.Errorf("the rules need %d characters and length is %d", needed, p.length)
+		return nil, fmt.Errorf("the rules require %d characters, but length is %d", needed, p.length)
 	}
 	slices.Sort(p.all)
 	p.all = slices.Compact(p.all)
@@ -104,12 +104,12 @@ func Parse(text string) (_ *Policy, err error) {
 
 func characters(text string) ([]rune, error) {
 	if text == "" || !utf8.ValidString(text) {
-		return nil, errors.New("a charset needs characters")
+		return nil, errors.New("a charset must not be empty")
 	}
 	out := []rune(text)
 	for _, c := range out {
 		if !unicode.IsPrint(c) {
-			return nil, errors.New("a charset holds printable characters only")
+			return nil, errors.New("a charset must contain only printable characters")
 		}
 	}
 	slices.Sort(out)
@@ -133,7 +133,7 @@ func (p *Policy) Generate() (string, error) {
 			return string(out), nil
 		}
 	}
-	return "", errors.New("the rules are so narrow that no password was found: make length greater or min-chars less")
+	return "", errors.New("the rules are too strict to generate a password: increase length or reduce min-chars")
 }
 
 func (p *Policy) holds(password []rune) bool {

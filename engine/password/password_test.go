@@ -83,9 +83,9 @@ func TestParseRefuses(t *testing.T) {
 	for text, why := range map[string]string{
 		`length = 3` + "\n" + `rule "charset" { charset = "ab" }`:    "length",
 		`length = 5000` + "\n" + `rule "charset" { charset = "ab" }`: "length",
-		`length = 8`: "at least one rule",
-		`length = 8` + "\n" + `rule "pattern" { charset = "ab" }`:                          "not known",
-		`length = 8` + "\n" + `rule "charset" { charset = "" }`:                            "needs characters",
+		`length = 8`: `at least one "charset" rule`,
+		`length = 8` + "\n" + `rule "pattern" { charset = "ab" }`:                          "unknown rule",
+		`length = 8` + "\n" + `rule "charset" { charset = "" }`:                            "must not be empty",
 		`length = 8` + "\n" + `rule "charset" { charset = "a\n" }`:                         "printable",
 		`length = 8` + "\n" + `rule "charset" { charset = "a"` + "\n" + `min-chars = 9 }`:  "need 9",
 		`length = 8` + "\n" + `rule "charset" { charset = "a"` + "\n" + `min-chars = -1 }`: "negative",

@@ -60,7 +60,7 @@ func (v *visit) read(out any) error {
 		return nil
 	}
 	if json.Unmarshal(v.payload, out) != nil {
-		return troublef(malformed, "the payload is not the JSON object that this URL takes")
+		return troublef(malformed, "the payload is not the JSON object that this URL expects")
 	}
 	return nil
 }
@@ -80,27 +80,27 @@ func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engi
 	open := func(path, help string, external bool, answer any, read engine.Handler) {
 		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, External: external, Fields: fields, Answers: engine.Answers{engine.Read: answer}, Read: read})
 	}
-	open("directory", "Where an ACME client (RFC 8555) finds everything else.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
-	open("new-nonce", "A nonce for the next request of an ACME client.", true, engine.Stream("*/*"), h.newNonce)
+	open("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
+	open("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
 	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "When to renew a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
-		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "Key identifier of the issuer and serial number, base64url, with a dot between them."})})
+		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the serial number, each base64url-encoded, joined by a dot."})})
 	signed := func(path, help string, handle handler, ids ...engine.Field) {
-		with := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Header of the JWS, base64url."}, {Name: "payload", Help: "Base64url; empty to read."}, {Name: "signature", Help: "Base64url."}})
+		with := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a read."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
 		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: with, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.signed(path, handle)})
 	}
 	id := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }
-	signed("new-account", "Register with ACME, or find one's account.", newAccount)
-	signed("account/{kid}", "An ACME account: read, change or deactivate it.", changeAccount, id("kid"))
-	signed("key-change", "Give an ACME account another key.", changeKey)
-	signed("new-order", "Ask for a certificate by ACME.", h.newOrder)
-	signed("orders", "The orders of an ACME account.", listOrders)
-	signed("order/{order_id}", "An order.", showOrder, id("order_id"))
-	signed("order/{order_id}/finalize", "Send the signing request of an order whose names are proved.", h.finalize, id("order_id"))
-	signed("order/{order_id}/cert", "The certificate of an order, with its chain.", h.download, id("order_id"))
-	signed("authorization/{auth_id}", "How to prove that one controls a name.", showAuthorization, id("auth_id"))
-	signed("challenge/{auth_id}/{challenge_type}", "Have the server look at a proof.", h.challenge, id("auth_id"), id("challenge_type"))
-	signed("revoke-cert", "Revoke a certificate by ACME.", h.revokeCert)
-	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Make a key that binds a new ACME account to who may do this.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
+	signed("new-account", "Register an ACME account, or look up an existing one.", newAccount)
+	signed("account/{kid}", "Read, update or deactivate an ACME account.", changeAccount, id("kid"))
+	signed("key-change", "Change the key of an ACME account.", changeKey)
+	signed("new-order", "Order a certificate through ACME.", h.newOrder)
+	signed("orders", "List the orders of an ACME account.", listOrders)
+	signed("order/{order_id}", "Read an ACME order.", showOrder, id("order_id"))
+	signed("order/{order_id}/finalize", "Submit the CSR for an order whose names have been validated.", h.finalize, id("order_id"))
+	signed("order/{order_id}/cert", "Download an order's certificate and its chain.", h.download, id("order_id"))
+	signed("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.", showAuthorization, id("auth_id"))
+	signed("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.", h.challenge, id("auth_id"), id("challenge_type"))
+	signed("revoke-cert", "Revoke a certificate through ACME.", h.revokeCert)
+	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Generate an external account binding (EAB) key for a new ACME account.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
 }
 
 // directoryShown is what a client sees first: RFC 8555, 7.1.1.
@@ -128,7 +128,7 @@ func (h *acme) showDirectory(ctx context.Context, req *engine.Request) (*engine.
 	if v.directory.role == "" {
 		meta.Profiles = map[string]string{}
 		for _, name := range v.config.acme().Profiles {
-			meta.Profiles[name] = "Certificates as the role " + name + " describes them."
+			meta.Profiles[name] = "Certificates issued with the role " + name + "."
 		}
 	}
 	return jsonAnswer(http.StatusOK, directoryShown{NewNonce: v.url("new-nonce"), NewAccount: v.url("new-account"), NewOrder: v.url("new-order"), RevokeCert: v.url("revoke-cert"),
@@ -150,7 +150,7 @@ func (h *acme) open(ctx context.Context, req *engine.Request) (*visit, error) {
 		return nil, err
 	}
 	if !c.acme().Enabled {
-		return nil, engine.Errorf(engine.NotFound, "ACME is off: an operator switches it on by enabled=true at config/acme")
+		return nil, engine.Errorf(engine.NotFound, "ACME is disabled: an operator can enable it by setting enabled=true at config/acme")
 	}
 	if lacks := c.lacksForACME(req); lacks != "" {
 		return nil, troublef(serverInternal, "%s", lacks)
@@ -163,11 +163,11 @@ func (h *acme) open(ctx context.Context, req *engine.Request) (*visit, error) {
 // lacksForACME says what an operator has yet to set up before ACME works; "" if nothing.
 func (c *config) lacksForACME(req *engine.Request) string {
 	if c.Path == "" {
-		return "ACME needs to know its own address: write the URL of this mount, https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + ", as path to config/cluster"
+		return "ACME needs the URL of this mount: write https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + " to the path field of config/cluster"
 	}
 	for _, name := range []string{"Replay-Nonce", "Link", "Location"} {
 		if !allowedHeader(req, name) {
-			return "ACME needs response headers that this mount does not allow: vault secrets tune -allowed-response-headers=Replay-Nonce -allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
+			return "ACME needs response headers that this mount does not allow: run vault secrets tune -allowed-response-headers=Replay-Nonce -allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
 		}
 	}
 	return ""

@@ -73,11 +73,11 @@ func (v *visit) accountAt(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
 	a := &account{id: id}
 	if !ok || uuid.Validate(id) != nil {
-		return nil, troublef(accountMissing, "kid is not the URL of an account of this directory")
+		return nil, troublef(accountMissing, "kid is not the URL of an account in this directory")
 	}
 	found, err := storage.GetJSON(ctx, v.Storage, accountPrefix+id, a)
 	if err == nil && (!found || a.Directory != v.directory.path) {
-		err = troublef(accountMissing, "there is no such account here: register again")
+		err = troublef(accountMissing, "the account does not exist in this directory: register again")
 	}
 	return a, err
 }
@@ -88,7 +88,7 @@ func (a *account) usable(v *visit) error {
 	case a.Status != valid:
 		return troublef(unauthorized, "the account is %s", a.Status)
 	case a.Binding == "" && v.config.acme().EABPolicy == bindingAlways:
-		return troublef(bindingRequired, "the account has no external account binding, which is required here: register a new one with a key of new-eab")
+		return troublef(bindingRequired, "the account lacks the required external account binding: register a new account with a key from new-eab")
 	}
 	return nil
 }
@@ -112,12 +112,12 @@ func (a *account) shown(v *visit, status int) *engine.Response {
 // checkContacts refuses what is no e-mail address.
 func checkContacts(list []string) error {
 	if len(list) > maxContacts {
-		return troublef(invalidContact, "an account has at most %d contacts", maxContacts)
+		return troublef(invalidContact, "an account can have at most %d contacts", maxContacts)
 	}
 	for _, s := range list {
 		address, ok := strings.CutPrefix(s, "mailto:")
 		if parsed, err := mail.ParseAddress(address); !ok || err != nil || parsed.Address != address || len(s) > 320 {
-			return troublef(invalidContact, "a contact must be mailto: and one e-mail address")
+			return troublef(invalidContact, "a contact must be mailto: followed by one e-mail address")
 		}
 	}
 	return nil
@@ -148,7 +148,7 @@ func newAccount(ctx context.Context, v *visit) (*engine.Response, error) {
 		return a.shown(v, http.StatusOK), a.recordUse(v.Storage)
 	}
 	if in.Old {
-		return nil, troublef(accountMissing, "there is no account with this key")
+		return nil, troublef(accountMissing, "no account exists for this key")
 	}
 	if err := checkContacts(in.Contact); err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func newAccount(ctx context.Context, v *visit) (*engine.Response, error) {
 			return nil, err
 		}
 	} else if v.config.acme().EABPolicy != bindingFree {
-		return nil, troublef(bindingRequired, "an external account binding is required: whoever runs this server makes its key at %s/new-eab", v.directory.path)
+		return nil, troublef(bindingRequired, "an external account binding is required: ask the server's operator to generate a key at %s/new-eab", v.directory.path)
 	}
 	v.Storage.Put(index, []byte(a.id))
 	v.Due.Add(now.Add(accountIdle).Unix(), a.due())
@@ -173,7 +173,7 @@ func newAccount(ctx context.Context, v *visit) (*engine.Response, error) {
 // changeAccount shows an account, changes its contacts, or ends it.
 func changeAccount(_ context.Context, v *visit) (*engine.Response, error) {
 	if v.Data.String("kid") != v.account.id {
-		return nil, troublef(unauthorized, "this is another's account")
+		return nil, troublef(unauthorized, "the request was signed by a different account")
 	}
 	var in struct {
 		Contact *[]string `json:"contact"`
@@ -187,7 +187,7 @@ func changeAccount(_ context.Context, v *visit) (*engine.Response, error) {
 	case deactivated:
 		v.account.Status = deactivated
 	default:
-		return nil, troublef(malformed, "the status of an account can be changed to deactivated only")
+		return nil, troublef(malformed, "an account's status can only be changed to deactivated")
 	}
 	if in.Contact != nil {
 		if err := checkContacts(*in.Contact); err != nil {
@@ -213,14 +213,14 @@ func changeKey(ctx context.Context, v *visit) (*engine.Response, error) {
 	}
 	text, err := inner.Verify(k.JSONWebKey)
 	if err != nil {
-		return nil, troublef(malformed, "the inner signature is wrong")
+		return nil, troublef(malformed, "the inner signature is invalid")
 	}
 	var in struct {
 		Account string           `json:"account"`
 		Old     *jose.JSONWebKey `json:"oldKey"`
 	}
 	if json.Unmarshal(text, &in) != nil || in.Old == nil || inner.url != v.url("key-change") || in.Account != v.url("account/"+v.account.id) || !samePublic(v.key.Key, in.Old.Key) {
-		return nil, troublef(malformed, "the inner JWS must have the url of the outer one, and name the account and its old key")
+		return nil, troublef(malformed, "the inner JWS must have the same url as the outer JWS, and must specify the account and its old key")
 	}
 	index := accountKeyPrefix + k.print + "/" + v.directory.path
 	e, err := v.Storage.Get(ctx, index)
@@ -228,7 +228,7 @@ func changeKey(ctx context.Context, v *visit) (*engine.Response, error) {
 		return nil, err
 	}
 	if e.Exists() {
-		t := troublef(malformed, "an account has this key already")
+		t := troublef(malformed, "an account already uses this key")
 		t.Status = http.StatusConflict
 		return nil, t
 	}

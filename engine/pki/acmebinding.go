@@ -31,7 +31,7 @@ type bindingListed struct {
 
 type bindingMade struct {
 	ID  string `json:"id"`
-	Key string `json:"key" help:"For the client, base64url."`
+	Key string `json:"key" help:"The key to give to the ACME client, base64url-encoded."`
 	bindingListed
 }
 
@@ -73,7 +73,7 @@ func (v *visit) bind(ctx context.Context, text json.RawMessage) (string, error) 
 	}
 	id := jws.header.KeyID
 	if uuid.Validate(id) != nil {
-		return "", troublef(unauthorized, "the key of the external account binding is unknown, or was used")
+		return "", troublef(unauthorized, "the external account binding key is unknown or has already been used")
 	}
 	b := &binding{}
 	found, err := storage.GetJSON(ctx, v.Storage, bindingPrefix+id, b)
@@ -82,15 +82,15 @@ func (v *visit) bind(ctx context.Context, text json.RawMessage) (string, error) 
 	}
 	defer clear(b.Key)
 	if !found || b.Directory != v.directory.path {
-		return "", troublef(unauthorized, "the key of the external account binding is unknown, was used, or is for another directory")
+		return "", troublef(unauthorized, "the external account binding key is unknown, has already been used, or is for another directory")
 	}
 	signed, err := jws.Verify(b.Key)
 	if err != nil {
-		return "", troublef(unauthorized, "the external account binding is not signed by the key that it names")
+		return "", troublef(unauthorized, "the external account binding is not signed by the key that its kid specifies")
 	}
 	var bound jose.JSONWebKey
 	if json.Unmarshal(signed, &bound) != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {
-		return "", troublef(malformed, "the external account binding must hold the key of the account, and have the url of the request")
+		return "", troublef(malformed, "the external account binding must contain the account's key and have the same url as the request")
 	}
 	v.Storage.Delete(bindingPrefix + id)
 	return id, nil

@@ -91,7 +91,7 @@ func showAuthorization(ctx context.Context, v *visit) (*engine.Response, error) 
 		return nil, err
 	}
 	if in.Status != "" && in.Status != deactivated {
-		return nil, troublef(malformed, "the status of an authorization can be changed to deactivated only")
+		return nil, troublef(malformed, "an authorization's status can only be changed to deactivated")
 	}
 	changed := in.Status == deactivated && p.Status != deactivated
 	if changed {

@@ -67,20 +67,20 @@ type acmeInfo struct {
 func (h *acme) configRoutes() []engine.Route {
 	shown := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
 	return []engine.Route{
-		{Path: "config/acme", Help: "Issue certificates by ACME (RFC 8555).", Answers: shown, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
-			{Name: "enabled", Type: engine.Bool, Help: "Serve ACME. It also needs path at config/cluster, and response headers that the mount allows."},
-			{Name: "allowed_issuers", Type: engine.StringList, Help: "Issuers that may sign for ACME, at any directory, by name or ID; *: all."},
-			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles whose directories are served; *: all."},
-			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Certificates have the extended key usages of the role, instead of ServerAuth alone."},
-			{Name: "default_directory_policy", Help: "For directories without a role: sign-verbatim (any name that is proved), role:NAME or forbid."},
-			{Name: "dns_resolver", Help: "DNS server that names are looked up at, HOST or HOST:PORT; empty: that of the system."},
-			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 may connect to; empty: all."},
-			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that these challenges never connect to, even if they are permitted."},
+		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: shown, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
+			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set path at config/cluster, and allow the ACME response headers on the mount."},
+			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates, in any directory. * allows all issuers."},
+			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
+			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Use the role's extended key usages in certificates, instead of only ServerAuth."},
+			{Name: "default_directory_policy", Help: "Policy for directories without a role: sign-verbatim (allow any validated name), role:NAME or forbid."},
+			{Name: "dns_resolver", Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used."},
+			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges may connect to. If empty, all are permitted."},
+			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges never connect to, even if they are permitted."},
 			{Name: "eab_policy", Help: "External account binding: not-required, new-account-required or always-required."},
-			{Name: "max_ttl", Type: engine.Duration, Help: "How long certificates live at the most; 0: 90 days."},
-			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose for an order, as its profile, at directories without a role."}}},
-		{Path: "eab", Help: "The keys for new ACME accounts that nobody has used yet.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
-		{Path: "eab/{key_id}", Help: "Delete a key for a new ACME account.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
+			{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
+			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile, in directories without a role."}}},
+		{Path: "eab", Help: "List the unused external account binding (EAB) keys.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
+		{Path: "eab/{key_id}", Help: "Delete an external account binding (EAB) key.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 				req.Storage.Delete(bindingPrefix + req.Data.String("key_id"))
 				return nil, nil
@@ -136,7 +136,7 @@ func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) e
 			continue
 		}
 		if *at = slices.Clone(d.Strings(name)); len(*at) == 0 {
-			return engine.Invalidf("%s must name at least one, or be *", name)
+			return engine.Invalidf("%s must not be empty: list at least one name, or use *", name)
 		}
 	}
 	for _, name := range a.Issuers {
@@ -183,7 +183,7 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 	case a.Policy == policyVerbatim || a.Policy == policyForbid:
 		return nil
 	case a.Policy == "sign-verbatim-unsafe":
-		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not offered, since it puts names into certificates that nobody has proved: use sign-verbatim")
+		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not supported, because it puts unvalidated names into certificates: use sign-verbatim")
 	case !ok:
 		return engine.Invalidf("unknown default_directory_policy %q: it must be %s, %s or %sNAME", a.Policy, policyVerbatim, policyForbid, policyRole)
 	}
@@ -193,7 +193,7 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 // checkRole refuses a role that directories could not issue by. field is the parameter that names it.
 func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, name string) error {
 	if !allowed(a.Roles, name) {
-		return engine.Invalidf("%s: the role %q is not among allowed_roles", field, name)
+		return engine.Invalidf("%s: the role %q is not in allowed_roles", field, name)
 	}
 	version, err := req.Storage.Version(ctx, rolePrefix+name)
 	if err == nil && version == 0 {
@@ -214,7 +214,7 @@ func resolverAddress(text string) (string, error) {
 		host, port = strings.Trim(text, "[]"), "53"
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 || net.ParseIP(host) == nil && !isHost(host) {
-		return "", engine.Invalidf("dns_resolver must be a host, or a host and a port: 10.0.0.53 or 10.0.0.53:5353")
+		return "", engine.Invalidf("dns_resolver must be a host with an optional port, such as 10.0.0.53 or 10.0.0.53:5353")
 	}
 	return net.JoinHostPort(host, port), nil
 }
@@ -223,7 +223,7 @@ func resolverAddress(text string) (string, error) {
 func (h *acme) policy(ctx context.Context, v *visit, profile string) (*role, string, error) {
 	named := v.directory.issuer
 	if named != "" && v.config.issuer(named) == nil {
-		return nil, "", engine.Errorf(engine.NotFound, "no ACME directory here: there is no issuer %q", named)
+		return nil, "", engine.Errorf(engine.NotFound, "ACME directory not found: the issuer %q does not exist", named)
 	}
 	r, err := h.directoryRole(ctx, v, profile)
 	if err != nil {
@@ -232,7 +232,7 @@ func (h *acme) policy(ctx context.Context, v *visit, profile string) (*role, str
 	issuer := cmp.Or(named, r.Issuer, "default")
 	e := v.config.issuer(issuer)
 	if !slices.ContainsFunc(v.config.acme().Issuers, func(allowed string) bool { return allowed == "*" || e != nil && v.config.issuer(allowed) == e }) {
-		return nil, "", troublef(unauthorized, "the issuer %q is not among allowed_issuers of config/acme", issuer)
+		return nil, "", troublef(unauthorized, "the issuer %q is not in allowed_issuers at config/acme", issuer)
 	}
 	return r, issuer, nil
 }
@@ -242,28 +242,28 @@ func (h *acme) directoryRole(ctx context.Context, v *visit, profile string) (*ro
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {
 		if name != "" || !slices.Contains(a.Profiles, profile) {
-			return nil, troublef(invalidProfile, "this directory has no profile %q: profiles in its meta lists those that there are", profile)
+			return nil, troublef(invalidProfile, "this directory has no profile %q: see meta.profiles in the directory for the available profiles", profile)
 		}
 		name = profile
 	}
 	if name == "" {
 		switch a.Policy {
 		case policyForbid:
-			return nil, troublef(unauthorized, "the directories without a role are closed (default_directory_policy): use roles/ROLE/acme/directory")
+			return nil, troublef(unauthorized, "directories without a role are disabled by default_directory_policy: use roles/ROLE/acme/directory")
 		case policyVerbatim:
 			return &role{AnyName: true, Hostnames: true, Wildcards: true, IPs: true, KeyType: "any", Before: 30, Server: true, CNValidations: []string{"hostname"}, KeyUsage: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}}, nil
 		}
 		name = strings.TrimPrefix(a.Policy, policyRole)
 	}
 	if !allowed(a.Roles, name) {
-		return nil, troublef(unauthorized, "the role %q is not among allowed_roles of config/acme", name)
+		return nil, troublef(unauthorized, "the role %q is not in allowed_roles at config/acme", name)
 	}
 	r, err := h.issuing.role(ctx, v.Storage, name)
 	if err != nil {
 		return nil, as(unauthorized, err)
 	}
 	if r.NoStore {
-		return nil, troublef(serverInternal, "the role %q has no_store=true: ACME clients fetch their certificates later, so set it to false", name)
+		return nil, troublef(serverInternal, "the role %q has no_store=true: set it to false, because ACME clients fetch their certificates after issuance", name)
 	}
 	return r.filled(engine.Caller{}), nil
 }

@@ -47,7 +47,7 @@ func (o *acmeOrder) namesAsked(csr *x509.CertificateRequest) (string, error) {
 		return "", as(badCSR, err)
 	}
 	if len(asked.emails)+len(asked.uris)+len(asked.other)+len(asked.userIDs) > 0 {
-		return "", troublef(badCSR, "the signing request may ask for DNS names and IP addresses only: nothing else is proved")
+		return "", troublef(badCSR, "the CSR may contain only DNS names and IP addresses, because ACME validates no other names")
 	}
 	var want, got []string
 	for _, p := range o.Proofs {
@@ -68,7 +68,7 @@ func (o *acmeOrder) namesAsked(csr *x509.CertificateRequest) (string, error) {
 		*list = slices.Compact(*list)
 	}
 	if !slices.Equal(want, got) {
-		return "", troublef(badCSR, "the signing request must ask for the names of the order: %s", strings.Join(want, ", "))
+		return "", troublef(badCSR, "the CSR must contain exactly the names in the order: %s", strings.Join(want, ", "))
 	}
 	if len(common) > 64 || net.ParseIP(common) != nil {
 		common = "" // it stands among the alternative names, which count
@@ -88,21 +88,21 @@ func (h *acme) finalize(ctx context.Context, v *visit) (*engine.Response, error)
 		return nil, err
 	}
 	if state := o.state(); state != ready {
-		return nil, troublef(orderNotReady, "the order is %s: it can be finalized once all its names are proved, and only once", state)
+		return nil, troublef(orderNotReady, "the order is %s: it can be finalized only once, after all its names are validated", state)
 	}
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.CSR, "="))
 	if err != nil || len(der) == 0 {
-		return nil, troublef(badCSR, "csr must be DER in base64url")
+		return nil, troublef(badCSR, "csr must be base64url-encoded DER")
 	}
 	csr, err := parseCSR(pemText("CERTIFICATE REQUEST", der))
 	if err != nil {
 		return nil, as(badCSR, err)
 	}
 	if isCA(csr) {
-		return nil, troublef(badCSR, "the signing request asks for the certificate of a CA")
+		return nil, troublef(badCSR, "the CSR requests a CA certificate")
 	}
 	if samePublic(csr.PublicKey, v.key.Key) {
-		return nil, troublef(badCSR, "the certificate must have another key than the account")
+		return nil, troublef(badCSR, "the certificate's key must differ from the account key")
 	}
 	common, err := o.namesAsked(csr)
 	if err != nil {

@@ -104,7 +104,7 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 	}
 	k, err := a.key()
 	if err != nil || uuid.Validate(id) != nil {
-		into.Lost("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the key of the ACME account. The client must register again")
+		into.Lost("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The client must register again")
 		return nil
 	}
 	req.Storage.Put(accountKeyPrefix+k.print+"/"+a.Directory, []byte(id))

@@ -15,7 +15,7 @@ type accountInfo struct {
 	Contacts  []string        `json:"contacts"`
 	Directory string          `json:"directory"`
 	Created   string          `json:"created_time" help:"RFC 3339."`
-	Revoked   string          `json:"revoked_time" help:"RFC 3339; empty if it is not revoked."`
+	Revoked   string          `json:"revoked_time" help:"Revocation time in RFC 3339 format. Empty if the account is not revoked."`
 	Binding   *accountBinding `json:"eab,omitempty"`
 	Orders    []orderInfo     `json:"orders" help:"At most 1000."`
 }
@@ -32,16 +32,16 @@ type orderInfo struct {
 	Identifiers []string `json:"identifiers"`
 	Expires     string   `json:"order_expiry" help:"RFC 3339."`
 	Serial      string   `json:"cert_serial_number"`
-	CertExpires string   `json:"cert_expiry" help:"RFC 3339; empty until there is a certificate."`
+	CertExpires string   `json:"cert_expiry" help:"Expiry of the certificate in RFC 3339 format. Empty until the certificate is issued."`
 }
 
 // accountRoutes let an operator see and revoke ACME accounts.
 func accountRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "acme/mgmt/account/keyid", Help: "The IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
-		{Path: "acme/mgmt/account/keyid/{keyid}", Help: "An ACME account with its orders: read or revoke it.",
+		{Path: "acme/mgmt/account/keyid", Help: "List the IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
+		{Path: "acme/mgmt/account/keyid/{keyid}", Help: "Read an ACME account and its orders, or revoke the account.",
 			Fields: []engine.Field{{Name: "keyid", Required: true, Help: "ID of the account."},
-				{Name: "status", Enum: []string{valid, revoked}, Help: "revoked refuses the account's requests; valid accepts them again."}},
+				{Name: "status", Enum: []string{valid, revoked}, Help: "Set to revoked to reject the account's requests, or to valid to accept them again."}},
 			Answers: engine.Answers{engine.Read: accountInfo{}, engine.Update: engine.Nothing{}}, Read: readAccount, Write: setAccountStatus},
 	}
 }
@@ -62,7 +62,7 @@ func namedAccount(ctx context.Context, req *engine.Request) (*account, error) {
 	a := &account{id: req.Data.String("keyid")}
 	found, err := storage.GetJSON(ctx, req.Storage, a.place(), a)
 	if err == nil && !found {
-		err = engine.Errorf(engine.NotFound, "there is no ACME account %q: list acme/mgmt/account/keyid", a.id)
+		err = engine.Errorf(engine.NotFound, "the ACME account %q does not exist: list the accounts at acme/mgmt/account/keyid", a.id)
 	}
 	return a, err
 }
@@ -109,7 +109,7 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	case status != valid && status != revoked:
 		return nil, engine.Invalidf("status must be valid or revoked")
 	case a.Status == deactivated: // RFC 8555, 7.3.6: its key may be compromised
-		return nil, engine.Invalidf("the client has deactivated this account, which cannot be undone: it must register a new one")
+		return nil, engine.Invalidf("the client has permanently deactivated this account, and must register a new one")
 	case status == a.Status:
 		return nil, nil
 	case status == revoked:

@@ -131,10 +131,10 @@ func (i identifier) parse() (*authorization, error) {
 	case "dns":
 		p.Value, p.Wildcard = strings.CutPrefix(p.Value, "*.")
 		if !isHost(p.Value) || strings.HasSuffix(p.Value, ".") || net.ParseIP(p.Value) != nil {
-			return nil, troublef(rejected, "%q is not the DNS name of a host: one in another script is written in Punycode", i.Value)
+			return nil, troublef(rejected, "%q is not a valid DNS host name; internationalized names must be in Punycode", i.Value)
 		}
 	default:
-		return nil, troublef(unsupportedIdent, "identifiers are of type dns or ip")
+		return nil, troublef(unsupportedIdent, "an identifier's type must be dns or ip")
 	}
 	token := make([]byte, 32)
 	rand.Read(token) // never fails: crypto/rand
@@ -154,10 +154,10 @@ func (h *acme) newOrder(ctx context.Context, v *visit) (*engine.Response, error)
 		return nil, err
 	}
 	if len(in.Identifiers) == 0 || len(in.Identifiers) > maxIdentifiers {
-		return nil, troublef(malformed, "an order is for 1 to %d identifiers", maxIdentifiers)
+		return nil, troublef(malformed, "an order must have 1 to %d identifiers", maxIdentifiers)
 	}
 	if in.NotBefore != "" || in.NotAfter != "" {
-		return nil, troublef(malformed, "notBefore and notAfter are not supported: the role or the profile says how long certificates live")
+		return nil, troublef(malformed, "notBefore and notAfter are not supported: the role or profile sets the certificate's lifetime")
 	}
 	o := &acmeOrder{Status: pending, Expires: time.Now().Add(orderLife).Unix(), Replaces: in.Replaces, Profile: in.Profile, account: v.account.id, id: uuid.NewString()}
 	for _, i := range in.Identifiers {

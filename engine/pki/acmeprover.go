@@ -131,12 +131,12 @@ func (s *site) dial(ctx context.Context, _, address string) (net.Conn, error) {
 // unreached is why a host gave no answer, without what would tell a stranger about it.
 func (s *site) unreached(err error, port string) *trouble {
 	if e, ok := errors.AsType[*net.DNSError](err); ok && !e.IsTimeout {
-		return troublef(dnsTrouble, "the name %s was not found", s.name)
+		return troublef(dnsTrouble, "the DNS lookup of %s failed", s.name)
 	}
 	if errors.Is(err, errNoAllowedAddress) {
-		return troublef(connection, "%s leads to no address that this server may connect to: ask its operator about %s and %s in config/acme", s.name, permittedRanges, excludedRanges)
+		return troublef(connection, "%s does not resolve to an address that this server may connect to: ask the server's operator about %s and %s in config/acme", s.name, permittedRanges, excludedRanges)
 	}
-	return troublef(connection, "%s did not answer as ACME wants it at port %s", s.name, port)
+	return troublef(connection, "%s did not return a valid challenge response on port %s", s.name, port)
 }
 
 // byHTTP fetches the proof: RFC 8555, 8.3.
@@ -146,7 +146,7 @@ func (s *site) byHTTP(ctx context.Context, token, want string) *trouble {
 		Transport: &http.Transport{DialContext: s.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}},
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if len(via) > maxRedirects || !leadsToProof(req.URL, token) {
-				return errors.New("a redirect leads elsewhere")
+				return errors.New("the redirect is not allowed")
 			}
 			return nil
 		},
@@ -158,7 +158,7 @@ func (s *site) byHTTP(ctx context.Context, token, want string) *trouble {
 	at := url.URL{Scheme: "http", Host: host, Path: proofPath + token}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
 	if err != nil {
-		return troublef(serverInternal, "the URL of the proof could not be made")
+		return troublef(serverInternal, "failed to build the challenge URL")
 	}
 	req.Header.Set("User-Agent", "Strongroom ACME")
 	resp, err := client.Do(req)
@@ -171,7 +171,7 @@ func (s *site) byHTTP(ctx context.Context, token, want string) *trouble {
 		return s.unreached(err, "80")
 	}
 	if !hmac.Equal([]byte(strings.TrimRight(string(got), " \t\r\n")), []byte(want)) {
-		return troublef(incorrect, "what stands at http://%s%s is not the key authorization of this challenge", host, proofPath+token)
+		return troublef(incorrect, "the response from http://%s%s is not the key authorization for this challenge", host, proofPath+token)
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (s *site) byDNS(ctx context.Context, want string) *trouble {
 			return nil
 		}
 	}
-	return troublef(incorrect, "no TXT record at %s is that of this challenge", name)
+	return troublef(incorrect, "no TXT record at %s matches this challenge", name)
 }
 
 // byTLS looks for the proof in the certificate of a TLS server: RFC 8737.
@@ -208,11 +208,11 @@ func (s *site) byTLS(ctx context.Context, want string) *trouble {
 	// Nobody has signed the certificate: what it says of the key authorization is all that counts.
 	c := tls.Client(raw, &tls.Config{ServerName: s.name, NextProtos: []string{protocolTLS}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
 	if err := c.HandshakeContext(ctx); err != nil {
-		return troublef(tlsTrouble, "%s does not speak %s at port 443", s.name, protocolTLS)
+		return troublef(tlsTrouble, "%s did not complete a %s handshake on port 443", s.name, protocolTLS)
 	}
 	state := c.ConnectionState()
 	if state.NegotiatedProtocol != protocolTLS || len(state.PeerCertificates) == 0 || !provesByTLS(state.PeerCertificates[0], s.name, want) {
-		return troublef(incorrect, "the certificate of %s at port 443 is not that of this challenge", s.name)
+		return troublef(incorrect, "the certificate of %s on port 443 does not match this challenge", s.name)
 	}
 	return nil
 }

@@ -31,12 +31,12 @@ func certificateAt(ctx context.Context, v storage.View, id string) (*x509.Certif
 	key, err1 := base64.RawURLEncoding.DecodeString(issuer)
 	digits, err2 := base64.RawURLEncoding.DecodeString(number)
 	if err1 != nil || err2 != nil || len(digits) == 0 || len(id) > maxCertID {
-		return nil, "", troublef(malformed, "a certificate is named by the key identifier of its issuer and its serial number, base64url, with a dot between them")
+		return nil, "", troublef(malformed, "a certificate ID must be the issuer's key identifier and the serial number, each base64url-encoded, joined by a dot")
 	}
 	serial := serialDigits(hex.EncodeToString(digits))
 	cert, authority, err := kept(ctx, v, serial)
 	if err == nil && (cert == nil || string(cert.AuthorityKeyId) != string(key)) {
-		t := troublef(malformed, "there is no such certificate here")
+		t := troublef(malformed, "the certificate was not found")
 		t.Status = http.StatusNotFound
 		err = t
 	}
@@ -111,11 +111,11 @@ func (v *visit) replace(ctx context.Context, o *acmeOrder) error {
 			return err
 		}
 		if found && previous.state() != invalid {
-			return troublef(alreadyReplaced, "the certificate has been replaced by another order already")
+			return troublef(alreadyReplaced, "another order has already replaced the certificate")
 		}
 	}
 	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Proofs, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
-		return troublef(malformed, "the certificate to replace has none of the names of the order")
+		return troublef(malformed, "the certificate to replace shares no names with the order")
 	}
 	of.Replaced, of.ReplacedBy = true, o.id
 	return storage.PutJSON(v.Storage, place, of)

@@ -116,11 +116,11 @@ func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, erro
 		return nil, err
 	}
 	if in.Reason < 0 || in.Reason > 10 || in.Reason == 7 {
-		return nil, troublef(badReason, "the reason must be one of RFC 5280, 5.3.1")
+		return nil, troublef(badReason, "the reason must be a code from RFC 5280, section 5.3.1")
 	}
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.Certificate, "="))
 	if err != nil {
-		return nil, troublef(malformed, "certificate must be DER in base64url")
+		return nil, troublef(malformed, "certificate must be base64url-encoded DER")
 	}
 	given, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -132,7 +132,7 @@ func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, erro
 		return nil, err
 	}
 	if cert == nil || !cert.Equal(given) {
-		return nil, troublef(unauthorized, "the certificate was not issued here")
+		return nil, troublef(unauthorized, "the certificate was not issued by this mount")
 	}
 	var of ordered
 	if _, err := storage.GetJSON(ctx, v.Storage, orderedPrefix+serial, &of); err != nil {
@@ -147,8 +147,8 @@ func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, erro
 			return nil, err
 		}
 		if !proved {
-			return nil, troublef(unauthorized, "a certificate is revoked by the account that ordered it, with its own key, or by an account that has proved all its names in the last 24 hours; "+
-				"ACME cannot prove e-mail addresses, URIs or the identity of a CA")
+			return nil, troublef(unauthorized, "revocation requires the certificate's private key, the account that ordered it, or an account that validated all its names in the last 24 hours; "+
+				"ACME cannot validate e-mail addresses, URIs or the identity of a CA")
 		}
 	}
 	version, err := v.Storage.Version(ctx, revokedPrefix+serial)
@@ -156,7 +156,7 @@ func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, erro
 		return nil, err
 	}
 	if version != 0 {
-		return nil, troublef(alreadyRevoked, "the certificate has been revoked already")
+		return nil, troublef(alreadyRevoked, "the certificate is already revoked")
 	}
 	resp := &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/json"}}
 	if !cert.NotAfter.After(time.Now()) {

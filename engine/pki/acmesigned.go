@@ -34,14 +34,14 @@ func algorithms() []jose.SignatureAlgorithm {
 // newAccountKey checks a key that a client brings.
 func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	if k == nil || !k.Valid() || !k.IsPublic() || kindOf(k.Key).name == "" {
-		return nil, troublef(badPublicKey, "the header needs a jwk with a public key of RSA, ECDSA (P-256 to P-521) or Ed25519")
+		return nil, troublef(badPublicKey, "the header must have a jwk with an RSA, ECDSA (P-256 to P-521) or Ed25519 public key")
 	}
 	if err := (&role{KeyType: "any"}).checkKey(k.Key); err != nil {
 		return nil, as(badPublicKey, err)
 	}
 	sum, err := k.Thumbprint(crypto.SHA256)
 	if err != nil {
-		return nil, troublef(badPublicKey, "the jwk of the header cannot be used")
+		return nil, troublef(badPublicKey, "the jwk in the header is invalid")
 	}
 	return &accountKey{&jose.JSONWebKey{Key: k.Key}, base64.RawURLEncoding.EncodeToString(sum)}, nil
 }
@@ -60,25 +60,25 @@ func parseSigned(text string, by []jose.SignatureAlgorithm) (*signedText, error)
 	}
 	jws, err := jose.ParseSignedJSON(text, by)
 	if wrong := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &wrong) {
-		t := troublef(badAlgorithm, "the request is signed by an algorithm that is not taken")
+		t := troublef(badAlgorithm, "the request is signed with an unsupported algorithm")
 		for _, a := range by {
 			t.Algorithms = append(t.Algorithms, string(a))
 		}
 		return nil, t
 	}
 	if err != nil || len(jws.Signatures) != 1 {
-		return nil, troublef(malformed, "the request must be a JWS in the flattened JSON form, with one signature")
+		return nil, troublef(malformed, "the request must be a JWS in flattened JSON serialization, with one signature")
 	}
 	s := jws.Signatures[0]
 	if s.Unprotected.KeyID != "" || s.Unprotected.JSONWebKey != nil || s.Unprotected.Algorithm != "" || s.Unprotected.Nonce != "" || len(s.Unprotected.ExtraHeaders) > 0 {
-		return nil, troublef(malformed, "the JWS must have no unprotected header")
+		return nil, troublef(malformed, "the JWS must not have an unprotected header")
 	}
 	url, _ := s.Protected.ExtraHeaders["url"].(string)
 	return &signedText{jws, s.Protected, url}, nil
 }
 
 func tooLarge() error {
-	return troublef(malformed, "the request is over the limit of %d bytes", maxSigned)
+	return troublef(malformed, "the request exceeds the limit of %d bytes", maxSigned)
 }
 
 // signed checks who sends a request, that it is for this URL, and that it is not a replay. route is the route's path below the directory.
@@ -120,9 +120,9 @@ func (h *acme) identify(ctx context.Context, v *visit, route string) error {
 	newcomer, revokes := route == "new-account", route == "revoke-cert"
 	switch {
 	case jws.url != v.config.Path+"/"+v.Path:
-		return troublef(unauthorized, "the url in the signed header is not that of the request: %s", v.config.Path+"/"+v.Path)
+		return troublef(unauthorized, "the url in the protected header does not match the request URL %s", v.config.Path+"/"+v.Path)
 	case (jws.header.KeyID == "") == (jws.header.JSONWebKey == nil):
-		return troublef(malformed, "the header needs either kid or jwk")
+		return troublef(malformed, "the header must have exactly one of kid and jwk")
 	case jws.header.JSONWebKey != nil && !newcomer && !revokes:
 		return troublef(malformed, "the header needs the kid of an account")
 	case jws.header.KeyID != "" && newcomer:
@@ -138,12 +138,12 @@ func (h *acme) identify(ctx context.Context, v *visit, route string) error {
 		return err
 	}
 	if v.payload, err = jws.Verify(v.key.JSONWebKey); err != nil {
-		return troublef(malformed, "the signature of the request is wrong")
+		return troublef(malformed, "the request's signature is invalid")
 	}
 	// Once a request: it may run again after a conflict.
 	if _, err := engine.Once(v.Request, "nonce", func() (bool, error) {
 		if !h.nonces.take(jws.header.Nonce) {
-			return false, troublef(badNonce, "the nonce is unknown or was used: try again with that of this answer")
+			return false, troublef(badNonce, "the nonce is unknown or has already been used: retry with the nonce from this response")
 		}
 		return true, nil
 	}); err != nil {

@@ -94,7 +94,7 @@ func TestACMERefusesForgedRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	parts["payload"] = base64.RawURLEncoding.EncodeToString([]byte(`{"identifiers":[{"type":"dns","value":"b.test"}]}`))
-	if got, _, _ := send("/acme/new-order", josejson, string(must1(json.Marshal(parts)))); got.Detail != "the signature of the request is wrong" {
+	if got, _, _ := send("/acme/new-order", josejson, string(must1(json.Marshal(parts)))); got.Detail != "the request's signature is invalid" {
 		t.Errorf("a changed payload: %+v", got)
 	}
 }
@@ -126,7 +126,7 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 		}
 	}
 	must(t, m, "PUT config/acme", with("allowed_roles", "other", "allowed_issuers", "root", "default_directory_policy", "forbid", "max_ttl", "1h"))
-	for path, want := range map[string]string{"acme": "are closed", "roles/web/acme": "is not among allowed_roles", "issuer/default/acme": "are closed"} {
+	for path, want := range map[string]string{"acme": "are disabled", "roles/web/acme": "is not in allowed_roles", "issuer/default/acme": "are disabled"} {
 		if resp := must1(call(m, "GET "+path+"/directory", "")); !strings.Contains(string(resp.Raw.Body), want) {
 			t.Errorf("%s: %s", path, resp.Raw.Body)
 		}
@@ -134,7 +134,7 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 	for name, value := range map[string]string{"default_directory_policy": "role:web", "eab_policy": "maybe", "dns_resolver": "a b", "allowed_issuers": "none", "allowed_roles": ""} {
 		refused(t, m, "PUT config/acme", with(name, value), name)
 	}
-	refused(t, m, "PUT config/acme", with("default_directory_policy", "sign-verbatim-unsafe"), "nobody has proved")
+	refused(t, m, "PUT config/acme", with("default_directory_policy", "sign-verbatim-unsafe"), "unvalidated names")
 }
 
 // Clients are told when to renew: within the last third of a certificate's life, or at once where its issuer issues no more.

@@ -3,12 +3,12 @@ package pki
 // What is answered, as the OpenAPI document has it; tests hold the answers against it.
 
 type issuersConfig struct {
-	Default string `json:"default" help:"ID of an issuer; empty: none."`
+	Default string `json:"default" help:"ID of an issuer, or empty if there is none."`
 	Follows bool   `json:"default_follows_latest_issuer"`
 }
 
 type keysConfig struct {
-	Default string `json:"default" help:"ID of a key; empty: none."`
+	Default string `json:"default" help:"ID of a key, or empty if there is none."`
 }
 
 // published is where certificates say that more is to be found.
@@ -30,9 +30,9 @@ type clusterConfig struct {
 }
 
 type importInfo struct {
-	Issuers    []string          `json:"imported_issuers" help:"IDs."`
-	Keys       []string          `json:"imported_keys" help:"IDs."`
-	Mapping    map[string]string `json:"mapping" help:"The IDs of the issuers' keys."`
+	Issuers    []string          `json:"imported_issuers" help:"IDs of the imported issuers."`
+	Keys       []string          `json:"imported_keys" help:"IDs of the imported keys."`
+	Mapping    map[string]string `json:"mapping" help:"Maps each issuer's ID to the ID of its key."`
 	HadIssuers []string          `json:"existing_issuers"`
 	HadKeys    []string          `json:"existing_keys"`
 }
@@ -45,9 +45,9 @@ type privateKey struct {
 
 type certificateInfo struct {
 	Certificate string   `json:"certificate"`
-	Serial      string   `json:"serial_number" help:"Bytes in hexadecimal, with colons."`
+	Serial      string   `json:"serial_number" help:"Colon-separated hexadecimal bytes."`
 	Expiration  int64    `json:"expiration" help:"Seconds since 1970."`
-	AuthorityID string   `json:"authority_key_id,omitempty" help:"Identifies the issuer's key. Bytes in hexadecimal, with colons."`
+	AuthorityID string   `json:"authority_key_id,omitempty" help:"Identifier of the issuer's key, as colon-separated hexadecimal bytes."`
 	IssuingCA   string   `json:"issuing_ca,omitempty"`
 	Chain       []string `json:"ca_chain,omitempty"`
 	privateKey
@@ -75,8 +75,8 @@ type crossInfo struct {
 
 // inside is what a certificate says of itself, for those who read no X.509. It is ours: Vault answers the certificate alone.
 type inside struct {
-	Subject   string `json:"subject" help:"As RFC 2253 writes it: CN=example.com,O=Example."`
-	Serial    string `json:"serial_number" help:"Bytes in hexadecimal, with colons."`
+	Subject   string `json:"subject" help:"In RFC 2253 format, such as CN=example.com,O=Example."`
+	Serial    string `json:"serial_number" help:"Colon-separated hexadecimal bytes."`
 	NotBefore string `json:"not_before" help:"RFC 3339."`
 	NotAfter  string `json:"not_after" help:"RFC 3339."`
 }
@@ -87,7 +87,7 @@ type issuerInfo struct {
 	Templated    bool     `json:"enable_aia_url_templating"`
 	ID           string   `json:"issuer_id"`
 	Name         string   `json:"issuer_name"`
-	KeyID        string   `json:"key_id" help:"Empty: the key is elsewhere."`
+	KeyID        string   `json:"key_id" help:"Empty if the private key is not in this mount."`
 	Certificate  string   `json:"certificate"`
 	Chain        []string `json:"ca_chain"`
 	ManualChain  []string `json:"manual_chain" api:"null"`
@@ -110,7 +110,7 @@ type keyInfo struct {
 	ID           string `json:"key_id"`
 	Name         string `json:"key_name"`
 	Type         string `json:"key_type"`
-	SubjectKeyID string `json:"subject_key_id,omitempty" help:"Only in a read. Bytes in hexadecimal, with colons."`
+	SubjectKeyID string `json:"subject_key_id,omitempty" help:"Colon-separated hexadecimal bytes. Returned only by a read."`
 	privateKey
 }
 
@@ -150,11 +150,11 @@ type revokedInfo struct {
 type storedInfo struct {
 	Certificate string `json:"certificate"`
 	Chain       string `json:"ca_chain,omitempty"`
-	RevokedAt   *int64 `json:"revocation_time,omitempty" help:"Seconds since 1970; 0: it has not been revoked."`
+	RevokedAt   *int64 `json:"revocation_time,omitempty" help:"Seconds since 1970, or 0 if it is not revoked."`
 	RevokedRFC  string `json:"revocation_time_rfc3339,omitempty"`
 	IssuerID    string `json:"issuer_id,omitempty"`
-	AuthorityID string `json:"authority_key_id,omitempty" help:"Identifies the issuer's key. Bytes in hexadecimal, with colons."`
-	Subject     string `json:"subject,omitempty" help:"This and the next three as an issuer has them; of a list there are none."`
+	AuthorityID string `json:"authority_key_id,omitempty" help:"Identifier of the issuer's key, as colon-separated hexadecimal bytes."`
+	Subject     string `json:"subject,omitempty" help:"Subject in RFC 2253 format. For a CRL, subject, serial_number, not_before and not_after are omitted."`
 	Serial      string `json:"serial_number,omitempty"`
 	NotBefore   string `json:"not_before,omitempty"`
 	NotAfter    string `json:"not_after,omitempty"`
@@ -163,7 +163,7 @@ type storedInfo struct {
 // certListed is a certificate in a list.
 type certListed struct {
 	CommonName string `json:"common_name"`
-	RevokedAt  int64  `json:"revocation_time" help:"Seconds since 1970; 0: it has not been revoked."`
+	RevokedAt  int64  `json:"revocation_time" help:"Seconds since 1970, or 0 if it is not revoked."`
 	inside
 }
 
@@ -173,7 +173,7 @@ type issuerShown struct {
 	Chain       []string `json:"ca_chain"`
 	ID          string   `json:"issuer_id"`
 	Name        string   `json:"issuer_name"`
-	RevokedAt   int64    `json:"revocation_time" help:"Seconds since 1970; 0: it has not been revoked."`
+	RevokedAt   int64    `json:"revocation_time" help:"Seconds since 1970, or 0 if it is not revoked."`
 	RevokedRFC  string   `json:"revocation_time_rfc3339,omitempty"`
 }
 

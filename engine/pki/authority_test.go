@@ -81,7 +81,7 @@ func TestLessonConstraintsOfAllAboveHold(t *testing.T) {
 	}
 	csr := first(request(t, named("Lower")))
 	refused(t, in, "PUT root/sign-intermediate", with("csr", csr, "common_name", "Lower"), "may sign only leaf certificates")
-	refused(t, m, "PUT root/sign-intermediate", with("csr", csr, "common_name", "Lower", "max_path_length", 1), "is more than the signing certificate")
+	refused(t, m, "PUT root/sign-intermediate", with("csr", csr, "common_name", "Lower", "max_path_length", 1), "is too high for the signing certificate")
 	accepted(t, must(t, in, "PUT issue/any", with("common_name", "a.example.com", "ip_sans", "192.168.0.1")))
 	refused(t, in, "PUT issue/any", with("common_name", "a.example.org"), "would not be valid under issuer")
 	refused(t, in, "PUT issue/any", with("common_name", "a.example.com", "ip_sans", "10.1.2.3"), "would not be valid under issuer")
@@ -158,7 +158,7 @@ func TestImport(t *testing.T) {
 	}
 	accepted(t, must(t, m, "PUT issue/any", with("common_name", "one.test")))
 	leaf := must(t, m, "PUT issue/any", with("common_name", "one.test"))
-	refused(t, m, "PUT config/ca", with("pem_bundle", leaf["certificate"]), "is not a CA's")
+	refused(t, m, "PUT config/ca", with("pem_bundle", leaf["certificate"]), "is not a CA certificate")
 	refused(t, m, "PUT config/ca", with("pem_bundle", "x"), "there is no PEM block")
 	refused(t, m, "DELETE key/default", "", "it is used by issuer "+id)
 	must(t, m, "DELETE issuer/"+id, "")

@@ -108,8 +108,8 @@ type signature struct {
 
 // signatureOptions has the parameters of a signature.
 type signatureOptions struct {
-	SignatureBits int64 `json:"signature_bits" help:"Of an RSA issuer: 256, 384 or 512 for SHA-2; 0: 256."`
-	PSS           bool  `json:"use_pss" help:"An RSA issuer signs by PSS, not PKCS #1 v1.5."`
+	SignatureBits int64 `json:"signature_bits" help:"SHA-2 hash size for signatures by an RSA issuer: 256, 384 or 512. 0 means 256."`
+	PSS           bool  `json:"use_pss" help:"Sign with PSS instead of PKCS #1 v1.5 if the issuer has an RSA key."`
 }
 
 func parseSignature(d engine.Data) (signature, error) {
@@ -196,7 +196,7 @@ func keyID(public crypto.PublicKey) ([]byte, error) {
 	}
 	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
-		return nil, engine.Invalidf("a key of this type is not supported: it must be RSA, ECDSA or Ed25519")
+		return nil, engine.Invalidf("unsupported key type: the key must be RSA, ECDSA or Ed25519")
 	}
 	var info struct {
 		Algorithm pkix.AlgorithmIdentifier
@@ -229,7 +229,7 @@ func (s *signer) sign(t *x509.Certificate, public crypto.PublicKey, how signatur
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("pki: parse what was made: %w", err)
+		return nil, fmt.Errorf("pki: parse the new certificate: %w", err)
 	}
 	return cert, s.verify(cert)
 }

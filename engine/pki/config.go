@@ -106,9 +106,9 @@ func checkName(name string, taken bool, what string) error {
 	case name == "":
 		return nil
 	case name == "default":
-		return engine.Invalidf("the name default always refers to the default %s: choose another name", what)
+		return engine.Invalidf("the name \"default\" always refers to the default %s: choose another name", what)
 	case !validName(name) || uuid.Validate(name) == nil:
-		return engine.Invalidf("%s name is invalid: it is made of letters, digits, _, - and ., begins and ends with none of the latter two, and is no UUID", what)
+		return engine.Invalidf("%s name is invalid: use only letters, digits, \"_\", \"-\" and \".\". It must not start or end with \"-\" or \".\", or be a UUID", what)
 	case taken:
 		return engine.Invalidf("%s name already in use", what)
 	}
@@ -200,11 +200,11 @@ func configure(ctx context.Context, v storage.View, edit func(c *config) error) 
 // urlFields are the parameters of AIA URLs.
 func urlFields(templated string) []engine.Field {
 	return []engine.Field{
-		{Name: "issuing_certificates", Type: engine.StringList, Help: "URLs of the issuer's certificate, for certificates that it issues."},
-		{Name: "crl_distribution_points", Type: engine.StringList, Help: "URLs of the list of revoked certificates."},
-		{Name: "delta_crl_distribution_points", Type: engine.StringList, Help: "URLs of the delta list."},
+		{Name: "issuing_certificates", Type: engine.StringList, Help: "URLs of the issuer's certificate, to include in issued certificates."},
+		{Name: "crl_distribution_points", Type: engine.StringList, Help: "URLs of the CRL, to include in issued certificates."},
+		{Name: "delta_crl_distribution_points", Type: engine.StringList, Help: "URLs of the delta CRL."},
 		{Name: "ocsp_servers", Type: engine.StringList, Help: "URLs of OCSP responders, such as {{cluster_aia_path}}/ocsp."},
-		{Name: templated, Type: engine.Bool, Help: "The URLs hold {{issuer_id}}, {{cluster_path}} or {{cluster_aia_path}}."},
+		{Name: templated, Type: engine.Bool, Help: "Expand {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}} in the URLs."},
 	}
 }
 
@@ -214,19 +214,19 @@ type configHandlers struct{ configs *configStore }
 // configRoutes are the settings of the mount.
 func (h *configHandlers) routes() []engine.Route {
 	defaultRef := engine.Field{Name: "default", Help: "Name or ID."}
-	follow := engine.Field{Name: "default_follows_latest_issuer", Type: engine.Bool, Help: "An issuer that is made or imported with its key becomes the default."}
+	follow := engine.Field{Name: "default_follows_latest_issuer", Type: engine.Bool, Help: "Make each new issuer the default, if it is generated or imported with its key."}
 	return []engine.Route{
 		{Path: "config/issuers", Help: "The default issuer.", Fields: []engine.Field{defaultRef, follow},
 			Answers: engine.Answers{engine.Read: issuersConfig{}, engine.Update: issuersConfig{}}, Read: h.readIssuersConfig, Write: writeIssuersConfig},
-		{Path: "root/replace", Help: `Make an issuer the default: the one called "next" if none is named.`,
+		{Path: "root/replace", Help: `Make an issuer the default. If none is specified, the issuer named "next" is used.`,
 			Fields: []engine.Field{{Name: "default", Default: "next", Help: "Name or ID."}}, Answers: engine.Answers{engine.Update: issuersConfig{}}, Write: writeIssuersConfig},
 		{Path: "config/keys", Help: "The default key.", Fields: []engine.Field{defaultRef},
 			Answers: engine.Answers{engine.Read: keysConfig{}, engine.Update: keysConfig{}}, Read: h.readKeysConfig, Write: writeKeysConfig},
-		{Path: "config/urls", Help: "URLs that certificates name, unless their issuer has its own.", Fields: urlFields("enable_templating"),
+		{Path: "config/urls", Help: "URLs to include in issued certificates, unless the issuer sets its own.", Fields: urlFields("enable_templating"),
 			Answers: engine.Answers{engine.Read: urlsConfig{}, engine.Update: urlsConfig{}}, Read: h.readURLs, Write: writeURLs},
-		{Path: "config/cluster", Help: "Where this mount is reached, for templates of URLs.", Fields: []engine.Field{
-			{Name: "path", Help: "URL of the mount's API: https://vault.example.com/v1/pki."},
-			{Name: "aia_path", Help: "URL of where certificates and lists are published; may be plain HTTP."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
+		{Path: "config/cluster", Help: "The addresses of this mount, for use in URL templates.", Fields: []engine.Field{
+			{Name: "path", Help: "URL of the mount's API, such as https://vault.example.com/v1/pki."},
+			{Name: "aia_path", Help: "URL where certificates and CRLs are published. It may use plain HTTP."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
 	}
 }
 
@@ -241,7 +241,7 @@ func (h *configHandlers) readIssuersConfig(ctx context.Context, req *engine.Requ
 func writeIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("default")
 	if name == "" && !req.Data.Has("default_follows_latest_issuer") {
-		return nil, engine.Invalidf("default must name an issuer")
+		return nil, engine.Invalidf("default must be the name or ID of an issuer")
 	}
 	keyless := false
 	c, err := configure(ctx, req.Storage, func(c *config) error {
@@ -262,7 +262,7 @@ func writeIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Respo
 	}
 	resp := &engine.Response{Data: map[string]any{"default": c.DefaultIssuer, "default_follows_latest_issuer": c.FollowLatest}}
 	if keyless {
-		resp.Warnings = append(resp.Warnings, "This mount lacks the private key of the new default issuer, so that issuer can sign neither certificates nor CRLs. Import the key at keys/import, or choose another issuer.")
+		resp.Warnings = append(resp.Warnings, "This mount lacks the private key of the new default issuer, so that issuer cannot sign certificates or CRLs. Import the key at keys/import, or choose another issuer.")
 	}
 	return resp, nil
 }
@@ -278,7 +278,7 @@ func (h *configHandlers) readKeysConfig(ctx context.Context, req *engine.Request
 func writeKeysConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("default")
 	if name == "" {
-		return nil, engine.Invalidf("default must name a key")
+		return nil, engine.Invalidf("default must be the name or ID of a key")
 	}
 	c, err := configure(ctx, req.Storage, func(c *config) error {
 		e := c.key(name)
@@ -330,7 +330,7 @@ func (u *urls) edit(d engine.Data, templated string) error {
 		}
 		for _, s := range *list {
 			if !u.Templated && !isURL(s) || u.Templated && !isURL(sample.Replace(s)) {
-				return engine.Invalidf("invalid URL found in %s: %q: it must begin with http://, https://, ldap://, ldaps:// or ftp:// (or, with %s, be made of {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}})", name, s, templated)
+				return engine.Invalidf("invalid URL found in %s: %q: it must start with http://, https://, ldap://, ldaps:// or ftp://. With %s, it may use {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}}", name, s, templated)
 			}
 		}
 	}
@@ -363,7 +363,7 @@ func (u urls) filled(c *config, id string) (urls, error) {
 	}
 	out := urls{Issuing: fill(u.Issuing), CRL: fill(u.CRL), Delta: fill(u.Delta), OCSP: fill(u.OCSP)}
 	if missing != "" {
-		return out, engine.Invalidf("unable to fill in the URLs of the certificate: set %s in config/cluster, which their templates need", missing)
+		return out, engine.Invalidf("unable to expand the certificate's URL templates: set %s in config/cluster", missing)
 	}
 	return out, nil
 }

@@ -104,21 +104,21 @@ func (c *crlConfig) renewed() time.Duration {
 // crlRoutes are the settings of lists, and their renewal.
 func (m *revocationLists) routes() []engine.Route {
 	return []engine.Route{
-		{Path: "config/crl", Help: "How lists of revoked certificates are made.", Fields: []engine.Field{
-			{Name: "expiry", Help: "How long a list is good for; 72 h."},
-			{Name: "disable", Type: engine.Bool, Help: "Lists are empty."},
-			{Name: "ocsp_disable", Type: engine.Bool, Help: "The OCSP responder answers nobody: unauthorized."},
-			{Name: "ocsp_expiry", Help: "How long an OCSP answer is good for; 12 h; 0: it does not say."},
-			{Name: "auto_rebuild", Type: engine.Bool, Help: "A revocation waits for the next list, instead of making one."},
-			{Name: "auto_rebuild_grace_period", Help: "A list is renewed so long before it ends; 12 h."},
-			{Name: "enable_delta", Type: engine.Bool, Help: "Delta lists tell of what was revoked since the last list; needs auto_rebuild."},
-			{Name: "delta_rebuild_interval", Help: "A revocation stands in a delta list after so long at the most; 15 min."},
-			{Name: "cross_cluster_revocation", Type: engine.Bool, Help: "Refused."}, {Name: "unified_crl", Type: engine.Bool, Help: "Refused."},
-			{Name: "unified_crl_on_existing_paths", Type: engine.Bool, Help: "Refused."},
-			{Name: "max_crl_entries", Type: engine.Int, Help: "Certificates that a list holds at the most; 100000; -1: no limit."},
+		{Path: "config/crl", Help: "Settings for CRLs and OCSP.", Fields: []engine.Field{
+			{Name: "expiry", Help: "How long a CRL is valid. The default is 72h."},
+			{Name: "disable", Type: engine.Bool, Help: "Publish empty CRLs."},
+			{Name: "ocsp_disable", Type: engine.Bool, Help: "Disable the OCSP responder. It then returns \"unauthorized\" for every request."},
+			{Name: "ocsp_expiry", Help: "How long an OCSP response is valid. The default is 12h, and 0 omits the expiry."},
+			{Name: "auto_rebuild", Type: engine.Bool, Help: "Rebuild the CRL on a schedule, instead of after every revocation."},
+			{Name: "auto_rebuild_grace_period", Help: "How long before its expiry a CRL is rebuilt. The default is 12h."},
+			{Name: "enable_delta", Type: engine.Bool, Help: "Publish delta CRLs, which list the revocations since the last complete CRL. Requires auto_rebuild."},
+			{Name: "delta_rebuild_interval", Help: "Maximum time before a revocation appears in a delta CRL. The default is 15m."},
+			{Name: "cross_cluster_revocation", Type: engine.Bool, Help: "Refused if true: this server runs as a single cluster."}, {Name: "unified_crl", Type: engine.Bool, Help: "Refused if true: this server runs as a single cluster."},
+			{Name: "unified_crl_on_existing_paths", Type: engine.Bool, Help: "Refused if true: this server runs as a single cluster."},
+			{Name: "max_crl_entries", Type: engine.Int, Help: "Maximum number of certificates in a CRL. The default is 100000, and -1 is unlimited."},
 		}, Answers: engine.Answers{engine.Read: crlInfo{}, engine.Update: crlInfo{}}, Read: m.readCRLConfig, Write: m.writeCRLConfig},
-		{Path: "crl/rotate", Help: "Make new lists of revoked certificates.", Answers: engine.Answers{engine.Read: rotated{}, engine.Update: rotated{}}, Read: m.rotate, Write: m.rotate},
-		{Path: "crl/rotate-delta", Help: "Make new delta lists of revoked certificates.", Answers: engine.Answers{engine.Read: rotated{}, engine.Update: rotated{}}, Read: m.rotateDelta, Write: m.rotateDelta},
+		{Path: "crl/rotate", Help: "Rebuild the CRLs.", Answers: engine.Answers{engine.Read: rotated{}, engine.Update: rotated{}}, Read: m.rotate, Write: m.rotate},
+		{Path: "crl/rotate-delta", Help: "Rebuild the delta CRLs.", Answers: engine.Answers{engine.Read: rotated{}, engine.Update: rotated{}}, Read: m.rotateDelta, Write: m.rotateDelta},
 	}
 }
 
@@ -170,7 +170,7 @@ func (m *revocationLists) writeCRLConfig(ctx context.Context, req *engine.Reques
 func (c *crlConfig) edit(d engine.Data) error {
 	for _, name := range []string{"cross_cluster_revocation", "unified_crl", "unified_crl_on_existing_paths"} {
 		if d.Bool(name) {
-			return engine.Invalidf("%s cannot be enabled: all nodes of this server are one cluster, whose lists are complete", name)
+			return engine.Invalidf("%s cannot be enabled: all nodes form a single cluster, so its CRLs already contain every revocation", name)
 		}
 	}
 	for name, at := range map[string]*bool{"disable": &c.Disable, "ocsp_disable": &c.OCSPDisable, "auto_rebuild": &c.AutoRebuild, "enable_delta": &c.Delta} {
@@ -187,7 +187,7 @@ func (c *crlConfig) edit(d engine.Data) error {
 		}
 	}
 	if c.AutoRebuild && orDefault(c.Grace, crlGrace) >= c.lives() {
-		return engine.Invalidf("auto_rebuild_grace_period (%s) must be shorter than expiry (%s), or each CRL would be due for renewal at once", orDefault(c.Grace, crlGrace), c.lives())
+		return engine.Invalidf("auto_rebuild_grace_period (%s) must be shorter than expiry (%s), or every new CRL would need rebuilding immediately", orDefault(c.Grace, crlGrace), c.lives())
 	}
 	return c.checkDelta()
 }
@@ -405,7 +405,7 @@ func (m *revocationLists) signList(ctx context.Context, v storage.View, i *issue
 	signer.KeyUsage |= x509.KeyUsageCRLSign // one without key usages may sign all: RFC 5280, 4.2.1.3
 	der, err := x509.CreateRevocationList(rand.Reader, t, &signer, k.Signer)
 	if err != nil {
-		return nil, fmt.Errorf("pki: sign a list of revoked certificates: %w", err)
+		return nil, fmt.Errorf("pki: sign CRL: %w", err)
 	}
 	return der, nil
 }
@@ -428,7 +428,7 @@ func listed(ctx context.Context, v storage.View, authority string, is span, most
 			break
 		}
 		if most >= 0 && int64(len(out)) == most {
-			return nil, engine.Errorf(engine.Internal, "more than %d certificates are revoked: raise max_crl_entries at config/crl, or have tidy remove those that have expired", most)
+			return nil, engine.Errorf(engine.Internal, "more than %d certificates are revoked: raise max_crl_entries at config/crl, or run tidy to remove the expired ones", most)
 		}
 		out = append(out, x509.RevocationListEntry{SerialNumber: serial, RevocationTime: time.Unix(at, 0).UTC()})
 	}
@@ -448,7 +448,7 @@ func parseListed(key string) (from int64, serial *big.Int, at int64, err error) 
 	raw, err2 := hex.DecodeString(digits)
 	at, err3 := strconv.ParseInt(when, 16, 64)
 	if !ok || !ok2 || err1 != nil || err2 != nil || err3 != nil {
-		return 0, nil, 0, fmt.Errorf("pki: malformed key %q of a revoked certificate", key)
+		return 0, nil, 0, fmt.Errorf("pki: malformed storage key %q for a revoked certificate", key)
 	}
 	return from, new(big.Int).SetBytes(raw), at, nil
 }

@@ -18,7 +18,7 @@ const maxBundle = 1 << 20
 const maxRSABits = 8192
 
 func badRSASize(bits int) error {
-	return engine.Invalidf("RSA keys < 2048 bits or > 8192 bits are unsafe and not supported: the key of the request has %d", bits)
+	return engine.Invalidf("RSA keys < 2048 bits or > 8192 bits are unsafe and not supported: the CSR's key has %d bits", bits)
 }
 
 // parseCSR reads a request for a certificate, and makes sure that who made it has the key.
@@ -27,7 +27,7 @@ func parseCSR(text string) (*x509.CertificateRequest, error) {
 		return nil, engine.Invalidf("\"csr\" is empty")
 	}
 	if len(text) > maxBundle {
-		return nil, engine.Invalidf("csr is over the limit of %d bytes", maxBundle)
+		return nil, engine.Invalidf("csr exceeds the limit of %d bytes", maxBundle)
 	}
 	blocks, err := usertext.Blocks(text)
 	if err != nil && !errors.Is(err, usertext.ErrEncrypted) { // openssl req may write the key into the same file
@@ -42,13 +42,13 @@ func parseCSR(text string) (*x509.CertificateRequest, error) {
 		return nil, engine.Invalidf("certificate request could not be parsed")
 	}
 	if kindOf(csr.PublicKey).name == "" {
-		return nil, engine.Invalidf("the key of the certificate request is not supported: it must be RSA, ECDSA (P-224 to P-521) or Ed25519")
+		return nil, engine.Invalidf("the CSR's key type is not supported: it must be RSA, ECDSA (P-224 to P-521) or Ed25519")
 	}
 	if k := kindOf(csr.PublicKey); k.name == "rsa" && k.bits > maxRSABits { // first: the cost of verifying grows with the square of the size
 		return nil, badRSASize(k.bits)
 	}
 	if err := csr.CheckSignature(); err != nil {
-		return nil, engine.Invalidf("request signature invalid: it is not by the key of the request")
+		return nil, engine.Invalidf("request signature invalid: the CSR is not signed by its own key")
 	}
 	return csr, nil
 }
@@ -58,7 +58,7 @@ func namesOf(csr *x509.CertificateRequest) (*names, error) {
 	n := &names{common: csr.Subject.CommonName, dns: csr.DNSNames, emails: csr.EmailAddresses, ips: csr.IPAddresses, uris: csr.URIs, serial: csr.Subject.SerialNumber}
 	var strange bool
 	if n.other, strange = othersOf(csr.Extensions); strange {
-		return nil, engine.Invalidf("the certificate request asks for alternative names of a kind that is not supported: they may be DNS, e-mail, IP, URI, and otherName of UTF8String")
+		return nil, engine.Invalidf("the CSR has an unsupported type of alternative name: use DNS, e-mail, IP, URI, or otherName with a UTF8String value")
 	}
 	for _, a := range csr.Subject.Names {
 		if text, ok := a.Value.(string); ok && a.Type.Equal(oidUserID()) {
@@ -94,7 +94,7 @@ type bundle struct {
 // parseBundle reads certificates and private keys in PEM, in any order. It ignores CRLs.
 func parseBundle(text string) (*bundle, error) {
 	if len(text) > maxBundle {
-		return nil, engine.Invalidf("the bundle is over the limit of %d bytes", maxBundle)
+		return nil, engine.Invalidf("the bundle exceeds the limit of %d bytes", maxBundle)
 	}
 	blocks, err := usertext.Blocks(text)
 	if err != nil {
@@ -121,11 +121,11 @@ func parseBundle(text string) (*bundle, error) {
 		case block.Type == "X509 CRL":
 			out.hasCRL = true
 		default:
-			return nil, engine.Invalidf("the bundle holds a PEM block that is neither a certificate nor a private key")
+			return nil, engine.Invalidf("the bundle contains a PEM block that is neither a certificate nor a private key")
 		}
 	}
 	if len(out.certs)+len(out.keys) == 0 {
-		return nil, engine.Invalidf("the PEM has only CRLs: give certificates or private keys")
+		return nil, engine.Invalidf("the PEM data contains only CRLs: provide certificates or private keys")
 	}
 	return out, nil
 }

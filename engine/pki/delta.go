@@ -18,7 +18,7 @@ import (
 func (c *crlConfig) checkDelta() error {
 	switch {
 	case c.Delta && !c.AutoRebuild:
-		return engine.Invalidf("enable_delta needs auto_rebuild=true: without it every revocation makes a complete list at once")
+		return engine.Invalidf("enable_delta needs auto_rebuild=true: without it, every revocation rebuilds the complete CRL immediately")
 	case c.Delta && orDefault(c.DeltaEvery, deltaEvery) >= c.lives():
 		return engine.Invalidf("delta_rebuild_interval (%s) must be shorter than expiry (%s)", orDefault(c.DeltaEvery, deltaEvery), c.lives())
 	}
@@ -104,7 +104,7 @@ func freshestCRL(at []string) (pkix.Extension, error) {
 	}
 	value, err := asn1.Marshal(points)
 	if err != nil {
-		return pkix.Extension{}, fmt.Errorf("pki: encode where delta lists are: %w", err)
+		return pkix.Extension{}, fmt.Errorf("pki: encode delta CRL URLs: %w", err)
 	}
 	return pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 46}, Value: value}, nil
 }

@@ -21,7 +21,7 @@ type form struct {
 }
 
 func formatField() engine.Field {
-	return engine.Field{Name: "format", Default: "pem", Help: "pem, der (base64) or pem_bundle (private key, certificate and chain in one)."}
+	return engine.Field{Name: "format", Default: "pem", Help: "Output format: pem, der (base64-encoded) or pem_bundle (private key, certificate and chain together)."}
 }
 
 func privateFormatField() engine.Field {

@@ -9,15 +9,15 @@ import (
 
 // importRoutes bring in certificates and keys of CAs.
 func (h *issuerHandlers) importRoutes() []engine.Route {
-	both := []engine.Field{{Name: "pem_bundle", Required: true, Help: "PEM of certificates and private keys, in any order."}}
-	const help = "Import certificates of CAs, and their keys."
+	both := []engine.Field{{Name: "pem_bundle", Required: true, Help: "Certificates and private keys in PEM format, in any order."}}
+	const help = "Import CA certificates and their keys."
 	brought := engine.Answers{engine.Update: importInfo{}}
 	return []engine.Route{
 		{Path: "config/ca", Help: help, Fields: both, Answers: brought, Write: h.importBundle("pem_bundle", true)},
 		{Path: "issuers/import/bundle", Help: help, Fields: both, Answers: brought, Write: h.importBundle("pem_bundle", true)},
-		{Path: "issuers/import/cert", Help: "Import certificates of CAs.", Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "PEM of certificates."}}, Answers: brought, Write: h.importBundle("pem_bundle", false)},
-		{Path: "intermediate/set-signed", Help: "Import the certificate that was signed for a request.",
-			Fields: []engine.Field{{Name: "certificate", Required: true, Help: "PEM of the certificate, and of those above it."}}, Answers: brought, Write: h.importBundle("certificate", false)},
+		{Path: "issuers/import/cert", Help: "Import CA certificates.", Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "Certificates in PEM format."}}, Answers: brought, Write: h.importBundle("pem_bundle", false)},
+		{Path: "intermediate/set-signed", Help: "Import the signed certificate for an intermediate CA's CSR.",
+			Fields: []engine.Field{{Name: "certificate", Required: true, Help: "The certificate and its parent CAs, in PEM format."}}, Answers: brought, Write: h.importBundle("certificate", false)},
 	}
 }
 
@@ -40,13 +40,13 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 		}
 		for _, cert := range bundle.certs {
 			if !cert.BasicConstraintsValid || !cert.IsCA {
-				return nil, engine.Invalidf("the certificate %s in the bundle is not a CA's: its basic constraints do not say so", serialText(cert.SerialNumber))
+				return nil, engine.Invalidf("the certificate %s in the bundle is not a CA certificate, according to its basic constraints", serialText(cert.SerialNumber))
 			}
 		}
 		got := &imports{mapping: map[string]string{}}
 		var warnings []string
 		if bundle.hasCRL {
-			warnings = append(warnings, "The CRL in the bundle was not imported. To keep its revocations, write each certificate to revoke.")
+			warnings = append(warnings, "The CRL in the bundle was not imported. To keep its revocations, revoke each of its certificates in this mount.")
 		}
 		_, err = configure(ctx, req.Storage, func(c *config) error {
 			if err := got.add(ctx, h.issuers, req, c, bundle); err != nil {
@@ -59,7 +59,7 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 					c.DefaultIssuer = got.withKey[0].ID
 				}
 				if c.FollowLatest {
-					warnings = append(warnings, "The default issuer was left as it was: more than one new issuer came with a key.")
+					warnings = append(warnings, "The default issuer was not changed, because more than one new issuer has a key.")
 				}
 			}
 			return h.lists.listAll(ctx, req, c)

@@ -29,18 +29,18 @@ func (h *issuing) routes() []engine.Route {
 	role := engine.Field{Name: "role", Required: true, Help: "Name of the role."}
 	issuer := ref("issuer_ref")
 	common := slices.Concat([]engine.Field{role}, nameFields(), lifetimeFields(), []engine.Field{formatField(), privateFormatField(),
-		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "The chain ends before the self-signed certificate."},
+		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "Omit self-signed root certificates from the returned chain."},
 		{Name: "user_ids", Type: engine.StringList, Help: "User IDs in the subject."},
 		{Name: "cert_metadata", Help: "Not supported."}})
-	csr := engine.Field{Name: "csr", Required: true, Help: "PEM of the request to sign."}
+	csr := engine.Field{Name: "csr", Required: true, Help: "The CSR to sign, in PEM format."}
 	signing := append([]engine.Field{csr}, common...)
 	verbatim := slices.Concat(signing, param.Fields[signatureOptions](), []engine.Field{
-		{Name: "key_usage", Type: engine.StringList, Default: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}, Help: "Key usages, if the request names none."},
-		{Name: "ext_key_usage", Type: engine.StringList, Help: "Extended key usages, if the request names none."},
-		{Name: "ext_key_usage_oids", Type: engine.StringList, Help: "Extended key usages by OID, if the request names none."},
-		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Heed the issuer's leaf_not_after_behavior, instead of shortening."}})
+		{Name: "key_usage", Type: engine.StringList, Default: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}, Help: "Key usages to set if the CSR specifies none."},
+		{Name: "ext_key_usage", Type: engine.StringList, Help: "Extended key usages to set if the CSR specifies none."},
+		{Name: "ext_key_usage_oids", Type: engine.StringList, Help: "OIDs of the extended key usages to set if the CSR specifies none."},
+		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."}})
 	verbatim = slices.DeleteFunc(verbatim, func(f engine.Field) bool { return f.Name == "role" })
-	const made, signed, taken = "Make a key and a certificate for it.", "Sign a request, within what the role allows.", "Sign a request as it is; never a CA's."
+	const made, signed, taken = "Generate a private key and issue a certificate for it.", "Sign a CSR within the limits of the role.", "Sign a CSR with the values that it contains. This cannot issue a CA certificate."
 	with := func(fields []engine.Field, more ...engine.Field) []engine.Field {
 		return append(slices.Clip(fields), more...)
 	}
@@ -72,7 +72,7 @@ type order struct {
 // order begins one by the role and the issuer that req names.
 func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*order, error) {
 	if req.Data.String("cert_metadata") != "" {
-		return nil, engine.Invalidf("cert_metadata is not supported by this server: leave it out")
+		return nil, engine.Invalidf("cert_metadata is not supported by this server: omit it")
 	}
 	r = r.filled(req.Caller)
 	o := &order{role: r, how: signature{r.SignatureBits, r.PSS}}
@@ -85,7 +85,7 @@ func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*ord
 }
 
 // bodyIssuer is the issuer that a request names beside a path without one.
-var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "The issuer. Another than the usual one is named in the path, which policies look at: issuer/REF/…"}
+var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "Must match the issuer that this path uses. To sign with another issuer, use the path issuer/REF/…, so that policies can restrict it."}
 
 // requested returns the signer that req names, or the usual one. A policy for a path allows only the usual one,
 // so the body cannot choose another. It may name the usual one by its ID or name, as Terraform does.
@@ -119,7 +119,7 @@ func (r *role) lifetime(req *engine.Request) (lifetime, error) {
 		return l, nil
 	}
 	if l.latest, err = time.Parse(time.RFC3339, r.NotAfter); err != nil {
-		return l, engine.Invalidf("unable to parse not_after of the role: it must be of the form YYYY-MM-ddTHH:MM:SSZ")
+		return l, engine.Invalidf("unable to parse the role's not_after: it must be of the form YYYY-MM-ddTHH:MM:SSZ")
 	}
 	if l.ttl == 0 && l.until == "" {
 		l.until, l.anyUntil = r.NotAfter, !r.Lease // a lease ends within the mount's limit, and revokes what would outlive it
@@ -269,7 +269,7 @@ func (h *issuing) signVerbatim(ctx context.Context, req *engine.Request) (*engin
 		return nil, err
 	}
 	if isCA(csr) {
-		return nil, engine.Invalidf("the request asks for the certificate of a CA: use root/sign-intermediate")
+		return nil, engine.Invalidf("the CSR requests a CA certificate: use root/sign-intermediate")
 	}
 	o, err := h.order(ctx, req, r)
 	if err != nil {

@@ -106,7 +106,7 @@ func TestRoleDefaults(t *testing.T) {
 		with("ext_key_usage", "Everything"):            "unknown ext_key_usage",
 		with("ext_key_usage_oids", "1.x"):              "could not parse OID",
 		with("policy_identifiers", "1.x"):              "could not parse policy_identifiers",
-		with("cn_validations", "disabled,email"):       "must stand alone",
+		with("cn_validations", "disabled,email"):       "cannot be combined",
 		with("allowed_other_sans", "1.2.3"):            "could not parse requested other SAN",
 		with("not_after", "tomorrow"):                  "unable to parse not_after",
 		with("signature_bits", 128):                    "unknown signature_bits",
@@ -165,7 +165,7 @@ func TestRoleRefuses(t *testing.T) {
 		with("common_name", "a.example.com", "user_ids", "v-1"):                                        "user_id v-1 is outside the limits of the role",
 		with("common_name", "a.example.com", "serial_number", "t-1"):                                   "serial_number t-1 is outside the limits of the role",
 		with("common_name", "a.example.com", "ttl", "1h", "not_after", "2100-01-01T00:00:00Z"):         "ttl and not_after both set the expiry",
-		with("common_name", "a.example.com", "not_after", "2000-01-01T00:00:00Z"):                      "has passed",
+		with("common_name", "a.example.com", "not_after", "2000-01-01T00:00:00Z"):                      "is in the past",
 		with("common_name", "a.example.com", "cert_metadata", "eA=="):                                  "cert_metadata is not supported",
 	} {
 		refused(t, m, "PUT issue/web", body, want)

@@ -13,10 +13,10 @@ import (
 func issuerFields() []engine.Field {
 	return append([]engine.Field{ref("issuer_ref"),
 		{Name: "issuer_name", Help: "Name of the issuer."},
-		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "A certificate that would outlive the issuer is refused (err; always_enforce_err: also where it is a CA's), shortened (truncate) or issued (permit)."},
-		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers whose certificates are shown as the chain, this one (self) first; empty: it is found."},
+		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: err rejects it, truncate shortens it, and permit issues it. always_enforce_err also rejects CA certificates."},
+		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers to return as the chain, starting with this one (self). If empty, the chain is built automatically."},
 		{Name: "usage", Type: engine.StringList, Default: strings.Split(usagesKnown, ","), Help: "read-only, issuing-certificates, crl-signing, ocsp-signing."},
-		{Name: "revocation_signature_algorithm", Help: "Algorithm that signs lists of revoked certificates: SHA256WithRSA, …; empty: by the key."},
+		{Name: "revocation_signature_algorithm", Help: "Signature algorithm for CRLs, such as SHA256WithRSA. If empty, it is chosen to match the key."},
 	}, urlFields("enable_aia_url_templating")...)
 }
 
@@ -31,7 +31,7 @@ type issuerHandlers struct {
 // issuerRoutes are the life of issuers.
 func (h *issuerHandlers) routes() []engine.Route {
 	return []engine.Route{
-		{Path: "issuers", Help: "The issuers of this mount.", Public: true, Answers: engine.Answers{engine.List: engine.Named[issuerListed]{}}, List: h.listIssuers},
+		{Path: "issuers", Help: "List the issuers.", Public: true, Answers: engine.Answers{engine.List: engine.Named[issuerListed]{}}, List: h.listIssuers},
 		{Path: "issuer/{issuer_ref}", Help: "An issuer: its certificate, chain and settings.", Fields: issuerFields(),
 			Answers: engine.Answers{engine.Read: issuerInfo{}, engine.Update: issuerInfo{}, engine.Patch: issuerInfo{}, engine.Delete: engine.Nothing{}},
 			Read:    h.readIssuer, Write: h.writeIssuer(true), Patch: h.writeIssuer(false), Delete: h.deleteIssuer},
@@ -105,12 +105,12 @@ func editIssuer(d engine.Data, all bool, c *config, e *issuerEntry, r *issuerRec
 	if all || d.Has("leaf_not_after_behavior") {
 		r.Outlive = d.String("leaf_not_after_behavior")
 		if !slices.Contains([]string{outliveErr, outliveAlways, outliveTruncate, outlivePermit}, r.Outlive) {
-			return engine.Invalidf("leaf_not_after_behavior %q is unknown: use truncate to shorten certificates that would outlive the issuer, permit to issue them, and err or always_enforce_err to refuse them", r.Outlive)
+			return engine.Invalidf("unknown leaf_not_after_behavior %q: for certificates that would outlive the issuer, use truncate to shorten them, permit to issue them, or err or always_enforce_err to reject them", r.Outlive)
 		}
 	}
 	if all || d.Has("usage") {
 		if r.Revoked != 0 && d.Has("usage") && slices.Contains(d.Strings("usage"), useIssuing) {
-			return engine.Invalidf("issuer %s is revoked and cannot issue again: remove %s from usage", e.ID, useIssuing)
+			return engine.Invalidf("issuer %s is revoked and can no longer issue certificates: remove %s from usage", e.ID, useIssuing)
 		}
 		if err := r.setUsage(d.Strings("usage")); err != nil {
 			return err
@@ -136,7 +136,7 @@ func editIssuer(d engine.Data, all bool, c *config, e *issuerEntry, r *issuerRec
 			case n == 0 && link.ID != e.ID:
 				return engine.Invalidf("manual_chain must start with this issuer: put self or %s first", e.ID)
 			case slices.Contains(r.ManualChain, link.ID):
-				return engine.Invalidf("manual_chain names the issuer %s twice", link.ID)
+				return engine.Invalidf("manual_chain lists the issuer %s twice", link.ID)
 			}
 			r.ManualChain = append(r.ManualChain, link.ID)
 		}
@@ -153,7 +153,7 @@ func (r *issuerRecord) setUsage(list []string) error {
 		case !slices.Contains(strings.Split(usagesKnown, ","), u):
 			return engine.Invalidf("unknown usage %q; use %s", u, usagesKnown)
 		case u == useCRL && r.cert.KeyUsage != 0 && r.cert.KeyUsage&x509.KeyUsageCRLSign == 0:
-			return engine.Invalidf("this issuer's certificate has no key usage CRLSign: it cannot have the usage crl-signing")
+			return engine.Invalidf("this issuer cannot have the usage crl-signing, because its certificate lacks the CRLSign key usage")
 		case !slices.Contains(usage, u):
 			usage = append(usage, u)
 		}
@@ -175,7 +175,7 @@ func (h *issuerHandlers) deleteIssuer(ctx context.Context, req *engine.Request) 
 		c.Issuers = slices.DeleteFunc(c.Issuers, func(e issuerEntry) bool { return e.ID == id })
 		if c.DefaultIssuer == id {
 			c.DefaultIssuer = ""
-			resp = &engine.Response{Warnings: []string{"Issuer " + id + " was the default. Choose another at config/issuers: until then, roles that use the default issuer cannot issue."}}
+			resp = &engine.Response{Warnings: []string{"Issuer " + id + " was the default. Choose another at config/issuers. Until then, roles that use the default issuer cannot issue certificates."}}
 		}
 		return h.issuers.rechain(ctx, req.Storage, c)
 	})

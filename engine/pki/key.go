@@ -89,7 +89,7 @@ func (c *config) addKey(v storage.View, signer crypto.Signer, name string) (*key
 func fingerprint(public crypto.PublicKey) (string, error) {
 	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
-		return "", engine.Invalidf("a key of this type is not supported: it must be RSA, ECDSA (P-224 to P-521) or Ed25519")
+		return "", engine.Invalidf("unsupported key type: the key must be RSA, ECDSA (P-224 to P-521) or Ed25519")
 	}
 	sum := sha256.Sum256(der)
 	return hex.EncodeToString(sum[:]), nil
@@ -195,7 +195,7 @@ func parsePrivate(der []byte) (crypto.Signer, error) {
 	if s, ok := parsed.(crypto.Signer); err == nil && ok && kindOf(s.Public()).name != "" {
 		return s, nil
 	}
-	return nil, engine.Invalidf("a private key could not be parsed: it must be RSA, EC or Ed25519 in PKCS #8, PKCS #1 or SEC 1, and not encrypted")
+	return nil, engine.Invalidf("a private key could not be parsed: it must be an unencrypted RSA, EC or Ed25519 key in PKCS #8, PKCS #1 or SEC 1 format")
 }
 
 // encodePrivate is a private key as DER in the form that Vault gives it: PKCS #1,

@@ -39,7 +39,7 @@ func (h *keyHandlers) routes() []engine.Route {
 	fields := slices.Concat([]engine.Field{keyName, formatField(), privateFormatField()}, kindFields(), managedKeyFields())
 	var generate []engine.Route // as Vault's API document lists them: generated clients have a function for each
 	for _, kind := range []string{"internal", "exported", "kms"} {
-		generate = append(generate, engine.Route{Path: "keys/generate/" + kind, Help: "Make a key of type " + kind + ".", Fields: fields, Answers: engine.Answers{engine.Update: keyInfo{}},
+		generate = append(generate, engine.Route{Path: "keys/generate/" + kind, Help: "Generate a key of type " + kind + ".", Fields: fields, Answers: engine.Answers{engine.Update: keyInfo{}},
 			Write: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				of := *req
 				of.Data = req.Data.With("type", kind)
@@ -47,11 +47,11 @@ func (h *keyHandlers) routes() []engine.Route {
 			}})
 	}
 	return append(generate, []engine.Route{
-		{Path: "keys", Help: "The keys of this mount.", Answers: engine.Answers{engine.List: engine.Named[keyListed]{}}, List: h.listKeys},
-		{Path: "keys/generate/{type}", Help: "Make a key, for an issuer or a request of type existing.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.generateKey,
-			Fields: append([]engine.Field{typeField("exported: the answer holds the private key; internal: it never leaves.")}, fields...)},
+		{Path: "keys", Help: "List the keys.", Answers: engine.Answers{engine.List: engine.Named[keyListed]{}}, List: h.listKeys},
+		{Path: "keys/generate/{type}", Help: "Generate a key, to use later for an issuer or CSR with the type \"existing\".", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.generateKey,
+			Fields: append([]engine.Field{typeField("With exported, the response contains the private key. With internal, the key is never returned.")}, fields...)},
 		{Path: "keys/import", Help: "Import a private key.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.importKey,
-			Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "PEM of the private key."}, keyName}},
+			Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "The private key in PEM format."}, keyName}},
 		{Path: "key/{key_ref}", Help: "A key: its name and type.", Fields: []engine.Field{ref("key_ref"), keyName},
 			Answers: engine.Answers{engine.Read: keyInfo{}, engine.Update: keyInfo{}, engine.Delete: engine.Nothing{}},
 			Read:    h.readKey, Write: renameKey, Delete: h.deleteKey},
@@ -133,7 +133,7 @@ func (h *keyHandlers) importKey(ctx context.Context, req *engine.Request) (*engi
 		return nil, err
 	}
 	if len(bundle.keys) != 1 || len(bundle.certs) != 0 {
-		return nil, engine.Invalidf("pem_bundle must hold one private key and nothing else")
+		return nil, engine.Invalidf("pem_bundle must contain one private key and nothing else")
 	}
 	name := req.Data.String("key_name")
 	var data map[string]any
@@ -149,7 +149,7 @@ func (h *keyHandlers) importKey(ctx context.Context, req *engine.Request) (*engi
 				return nil
 			}
 			if e.Name != "" { // others may refer to it by that name
-				warnings = []string{"This key is already here as " + e.Name + ", and keeps that name. To rename it, write key_name to key/" + e.Name + "."}
+				warnings = []string{"This key already exists as " + e.Name + ", and keeps that name. To rename it, write key_name to key/" + e.Name + "."}
 				return nil
 			}
 			return c.renameKey(e, name, data)
@@ -235,7 +235,7 @@ func (h *keyHandlers) deleteKey(ctx context.Context, req *engine.Request) (*engi
 		c.Keys = slices.DeleteFunc(c.Keys, func(e keyEntry) bool { return e.ID == id })
 		if c.DefaultKey == id {
 			c.DefaultKey = ""
-			resp = &engine.Response{Warnings: []string{"Deleted key " + id + ", which was the default; the mount has no default key until config/keys names one."}}
+			resp = &engine.Response{Warnings: []string{"Deleted key " + id + ", which was the default. The mount has no default key until you set one at config/keys."}}
 		}
 		return nil
 	})

@@ -22,8 +22,8 @@ type lifetime struct {
 // lifetimeFields are the parameters of a certificate's life.
 func lifetimeFields() []engine.Field {
 	return []engine.Field{
-		{Name: "ttl", Type: engine.Duration, Help: "How long the certificate lives."},
-		{Name: "not_after", Help: "When the certificate ends: YYYY-MM-ddTHH:MM:SSZ."},
+		{Name: "ttl", Type: engine.Duration, Help: "Lifetime of the certificate."},
+		{Name: "not_after", Help: "When the certificate expires, as YYYY-MM-ddTHH:MM:SSZ."},
 	}
 }
 
@@ -47,10 +47,10 @@ func (l lifetime) period(now time.Time) (from, to time.Time, warnings []string, 
 			return from, to, nil, engine.Invalidf("unable to parse not_after: it must be of the form YYYY-MM-ddTHH:MM:SSZ")
 		}
 		if !to.After(now) {
-			return from, to, nil, engine.Invalidf("not_after %s has passed", l.until)
+			return from, to, nil, engine.Invalidf("not_after %s is in the past", l.until)
 		}
 		if limit := now.Add(l.most); !l.anyUntil && l.most > 0 && to.After(limit) {
-			warnings = append(warnings, fmt.Sprintf("not_after %s was not granted: the max_ttl of the role or mount is %s", l.until, l.most))
+			warnings = append(warnings, fmt.Sprintf("not_after %s is too late: the max_ttl of the role or mount is %s", l.until, l.most))
 			to = limit
 		}
 		return from, to, warnings, nil
@@ -76,9 +76,9 @@ func (l lifetime) within(t *x509.Certificate, parent *x509.Certificate, behavior
 	if !l.latest.IsZero() && t.NotAfter.After(l.latest) {
 		end := l.latest.UTC().Format(time.RFC3339)
 		if !l.latest.After(time.Now()) {
-			return nil, engine.Invalidf("not_after %s of the role has passed: change the role to issue more certificates", end)
+			return nil, engine.Invalidf("the role's not_after %s is in the past: update the role to issue more certificates", end)
 		}
-		t.NotAfter, warnings = l.latest, append(warnings, "the certificate expires at "+end+", the not_after of the role")
+		t.NotAfter, warnings = l.latest, append(warnings, "the certificate expires at "+end+", which is the role's not_after")
 	}
 	if parent == nil || !t.NotAfter.After(parent.NotAfter) {
 		return warnings, nil
@@ -88,7 +88,7 @@ func (l lifetime) within(t *x509.Certificate, parent *x509.Certificate, behavior
 	case outliveTruncate:
 		t.NotAfter = parent.NotAfter
 	default:
-		return nil, engine.Invalidf("the certificate would expire at %s, after its issuer (%s): ask for a shorter ttl, renew the issuer, or set its leaf_not_after_behavior to truncate",
+		return nil, engine.Invalidf("the certificate would expire at %s, after its issuer (%s): request a shorter ttl, renew the issuer, or set its leaf_not_after_behavior to truncate",
 			t.NotAfter.UTC().Format(time.RFC3339Nano), parent.NotAfter.UTC().Format(time.RFC3339Nano))
 	}
 	return warnings, nil

@@ -30,13 +30,13 @@ type names struct {
 // nameFields are the parameters that ask for names.
 func nameFields() []engine.Field {
 	return []engine.Field{
-		{Name: "common_name", Help: "Common name; also becomes a DNS or e-mail name, unless exclude_cn_from_sans."},
-		{Name: "alt_names", Type: engine.StringList, Help: "DNS names and e-mail addresses."},
+		{Name: "common_name", Help: "Common name. It is also added as a DNS or e-mail SAN, unless exclude_cn_from_sans is set."},
+		{Name: "alt_names", Type: engine.StringList, Help: "DNS names and e-mail addresses to add as subject alternative names (SANs)."},
 		{Name: "ip_sans", Type: engine.StringList, Help: "IP addresses."},
 		{Name: "uri_sans", Type: engine.StringList, Help: "URIs."},
-		{Name: "other_sans", Type: engine.StringList, Help: "Other names: OID;UTF8:text."},
-		{Name: "serial_number", Help: "Serial number in the subject; the certificate's own is random."},
-		{Name: "exclude_cn_from_sans", Type: engine.Bool, Help: "The common name is no DNS or e-mail name."},
+		{Name: "other_sans", Type: engine.StringList, Help: "Other SANs, each in the format OID;UTF8:value."},
+		{Name: "serial_number", Help: "The serialNumber attribute of the subject. The certificate's own serial number is always random."},
+		{Name: "exclude_cn_from_sans", Type: engine.Bool, Help: "Do not add the common name as a DNS or e-mail SAN."},
 	}
 }
 

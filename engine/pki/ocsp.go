@@ -84,8 +84,8 @@ func (h *responder) keep(k answerKey, a madeAnswer) {
 
 // routes are the ways to ask, without a token. The server has the body of a POST come as the parameter request.
 func (h *responder) routes() (all []engine.Route) {
-	const help = "Whether a certificate has been revoked, by OCSP (RFC 6960)."
-	question := engine.Field{Name: "request", Required: true, Help: "The question, DER in base64; a POST may have the DER as its body, with Content-Type application/ocsp-request."}
+	const help = "Check whether a certificate has been revoked, using OCSP (RFC 6960)."
+	question := engine.Field{Name: "request", Required: true, Help: "The OCSP request, as base64-encoded DER. A POST may instead send the DER as its body, with Content-Type application/ocsp-request."}
 	answer := engine.Stream(typeOCSP)
 	for _, path := range []string{"ocsp", "unified-ocsp"} { // one cluster: both know of all revocations
 		all = append(all,

@@ -164,9 +164,9 @@ func TestSignRevocationList(t *testing.T) {
 		`{}`:                                  "missing required field: crl_number",
 		`{"crl_number":1,"extensions":"x"}`:   "extensions must be a JSON list of objects",
 		`{"crl_number":1,"revoked_certs":{}}`: "revoked_certs must be a JSON list of objects",
-		`{"crl_number":1,"revoked_certs":[{"serial_number":"x"}]}`:                       "is no serial number",
+		`{"crl_number":1,"revoked_certs":[{"serial_number":"x"}]}`:                       "is invalid or appears twice",
 		`{"crl_number":1,"revoked_certs":[{"serial_number":"1","revocation_time":"x"}]}`: "revocation_time must be",
-		`{"crl_number":1,"extensions":[{"id":"2.5.29.20","value":""}]}`:                  "the server writes it",
+		`{"crl_number":1,"extensions":[{"id":"2.5.29.20","value":""}]}`:                  "the server adds it",
 		`{"crl_number":1,"delta_crl_base_number":1}`:                                     "greater than delta_crl_base_number",
 		`{"crl_number":1,"format":"x"}`:                                                  "format must be pem or der",
 	} {

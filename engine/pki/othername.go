@@ -49,7 +49,7 @@ func parseOther(s string) (otherName, error) {
 func parseOID(s string) (asn1.ObjectIdentifier, error) {
 	id, err := x509.ParseOID(strings.TrimSpace(s))
 	if err != nil {
-		return nil, engine.Invalidf("could not parse OID %q: it must be numbers with dots between them", s)
+		return nil, engine.Invalidf("could not parse OID %q: it must be numbers separated by dots", s)
 	}
 	der, err := id.MarshalBinary()
 	if err != nil {

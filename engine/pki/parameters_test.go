@@ -32,7 +32,7 @@ func TestRoleNotAfterIsALimit(t *testing.T) {
 			}
 		}
 		time.Sleep(2 * time.Hour)
-		refused(t, m, "PUT issue/web", with("common_name", "a.test", "ttl", "1h"), "of the role has passed")
+		refused(t, m, "PUT issue/web", with("common_name", "a.test", "ttl", "1h"), "is in the past: update the role")
 	})
 }
 

@@ -81,7 +81,7 @@ func parsePolicy(entry string) (policy, error) {
 		return p, engine.Invalidf("policy_identifiers: %s must be a JSON object with the strings oid, cps and notice", entry)
 	}
 	if u, err := url.Parse(p.CPS); p.CPS != "" && (err != nil || u.Scheme == "" || strings.ContainsFunc(p.CPS, func(r rune) bool { return r > '~' })) {
-		return p, engine.Invalidf("policy_identifiers: cps %q must be a URL in ASCII", p.CPS)
+		return p, engine.Invalidf("policy_identifiers: cps %q must be an ASCII URL", p.CPS)
 	}
 	return p, nil
 }
@@ -100,7 +100,7 @@ type policyQualifier struct {
 func (p policy) information() (policyInformation, error) {
 	id, err := x509.ParseOID(p.OID)
 	if err != nil {
-		return policyInformation{}, engine.Invalidf("could not parse policy_identifiers %q: it must be an OID, numbers with dots between them", p.OID)
+		return policyInformation{}, engine.Invalidf("could not parse policy_identifiers %q: it must be an OID, such as 1.2.3.4", p.OID)
 	}
 	der, err := id.MarshalBinary()
 	info := policyInformation{ID: asn1.RawValue{Tag: asn1.TagOID, Bytes: der}}

@@ -27,8 +27,8 @@ type publishing struct {
 
 // readRoutes show, to anyone, certificates and lists of revoked ones; and to who may, which there are.
 func (h *publishing) routes() []engine.Route {
-	issuer, serial := []engine.Field{ref("issuer_ref")}, []engine.Field{{Name: "serial", Required: true, Help: "Serial number; or ca, ca_chain, crl or delta-crl."}}
-	pages := []engine.Field{{Name: "after", Help: "Begin after this one."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many."}}
+	issuer, serial := []engine.Field{ref("issuer_ref")}, []engine.Field{{Name: "serial", Required: true, Help: "Serial number of the certificate, or one of ca, ca_chain, crl and delta-crl."}}
+	pages := []engine.Field{{Name: "after", Help: "List only the entries after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of entries to return."}}
 	open := func(path, help string, fields []engine.Field, answer any, read engine.Handler) engine.Route {
 		return engine.Route{Path: path, Help: help, Fields: fields, Public: true, Answers: engine.Answers{engine.Read: answer}, Read: read}
 	}
@@ -47,19 +47,19 @@ func (h *publishing) routes() []engine.Route {
 		}))
 	}
 	return append(special, []engine.Route{
-		open("ca", "The certificate of the default issuer, DER.", nil, engine.Maybe{Data: engine.Stream(typeCert)}, h.showIssuer(false)),
-		open("ca/pem", "The certificate of the default issuer, PEM.", nil, engine.Maybe{Data: engine.Stream(typePEM)}, h.showIssuer(true)),
-		open("ca_chain", "The chain of the default issuer, PEM.", nil, engine.Maybe{Data: engine.Stream(typePEM)}, h.showChain),
+		open("ca", "The default issuer's certificate, in DER format.", nil, engine.Maybe{Data: engine.Stream(typeCert)}, h.showIssuer(false)),
+		open("ca/pem", "The default issuer's certificate, in PEM format.", nil, engine.Maybe{Data: engine.Stream(typePEM)}, h.showIssuer(true)),
+		open("ca_chain", "The default issuer's chain, in PEM format.", nil, engine.Maybe{Data: engine.Stream(typePEM)}, h.showChain),
 		open("issuer/{issuer_ref}/json", "An issuer's certificate and chain.", issuer, issuerShown{}, h.issuerJSON),
-		open("issuer/{issuer_ref}/der", "An issuer's certificate, DER.", issuer, engine.Maybe{Data: engine.Stream(typeCert)}, h.showIssuer(false)),
-		open("issuer/{issuer_ref}/pem", "An issuer's certificate, PEM.", issuer, engine.Maybe{Data: engine.Stream(typePEM)}, h.showIssuer(true)),
-		open("cert/{serial}", "A certificate that was issued here, and when it was revoked.", serial, storedInfo{}, h.readCert),
-		open("cert/{serial}/raw", "A certificate that was issued here, DER.", serial, engine.Maybe{Data: engine.Stream("*/*")}, h.rawCert(false)),
-		open("cert/{serial}/raw/pem", "A certificate that was issued here, PEM.", serial, engine.Maybe{Data: engine.Stream("*/*")}, h.rawCert(true)),
-		{Path: "certs", Help: "The serial numbers of the certificates that were issued here.", Fields: pages, Answers: engine.Answers{engine.List: engine.Keys{}}, List: serials(certPrefix)},
-		{Path: "certs/detailed", Help: "The certificates that were issued here: for whom, and until when.", Answers: engine.Answers{engine.List: engine.Named[certListed]{}}, List: listCerts,
-			Fields: []engine.Field{pages[0], {Name: "limit", Type: engine.Int, Default: int64(defaultPage), Help: "Answer at most so many; 1000 are the most."}}},
-		{Path: "certs/revoked", Help: "The serial numbers of those that were revoked.", Fields: pages, Answers: engine.Answers{engine.List: engine.Keys{}}, List: serials(revokedPrefix)},
+		open("issuer/{issuer_ref}/der", "An issuer's certificate, in DER format.", issuer, engine.Maybe{Data: engine.Stream(typeCert)}, h.showIssuer(false)),
+		open("issuer/{issuer_ref}/pem", "An issuer's certificate, in PEM format.", issuer, engine.Maybe{Data: engine.Stream(typePEM)}, h.showIssuer(true)),
+		open("cert/{serial}", "A certificate issued by this mount, and its revocation time.", serial, storedInfo{}, h.readCert),
+		open("cert/{serial}/raw", "A certificate issued by this mount, in DER format.", serial, engine.Maybe{Data: engine.Stream("*/*")}, h.rawCert(false)),
+		open("cert/{serial}/raw/pem", "A certificate issued by this mount, in PEM format.", serial, engine.Maybe{Data: engine.Stream("*/*")}, h.rawCert(true)),
+		{Path: "certs", Help: "List the serial numbers of the certificates issued by this mount.", Fields: pages, Answers: engine.Answers{engine.List: engine.Keys{}}, List: serials(certPrefix)},
+		{Path: "certs/detailed", Help: "List the certificates issued by this mount, with their names and expiry times.", Answers: engine.Answers{engine.List: engine.Named[certListed]{}}, List: listCerts,
+			Fields: []engine.Field{pages[0], {Name: "limit", Type: engine.Int, Default: int64(defaultPage), Help: "Maximum number of entries to return, up to 1000."}}},
+		{Path: "certs/revoked", Help: "List the serial numbers of revoked certificates.", Fields: pages, Answers: engine.Answers{engine.List: engine.Keys{}}, List: serials(revokedPrefix)},
 		unsupported("est/{rest...}", "EST"), unsupported("scep/{rest...}", "SCEP"), unsupported("cmp/{rest...}", "CMPv2"), unsupported("cel/{rest...}", "CEL"),
 	}...)
 }
@@ -89,7 +89,7 @@ const defaultPage, longestPage = 100, 1000
 func listCerts(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	limit := req.Data.Int("limit")
 	if limit <= 0 || limit > longestPage {
-		return nil, engine.Errorf(engine.Invalid, "limit must be between 1 and %d: ask for what follows with after", longestPage)
+		return nil, engine.Errorf(engine.Invalid, "limit must be between 1 and %d: use the after parameter to get the next page", longestPage)
 	}
 	serials, err := req.Storage.List(ctx, certPrefix, serialDigits(req.Data.String("after")), int(limit))
 	if err != nil {

@@ -18,17 +18,17 @@ func (h *publishing) listRoutes() (all []engine.Route) {
 		path, whose, whoses string
 		delta               bool
 	}{
-		{"crl", "The list of certificates that the default issuer has revoked", "The list of certificates that an issuer has revoked", false},
-		{"crl/delta", "What the default issuer has revoked since its last complete list", "What an issuer has revoked since its last complete list", true},
+		{"crl", "The default issuer's CRL", "An issuer's CRL", false},
+		{"crl/delta", "The default issuer's delta CRL (revocations since the last complete CRL)", "An issuer's delta CRL (revocations since the last complete CRL)", true},
 	} {
 		for _, source := range []string{"", "unified-"} {
 			path := source + list.path
-			open(path, list.whose+", DER.", nil, der, h.showList(false, list.delta))
-			open(path+"/pem", list.whose+", PEM.", nil, text, h.showList(true, list.delta))
+			open(path, list.whose+", in DER format.", nil, der, h.showList(false, list.delta))
+			open(path+"/pem", list.whose+", in PEM format.", nil, text, h.showList(true, list.delta))
 			path = "issuer/{issuer_ref}/" + path
 			open(path, list.whoses+".", issuer, listShown{}, h.listJSON(list.delta, crlOfIssuer))
-			open(path+"/der", list.whoses+", DER.", issuer, der, h.showList(false, list.delta))
-			open(path+"/pem", list.whoses+", PEM.", issuer, text, h.showList(true, list.delta))
+			open(path+"/der", list.whoses+", in DER format.", issuer, der, h.showList(false, list.delta))
+			open(path+"/pem", list.whoses+", in PEM format.", issuer, text, h.showList(true, list.delta))
 		}
 	}
 	return all

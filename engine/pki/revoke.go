@@ -30,13 +30,13 @@ type revoking struct {
 
 // revokeRoutes revoke certificates.
 func (h *revoking) routes() []engine.Route {
-	which := []engine.Field{{Name: "serial_number", Help: "Serial number of the certificate."}, {Name: "certificate", Help: "Or the certificate, PEM."}}
+	which := []engine.Field{{Name: "serial_number", Help: "Serial number of the certificate."}, {Name: "certificate", Help: "The certificate in PEM format, as an alternative to serial_number."}}
 	revoked := engine.Answers{engine.Update: engine.Maybe{Data: revokedInfo{}}} // nothing: it had expired
 	return []engine.Route{
 		{Path: "revoke", Help: "Revoke a certificate.", Fields: which, Answers: revoked, Write: h.revokeAny},
-		{Path: "revoke-with-key", Help: "Revoke a certificate whose private key one has.",
-			Fields: append(which[:2:2], engine.Field{Name: "private_key", Required: true, Help: "PEM of the private key."}), Answers: revoked, Write: h.revokeWithKey},
-		{Path: "issuer/{issuer_ref}/revoke", Help: "Revoke an issuer; cannot be undone.", Fields: []engine.Field{ref("issuer_ref")}, Answers: engine.Answers{engine.Update: issuerInfo{}}, Write: h.revokeIssuer},
+		{Path: "revoke-with-key", Help: "Revoke a certificate by presenting its private key.",
+			Fields: append(which[:2:2], engine.Field{Name: "private_key", Required: true, Help: "The private key in PEM format."}), Answers: revoked, Write: h.revokeWithKey},
+		{Path: "issuer/{issuer_ref}/revoke", Help: "Revoke an issuer. This cannot be undone.", Fields: []engine.Field{ref("issuer_ref")}, Answers: engine.Answers{engine.Update: issuerInfo{}}, Write: h.revokeIssuer},
 	}
 }
 
@@ -45,9 +45,9 @@ func (h *revoking) target(ctx context.Context, req *engine.Request) (*x509.Certi
 	serial, text := req.Data.String("serial_number"), req.Data.String("certificate")
 	switch {
 	case serial == "" && text == "":
-		return nil, "", false, engine.Invalidf("say what to revoke: set serial_number or certificate")
+		return nil, "", false, engine.Invalidf("specify the certificate to revoke: set serial_number or certificate")
 	case serial != "" && text != "":
-		return nil, "", false, engine.Invalidf("serial_number and certificate both name what to revoke: remove one of them")
+		return nil, "", false, engine.Invalidf("set serial_number or certificate, not both")
 	case serial != "":
 		cert, authority, err := kept(ctx, req.Storage, serialDigits(serial))
 		if err == nil && cert == nil {
@@ -60,7 +60,7 @@ func (h *revoking) target(ctx context.Context, req *engine.Request) (*x509.Certi
 		return nil, "", false, err
 	}
 	if len(bundle.certs) != 1 || len(bundle.keys) > 0 {
-		return nil, "", false, engine.Invalidf("certificate must be PEM of one certificate")
+		return nil, "", false, engine.Invalidf("certificate must be a single certificate in PEM format")
 	}
 	cert := bundle.certs[0]
 	had, authority, err := kept(ctx, req.Storage, hex.EncodeToString(cert.SerialNumber.Bytes()))
@@ -69,7 +69,7 @@ func (h *revoking) target(ctx context.Context, req *engine.Request) (*x509.Certi
 	}
 	authority, err = h.issuers.authorityOf(ctx, req.Storage, cert)
 	if err == nil && (authority == "" || had != nil) {
-		err = engine.Invalidf("unable to revoke the certificate: it was not issued by an issuer of this mount")
+		err = engine.Invalidf("unable to revoke the certificate: none of this mount's issuers signed it")
 	}
 	return cert, authority, false, err
 }
@@ -125,10 +125,10 @@ func (h *revoking) revokeTarget(ctx context.Context, req *engine.Request, cert *
 		return nil, err
 	}
 	if own != nil {
-		return nil, engine.Invalidf("the certificate is that of issuer %s: revoke it at issuer/%s/revoke", own.ID, own.ID)
+		return nil, engine.Invalidf("the certificate belongs to issuer %s: revoke it at issuer/%s/revoke", own.ID, own.ID)
 	}
 	if !cert.NotAfter.After(time.Now()) {
-		return &engine.Response{Warnings: []string{fmt.Sprintf("Certificate %s has expired, so it needs no revocation and stays out of the CRL.", serialText(cert.SerialNumber))}}, nil
+		return &engine.Response{Warnings: []string{fmt.Sprintf("Certificate %s has already expired, so it was not added to the CRL.", serialText(cert.SerialNumber))}}, nil
 	}
 	if !stored {
 		if err := keep(req.Storage, cert, authority); err != nil {

@@ -65,9 +65,9 @@ func TestRevoke(t *testing.T) {
 	}
 	must(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", two["private_key"]))
 	refused(t, m, "PUT revoke-with-key", with("certificate", two["certificate"], "private_key", one["private_key"]), "private_key does not belong")
-	refused(t, m, "PUT revoke", "{}", "say what to revoke")
+	refused(t, m, "PUT revoke", "{}", "specify the certificate to revoke")
 	refused(t, m, "PUT revoke", with("serial_number", "01:02"), "certificate with serial 01:02 not found")
-	refused(t, m, "PUT revoke", with("certificate", must(t, withRoot(t), "GET cert/ca", "")["certificate"]), "not issued by an issuer of this mount")
+	refused(t, m, "PUT revoke", with("certificate", must(t, withRoot(t), "GET cert/ca", "")["certificate"]), "none of this mount's issuers signed it")
 	refused(t, m, "PUT revoke", with("certificate", must(t, m, "GET cert/ca", "")["certificate"]), "revoke it at issuer/")
 	if got := must(t, m, "LIST certs", ""); len(got["keys"].([]any)) != 3 {
 		t.Errorf("certificates %v", got)

@@ -14,45 +14,45 @@ import (
 // role is what certificates may be issued, and as what. It is stored in the form of
 // the API. One that the cache gives is shared.
 type role struct {
-	Issuer          string   `json:"issuer_ref" default:"default" help:"Issuer: name, ID or default."`
-	TTL             int64    `json:"ttl" param:",seconds" help:"How long certificates live; 0: the mount's default."`
-	MaxTTL          int64    `json:"max_ttl" param:",seconds" help:"How long certificates live at the most; 0: the mount's maximum."`
-	NotAfter        string   `json:"not_after" help:"When certificates expire, unless a request asks for less: YYYY-MM-ddTHH:MM:SSZ."`
-	Before          int64    `json:"not_before_duration" param:",seconds" default:"30s" help:"Certificates begin so long before they are issued, for clocks that are late."`
-	Domains         []string `json:"allowed_domains" help:"Domains that names may be of: see allow_bare_domains, allow_subdomains, allow_glob_domains."`
-	DomainsTemplate bool     `json:"allowed_domains_template" help:"Allowed domains may have templates of the caller's identity, such as {{identity.entity.name}}."`
-	BareDomains     bool     `json:"allow_bare_domains" help:"Names may be an allowed domain itself."`
-	Subdomains      bool     `json:"allow_subdomains" help:"Names may be below an allowed domain, wildcards included."`
-	GlobDomains     bool     `json:"allow_glob_domains" help:"In allowed domains * stands for any text."`
-	Wildcards       bool     `json:"allow_wildcard_certificates" default:"true" help:"Names may have a wildcard in their first label, if they are allowed otherwise."`
-	AnyName         bool     `json:"allow_any_name" help:"All names are allowed that enforce_hostnames and allow_wildcard_certificates let pass."`
-	Localhost       bool     `json:"allow_localhost" default:"true" help:"localhost and localdomain are allowed; with allow_subdomains also names below localhost."`
-	Hostnames       bool     `json:"enforce_hostnames" default:"true" help:"Names must be those of hosts, or e-mail addresses at one."`
-	IPs             bool     `json:"allow_ip_sans" default:"true" help:"IP addresses are allowed."`
-	URIs            []string `json:"allowed_uri_sans" help:"URIs that are allowed; * stands for any text."`
-	URIsTemplate    bool     `json:"allowed_uri_sans_template" help:"The same for allowed_uri_sans."`
-	Others          []string `json:"allowed_other_sans" help:"Other names that are allowed, OID;UTF8:text, where * stands for any text; * alone for all."`
-	Serials         []string `json:"allowed_serial_numbers" help:"Serial numbers of subjects that are allowed; * stands for any text."`
-	UserIDs         []string `json:"allowed_user_ids" help:"User IDs of subjects that are allowed; * stands for any text."`
-	RequireCN       bool     `json:"require_cn" default:"true" help:"A common name is needed."`
-	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"What a common name may be: email, hostname; disabled alone: any text."`
-	Server          bool     `json:"server_flag" default:"true" help:"Certificates are for servers."`
-	Client          bool     `json:"client_flag" default:"true" help:"Certificates are for clients."`
-	CodeSigning     bool     `json:"code_signing_flag" help:"Certificates are for signing code."`
-	Email           bool     `json:"email_protection_flag" help:"Certificates are for e-mail."`
-	KeyType         string   `json:"key_type" default:"rsa" enum:"rsa,ec,ed25519,any" help:"Type of the key; with any, the role only signs requests."`
+	Issuer          string   `json:"issuer_ref" default:"default" help:"Name or ID of the issuer, or default."`
+	TTL             int64    `json:"ttl" param:",seconds" help:"Default lifetime of certificates. 0 uses the mount's default."`
+	MaxTTL          int64    `json:"max_ttl" param:",seconds" help:"Maximum lifetime of certificates. 0 uses the mount's maximum."`
+	NotAfter        string   `json:"not_after" help:"When certificates expire, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry."`
+	Before          int64    `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
+	Domains         []string `json:"allowed_domains" help:"Domains that certificates may be issued for. See allow_bare_domains, allow_subdomains and allow_glob_domains."`
+	DomainsTemplate bool     `json:"allowed_domains_template" help:"Allow identity templates, such as {{identity.entity.name}}, in allowed_domains."`
+	BareDomains     bool     `json:"allow_bare_domains" help:"Allow names that exactly match an allowed domain."`
+	Subdomains      bool     `json:"allow_subdomains" help:"Allow subdomains of the allowed domains, including wildcard names."`
+	GlobDomains     bool     `json:"allow_glob_domains" help:"Treat * in allowed_domains as a wildcard."`
+	Wildcards       bool     `json:"allow_wildcard_certificates" default:"true" help:"Allow a wildcard in the first label of a name. The role's other rules still apply."`
+	AnyName         bool     `json:"allow_any_name" help:"Allow any name. enforce_hostnames and allow_wildcard_certificates still apply."`
+	Localhost       bool     `json:"allow_localhost" default:"true" help:"Allow localhost and localdomain. With allow_subdomains, subdomains of localhost are also allowed."`
+	Hostnames       bool     `json:"enforce_hostnames" default:"true" help:"Require valid host names, including in the domain part of e-mail addresses."`
+	IPs             bool     `json:"allow_ip_sans" default:"true" help:"Allow IP addresses as SANs."`
+	URIs            []string `json:"allowed_uri_sans" help:"Allowed URI SANs. * is a wildcard."`
+	URIsTemplate    bool     `json:"allowed_uri_sans_template" help:"Allow identity templates in allowed_uri_sans."`
+	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and a single * allows all other SANs."`
+	Serials         []string `json:"allowed_serial_numbers" help:"Allowed serial numbers in the subject. * is a wildcard."`
+	UserIDs         []string `json:"allowed_user_ids" help:"Allowed user IDs in the subject. * is a wildcard."`
+	RequireCN       bool     `json:"require_cn" default:"true" help:"Require a common name."`
+	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: email, hostname or both. Set only disabled to allow any string."`
+	Server          bool     `json:"server_flag" default:"true" help:"Mark certificates for server authentication."`
+	Client          bool     `json:"client_flag" default:"true" help:"Mark certificates for client authentication."`
+	CodeSigning     bool     `json:"code_signing_flag" help:"Mark certificates for code signing."`
+	Email           bool     `json:"email_protection_flag" help:"Mark certificates for e-mail protection."`
+	KeyType         string   `json:"key_type" default:"rsa" enum:"rsa,ec,ed25519,any" help:"Key type. With any, the role can sign CSRs but cannot generate keys."`
 	KeyBits         int64    `json:"key_bits" help:"RSA: 2048 (default), 3072, 4096 or 8192; EC: 224, 256 (default), 384 or 521."`
-	KeyUsage        []string `json:"key_usage" default:"DigitalSignature,KeyAgreement,KeyEncipherment" help:"Key usages, by the names of Go's x509.KeyUsage."`
-	ExtKeyUsage     []string `json:"ext_key_usage" help:"Extended key usages, by the names of Go's x509.ExtKeyUsage."`
-	ExtKeyUsageOIDs []string `json:"ext_key_usage_oids" help:"Extended key usages by OID."`
-	CSRCommonName   bool     `json:"use_csr_common_name" default:"true" help:"The common name is taken from the request that is signed."`
-	CSRSANs         bool     `json:"use_csr_sans" default:"true" help:"Alternative names are taken from the request that is signed."`
-	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"The subject's serial number is that of the parameter or else of the request that is signed (json-csr), or of the parameter only (json)."`
+	KeyUsage        []string `json:"key_usage" default:"DigitalSignature,KeyAgreement,KeyEncipherment" help:"Key usages, named as in Go's x509.KeyUsage, such as DigitalSignature."`
+	ExtKeyUsage     []string `json:"ext_key_usage" help:"Extended key usages, named as in Go's x509.ExtKeyUsage, such as ServerAuth."`
+	ExtKeyUsageOIDs []string `json:"ext_key_usage_oids" help:"OIDs of extended key usages."`
+	CSRCommonName   bool     `json:"use_csr_common_name" default:"true" help:"When signing a CSR, use its common name."`
+	CSRSANs         bool     `json:"use_csr_sans" default:"true" help:"When signing a CSR, use its subject alternative names."`
+	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter."`
 	Policies        policies `json:"policy_identifiers" param:",any" help:"Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice."`
-	Constraints     bool     `json:"basic_constraints_valid_for_non_ca" help:"Certificates say that they are no CA's."`
-	NoStore         bool     `json:"no_store" help:"Certificates are not stored: they cannot be listed, or revoked by their serial number."`
+	Constraints     bool     `json:"basic_constraints_valid_for_non_ca" help:"Include the basic constraints extension, marking certificates as non-CA."`
+	NoStore         bool     `json:"no_store" help:"Do not store certificates. They then cannot be listed, or revoked by serial number."`
 	NoStoreMetadata bool     `json:"no_store_metadata" help:"Without effect: no metadata is stored."`
-	Lease           bool     `json:"generate_lease" help:"Certificates are leased: what ends the lease revokes them."`
+	Lease           bool     `json:"generate_lease" help:"Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked."`
 	subject
 	signatureOptions
 }

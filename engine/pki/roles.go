@@ -19,9 +19,9 @@ const rolePrefix = "role/"
 func roleRoutes() []engine.Route {
 	name, fields := engine.Field{Name: "name", Required: true, Help: "Name of the role."}, param.Fields[role]()
 	return []engine.Route{
-		{Path: "roles", Help: "The names of all roles.",
-			Fields: []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}}, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listOf(rolePrefix, nil)},
-		{Path: "roles/{name}", Help: "A role: what certificates may be issued.", Fields: append([]engine.Field{name, {Name: "backend", Help: "Without effect: old clients send it."}}, fields...),
+		{Path: "roles", Help: "List the roles.",
+			Fields: []engine.Field{{Name: "after", Help: "List only the names after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}}, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listOf(rolePrefix, nil)},
+		{Path: "roles/{name}", Help: "A role, which defines the certificates that may be issued.", Fields: append([]engine.Field{name, {Name: "backend", Help: "Without effect: accepted because old clients send it."}}, fields...),
 			Answers: engine.Answers{engine.Read: engine.Shown(fields), engine.Update: engine.Shown(fields), engine.Patch: engine.Shown(fields), engine.Delete: engine.Nothing{}},
 			Exists: func(ctx context.Context, req *engine.Request) (bool, error) {
 				version, err := req.Storage.Version(ctx, rolePrefix+req.Data.String("name"))
@@ -98,7 +98,7 @@ func patchRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 // saveRole takes over what the caller gave, and checks and writes the role in the form of the API.
 func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
 	if !validName(req.Data.String("name")) {
-		return nil, engine.Invalidf("the name of a role is letters, digits and underscores, with dashes and dots inside")
+		return nil, engine.Invalidf("a role name may contain only letters, digits, underscores, dashes and dots, and must not start or end with a dash or dot")
 	}
 	if err := param.Update(req.Data, r); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
 	resp := &engine.Response{}
 	if r.NoStore && r.Lease {
 		r.Lease = false
-		resp.Warnings = append(resp.Warnings, "generate_lease is off: with no_store there is nothing that a lease could revoke")
+		resp.Warnings = append(resp.Warnings, "generate_lease was turned off, because a lease cannot revoke a certificate that is issued with no_store")
 	}
 	resp.Data = param.Show(r)
 	return resp, storage.PutJSON(req.Storage, rolePrefix+req.Data.String("name"), resp.Data)
@@ -120,13 +120,13 @@ func (r *role) complete() error {
 	r.Issuer = cmp.Or(r.Issuer, "default")
 	switch {
 	case r.MaxTTL > 0 && r.TTL > r.MaxTTL:
-		return engine.Invalidf("ttl is longer than max_ttl: lower the one or raise the other")
+		return engine.Invalidf("ttl is longer than max_ttl: lower ttl or raise max_ttl")
 	case r.SerialSource != "json-csr" && r.SerialSource != "json" && r.SerialSource != "":
 		return engine.Invalidf("unknown serial_number_source %q: it must be json-csr or json", r.SerialSource)
 	case len(r.CNValidations) == 0:
 		r.CNValidations = []string{"email", "hostname"}
 	case slices.Contains(r.CNValidations, "disabled") && len(r.CNValidations) > 1:
-		return engine.Invalidf("cn_validations: \"disabled\" must stand alone")
+		return engine.Invalidf("cn_validations: \"disabled\" cannot be combined with other values")
 	}
 	for _, v := range r.CNValidations {
 		if !slices.Contains([]string{"email", "hostname", "disabled"}, v) {

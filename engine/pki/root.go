@@ -25,13 +25,13 @@ func caFields() []engine.Field {
 		return engine.Field{Name: name, Type: engine.StringList, Help: help}
 	}
 	return slices.Concat(nameFields(), param.Fields[subject](), lifetimeFields(), param.Fields[signatureOptions](), []engine.Field{formatField(),
-		{Name: "not_before_duration", Type: engine.Duration, Help: "The certificate begins so long before now; 30 s."},
-		{Name: "max_path_length", Type: engine.Int, Default: int64(-1), Help: "How many CAs may stand between this one and a certificate; -1: no limit but the issuer's."},
-		list("key_usage", "DigitalSignature is added to CertSign and CRLSign; the rest is passed over."),
-		list("permitted_dns_domains", "Domains that certificates below this one may be for."), list("excluded_dns_domains", "Domains that they may not be for."),
-		list("permitted_ip_ranges", "Addresses, as CIDR, that certificates below this one may be for."), list("excluded_ip_ranges", "Addresses that they may not be for."),
-		list("permitted_email_addresses", "E-mail addresses that certificates below this one may be for."), list("excluded_email_addresses", "E-mail addresses that they may not be for."),
-		list("permitted_uri_domains", "Domains of URIs that certificates below this one may be for."), list("excluded_uri_domains", "Domains of URIs that they may not be for."),
+		{Name: "not_before_duration", Type: engine.Duration, Help: "Backdate the certificate by this much. The default is 30s."},
+		{Name: "max_path_length", Type: engine.Int, Default: int64(-1), Help: "Maximum number of intermediate CAs below this CA. With -1, only the issuer's limit applies."},
+		list("key_usage", "Key usages to add to CertSign and CRLSign. Only DigitalSignature is added, and other values are ignored."),
+		list("permitted_dns_domains", "DNS domains that this CA may issue certificates for."), list("excluded_dns_domains", "DNS domains that this CA must not issue certificates for."),
+		list("permitted_ip_ranges", "IP ranges, in CIDR notation, that this CA may issue certificates for."), list("excluded_ip_ranges", "IP ranges, in CIDR notation, that this CA must not issue certificates for."),
+		list("permitted_email_addresses", "E-mail addresses that this CA may issue certificates for."), list("excluded_email_addresses", "E-mail addresses that this CA must not issue certificates for."),
+		list("permitted_uri_domains", "URI domains that this CA may issue certificates for."), list("excluded_uri_domains", "URI domains that this CA must not issue certificates for."),
 	})
 }
 
@@ -45,34 +45,34 @@ type authorityHandlers struct {
 
 // authorityRoutes make certificates of CAs.
 func (h *authorityHandlers) routes() []engine.Route {
-	source := append([]engine.Field{{Name: "key_name", Help: "Name of the key that is made."}, {Name: "key_ref", Default: "default", Help: "The key to use, with the type existing."}, privateFormatField()}, append(managedKeyFields(), kindFields()...)...)
-	kind := typeField("internal: the key never leaves; exported: the answer holds it; existing: the key is key_ref's.")
+	source := append([]engine.Field{{Name: "key_name", Help: "Name for the generated key."}, {Name: "key_ref", Default: "default", Help: "Name or ID of the key to use when type is \"existing\"."}, privateFormatField()}, append(managedKeyFields(), kindFields()...)...)
+	kind := typeField("internal generates a key that is never returned. exported generates a key and returns it. existing uses the key in key_ref.")
 	named := engine.Field{Name: "issuer_name", Help: "Name of the issuer."}
 	root := slices.Concat([]engine.Field{kind, named}, source, caFields())
 	request := slices.Concat(source, nameFields(), param.Fields[subject](), param.Fields[signatureOptions](), []engine.Field{formatField(),
-		{Name: "add_basic_constraints", Type: engine.Bool, Help: "The request says that it is a CA's, as Active Directory wants it."},
-		{Name: "key_usage", Type: engine.StringList, Help: "Key usages to ask for."},
-		{Name: "ttl", Type: engine.Duration, Help: "Without effect: who signs says how long it lives."},
-		{Name: "not_after", Help: "Without effect: who signs says when it ends."},
-		{Name: "not_before_duration", Type: engine.Duration, Help: "Without effect: who signs says when it begins."}})
-	sign := slices.Concat([]engine.Field{{Name: "csr", Required: true, Help: "PEM of the request to sign."}}, caFields(), []engine.Field{
-		{Name: "use_csr_values", Type: engine.Bool, Help: "Subject, names and extensions are the request's."},
-		{Name: "issuer_name", Help: "Without effect: the issuer gets a name where its certificate is imported."},
-		{Name: "private_key_format", Help: "Without effect: the answer holds no key."},
-		{Name: "skid", Help: "Subject key identifier, hex; by default it is computed."},
-		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Heed the issuer's leaf_not_after_behavior, instead of shortening."},
-		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "The chain ends before the self-signed certificate."}})
-	self := []engine.Field{{Name: "certificate", Required: true, Help: "PEM of a certificate that is signed by itself."},
-		{Name: "require_matching_certificate_algorithms", Type: engine.Bool, Help: "Its key must be of the type of the issuer's."}}
-	const makes, asks, signs, crosses = "Make a CA that is signed by itself.", "Make a request for the certificate of a CA.", "Sign the request of a CA.", "Sign a certificate that is signed by itself, for its holder to be trusted by both."
+		{Name: "add_basic_constraints", Type: engine.Bool, Help: "Mark the CSR as a CA request with the basic constraints extension, which Active Directory requires."},
+		{Name: "key_usage", Type: engine.StringList, Help: "Key usages to request."},
+		{Name: "ttl", Type: engine.Duration, Help: "Without effect: the signing CA sets the lifetime."},
+		{Name: "not_after", Help: "Without effect: the signing CA sets the expiry."},
+		{Name: "not_before_duration", Type: engine.Duration, Help: "Without effect: the signing CA sets the start time."}})
+	sign := slices.Concat([]engine.Field{{Name: "csr", Required: true, Help: "The CSR to sign, in PEM format."}}, caFields(), []engine.Field{
+		{Name: "use_csr_values", Type: engine.Bool, Help: "Use the subject, names and extensions from the CSR."},
+		{Name: "issuer_name", Help: "Without effect: name the issuer in the mount that imports its certificate."},
+		{Name: "private_key_format", Help: "Without effect: the response contains no private key."},
+		{Name: "skid", Help: "Subject key identifier, in hex. By default, it is computed from the key."},
+		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."},
+		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "Omit self-signed root certificates from the returned chain."}})
+	self := []engine.Field{{Name: "certificate", Required: true, Help: "A self-signed certificate in PEM format."},
+		{Name: "require_matching_certificate_algorithms", Type: engine.Bool, Help: "Require the certificate's key to have the same type as the issuer's key."}}
+	const makes, asks, signs, crosses = "Generate a self-signed root CA.", "Generate a CSR for an intermediate CA.", "Sign the CSR of an intermediate CA.", "Cross-sign a self-signed CA certificate, so that clients that trust this issuer also trust that CA."
 	issuer := ref("issuer_ref")
 	return []engine.Route{
 		{Path: "root/generate/{type}", Help: makes, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("")},
 		{Path: "issuers/generate/root/{type}", Help: makes, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("")},
-		{Path: "root/rotate/{type}", Help: makes + ` Unless it is named, it is called "next".`, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("next")},
+		{Path: "root/rotate/{type}", Help: makes + ` The issuer's name defaults to "next".`, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("next")},
 		{Path: "intermediate/generate/{type}", Help: asks, Fields: append([]engine.Field{kind}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
 		{Path: "issuers/generate/intermediate/{type}", Help: asks, Fields: append([]engine.Field{kind}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
-		{Path: "intermediate/cross-sign", Help: asks, Fields: append([]engine.Field{{Name: "type", Default: "existing", Help: "existing: the key is key_ref's."}, {Name: "exported", Help: "The same, by its old name; another than type is refused."}}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
+		{Path: "intermediate/cross-sign", Help: asks, Fields: append([]engine.Field{{Name: "type", Default: "existing", Help: "With existing, the key in key_ref is used."}, {Name: "exported", Help: "The type parameter by its old name. If set, it must match type."}}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
 		{Path: "root/sign-intermediate", Help: signs, Fields: append(slices.Clip(sign), bodyIssuer), Answers: engine.Answers{engine.Update: certificateInfo{}}, Write: h.signIntermediate},
 		{Path: "issuer/{issuer_ref}/sign-intermediate", Help: signs, Fields: append(slices.Clip(sign), issuer), Answers: engine.Answers{engine.Update: certificateInfo{}}, Write: h.signIntermediate},
 		{Path: "root/sign-self-issued", Help: crosses, Fields: append(slices.Clip(self), bodyIssuer), Sudo: true, Answers: engine.Answers{engine.Update: crossInfo{}}, Write: h.signSelfIssued},
@@ -230,14 +230,14 @@ func selfSign(t *x509.Certificate, k *key, how signature) (*x509.Certificate, er
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("pki: parse what was made: %w", err)
+		return nil, fmt.Errorf("pki: parse the new certificate: %w", err)
 	}
 	return cert, cert.CheckSignatureFrom(cert)
 }
 
 func (h *authorityHandlers) generateRequest(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	if kind := req.Data.String("exported"); kind != "" && kind != req.Data.String("type") {
-		return nil, engine.Invalidf("exported is %q: name it as type", kind)
+		return nil, engine.Invalidf("exported is %q, which does not match type: set type instead", kind)
 	}
 	form, err := parseForm(req.Data)
 	if err != nil {
@@ -391,7 +391,7 @@ func intermediate(d engine.Data, csr *x509.CertificateRequest) (*x509.Certificat
 		if e.Id.Equal(usage) {
 			var bits asn1.BitString
 			if _, err := asn1.Unmarshal(e.Value, &bits); err != nil {
-				return nil, engine.Invalidf("the key usage that the request asks for could not be parsed")
+				return nil, engine.Invalidf("the key usage in the CSR could not be parsed")
 			}
 			for i := range 9 {
 				t.KeyUsage |= x509.KeyUsage(bits.At(i)) << i
@@ -412,10 +412,10 @@ func (s *signer) bound(t *x509.Certificate) error {
 		return nil
 	}
 	if most == 0 {
-		return engine.Invalidf("issuer %s may sign only leaf certificates, because its max_path_length is 0: sign the CA with an issuer above it", s.ID)
+		return engine.Invalidf("issuer %s may sign only leaf certificates, because its max_path_length is 0: sign the CA with an issuer higher in the chain", s.ID)
 	}
 	if t.MaxPathLen > most-1 {
-		return engine.Invalidf("max_path_length %d is more than the signing certificate, whose own is %d, allows", t.MaxPathLen, most)
+		return engine.Invalidf("max_path_length %d is too high for the signing certificate, whose max_path_length is %d", t.MaxPathLen, most)
 	}
 	if t.MaxPathLen < 0 {
 		t.MaxPathLen, t.MaxPathLenZero = most-1, most == 1
@@ -426,7 +426,7 @@ func (s *signer) bound(t *x509.Certificate) error {
 func (h *authorityHandlers) signSelfIssued(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	block, err := usertext.OneBlock(req.Data.String("certificate"))
 	if err != nil {
-		return nil, engine.Invalidf("certificate must be PEM of one certificate: %v", err)
+		return nil, engine.Invalidf("certificate must be a single certificate in PEM format: %v", err)
 	}
 	given, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -443,7 +443,7 @@ func (h *authorityHandlers) signSelfIssued(ctx context.Context, req *engine.Requ
 		return nil, err
 	}
 	if req.Data.Bool("require_matching_certificate_algorithms") && kindOf(given.PublicKey).name != s.key.Type {
-		return nil, engine.Invalidf("the key of the certificate is not of the type of the issuer's, %s", s.key.Type)
+		return nil, engine.Invalidf("the certificate's key type does not match the issuer's key type, %s", s.key.Type)
 	}
 	t := *given
 	t.ExtraExtensions, t.AuthorityKeyId = nil, nil

@@ -27,17 +27,17 @@ type listSigning struct {
 
 func (h *listSigning) routes() []engine.Route {
 	common := []engine.Field{ref("issuer_ref"),
-		{Name: "crl_number", Type: engine.Int, Required: true, Help: "Number of the list."},
-		{Name: "delta_crl_base_number", Type: engine.Int, Default: int64(-1), Help: "The list is a delta list that adds to the one of this number; -1: it is complete."},
-		{Name: "next_update", Type: engine.Duration, Default: crlExpiry, Help: "How long the list is good for."},
-		{Name: "format", Default: "pem", Help: "pem or der (base64)."}}
+		{Name: "crl_number", Type: engine.Int, Required: true, Help: "CRL number."},
+		{Name: "delta_crl_base_number", Type: engine.Int, Default: int64(-1), Help: "Number of the complete CRL that this delta CRL extends. -1 creates a complete CRL."},
+		{Name: "next_update", Type: engine.Duration, Default: crlExpiry, Help: "How long the CRL is valid."},
+		{Name: "format", Default: "pem", Help: "Output format: pem or der (base64-encoded)."}}
 	answers := engine.Answers{engine.Update: listShown{}}
 	return []engine.Route{
-		{Path: "issuer/{issuer_ref}/sign-revocation-list", Help: "Sign a list of the certificates that the caller names.", Answers: answers, Write: h.signGiven, Fields: append(slices.Clip(common),
-			engine.Field{Name: "revoked_certs", Type: engine.Any, Help: "A list of objects: serial_number, revocation_time (RFC 3339), extensions."},
-			engine.Field{Name: "extensions", Type: engine.Any, Help: "Extensions of the list: id (OID), critical, value (base64)."})},
-		{Path: "issuer/{issuer_ref}/resign-crls", Help: "Sign one list in the place of several by the same issuer.", Answers: answers, Write: h.combine, Fields: append(slices.Clip(common),
-			engine.Field{Name: "crls", Type: engine.StringList, Required: true, Help: "The lists, PEM."})},
+		{Path: "issuer/{issuer_ref}/sign-revocation-list", Help: "Sign a CRL that lists the given certificates.", Answers: answers, Write: h.signGiven, Fields: append(slices.Clip(common),
+			engine.Field{Name: "revoked_certs", Type: engine.Any, Help: "Revoked certificates, as a list of objects with serial_number, revocation_time (RFC 3339) and extensions."},
+			engine.Field{Name: "extensions", Type: engine.Any, Help: "CRL extensions, as a list of objects with id (an OID), critical and value (base64)."})},
+		{Path: "issuer/{issuer_ref}/resign-crls", Help: "Combine several CRLs from the same issuer into one signed CRL.", Answers: answers, Write: h.combine, Fields: append(slices.Clip(common),
+			engine.Field{Name: "crls", Type: engine.StringList, Required: true, Help: "The CRLs to combine, in PEM format."})},
 	}
 }
 
@@ -61,9 +61,9 @@ func parseExtensions(given []givenExtension, own ...string) ([]pkix.Extension, e
 		case err != nil:
 			return nil, engine.Invalidf("the value of extension %s is not base64", g.ID)
 		case slices.Contains(own, id.String()):
-			return nil, engine.Invalidf("extension %s cannot be given: the server writes it", g.ID)
+			return nil, engine.Invalidf("extension %s cannot be set, because the server adds it", g.ID)
 		case slices.ContainsFunc(out, func(e pkix.Extension) bool { return e.Id.Equal(id) }):
-			return nil, engine.Invalidf("extension %s is given twice", g.ID)
+			return nil, engine.Invalidf("extension %s appears twice", g.ID)
 		}
 		out = append(out, pkix.Extension{Id: id, Critical: g.Critical, Value: value})
 	}
@@ -106,7 +106,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 	for n, g := range given {
 		serial := serialDigits(g.Serial)
 		if serial == "" || seen[serial] {
-			return nil, engine.Invalidf("revoked_certs %d: serial_number %q is no serial number, or stands there twice", n+1, g.Serial)
+			return nil, engine.Invalidf("revoked_certs %d: serial_number %q is invalid or appears twice", n+1, g.Serial)
 		}
 		seen[serial] = true
 		digits, _ := hex.DecodeString(serial) // serialDigits has read it
@@ -133,7 +133,7 @@ func takeReason(e *x509.RevocationListEntry) error {
 		}
 		var reason asn1.Enumerated
 		if rest, err := asn1.Unmarshal(ext.Value, &reason); err != nil || len(rest) > 0 {
-			return engine.Invalidf("the reason of the revocation of %s (extension 2.5.29.21) is no DER of an enumerated value", serialText(e.SerialNumber))
+			return engine.Invalidf("the revocation reason for %s (extension 2.5.29.21) is not a DER-encoded enumerated value", serialText(e.SerialNumber))
 		}
 		e.ReasonCode, e.ExtraExtensions = int(reason), slices.Delete(e.ExtraExtensions, n, n+1)
 		return nil
@@ -217,7 +217,7 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 	number, base, format := req.Data.Int("crl_number"), req.Data.Int("delta_crl_base_number"), strings.ToLower(req.Data.String("format"))
 	switch {
 	case i.Key == "" || !slices.Contains(i.Usage, useCRL):
-		return nil, engine.Invalidf("issuer %s cannot sign lists: its key is not here, or it lacks the usage %s", i.ID, useCRL)
+		return nil, engine.Invalidf("issuer %s cannot sign CRLs: its key is not in this mount, or it lacks the usage %s", i.ID, useCRL)
 	case number < 0 || base >= number:
 		return nil, engine.Invalidf("crl_number must be 0 or more, and greater than delta_crl_base_number")
 	case req.Data.Duration("next_update") < time.Second:

@@ -60,7 +60,7 @@ func (m importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if !r.Blank("allow_token_displayname") {
-			into.Lost("roles/"+name, "allow_token_displayname is not supported, so the role refuses those names: use allowed_domains_template")
+			into.Lost("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that it allowed: use allowed_domains_template")
 		}
 		return into.Write(ctx, "roles/"+name, oldRole(r.Drop("allow_token_displayname")))
 	}); err != nil {
@@ -84,7 +84,7 @@ func checkMigrated(from takeover.Foreign) error {
 		return err
 	}
 	if bundle != nil && log == nil {
-		return takeover.WithholdMount("its CA is stored in the form of Vault before 1.11: upgrade the old server first")
+		return takeover.WithholdMount("its CA is stored in the format that Vault used before 1.11: upgrade the old server first")
 	}
 	return from.Pass("config/ca_bundle")
 }
@@ -150,7 +150,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into tak
 	return takeover.Each(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
-			into.Lost("key/"+id, "not imported: it is a managed key, which stays in its device or service. Its issuers cannot sign")
+			into.Lost("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use it cannot sign")
 			return nil
 		}
 		signer, err := parsePrivate(block.Bytes)
@@ -225,7 +225,7 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 func (old *oldIssuer) record(c *config) (issuerEntry, *issuerRecord, error) {
 	block, _ := pem.Decode([]byte(old.Certificate))
 	if block == nil {
-		return issuerEntry{}, nil, engine.Invalidf("its certificate is no PEM")
+		return issuerEntry{}, nil, engine.Invalidf("its certificate is not in PEM format")
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -333,7 +333,7 @@ func (all authorities) importRevocation(ctx context.Context, from takeover.Forei
 	}
 	digits := serialDigits(path.Base(key))
 	if json.Unmarshal(value, &old) != nil || digits == "" {
-		return takeover.WithholdMount("the revocation of the certificate %s cannot be read, so the CRL would lack it", path.Base(key))
+		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate", path.Base(key))
 	}
 	v := revocation{At: old.At, Authority: unknownAuthority, From: list, NotAfter: math.MaxUint32}
 	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
@@ -393,7 +393,7 @@ func (all authorities) listNumbers(ctx context.Context, from takeover.Foreign, i
 func (importing) Lent(internal takeover.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
-		return nil, engine.Invalidf("it does not say which certificate it is for")
+		return nil, engine.Invalidf("the lease does not identify its certificate")
 	}
 	return []byte(digits), nil
 }

@@ -68,18 +68,18 @@ const running = "Running"
 // tidyFields are the parameters of a clean-up.
 func tidyFields() []engine.Field {
 	no := func(name string) engine.Field {
-		return engine.Field{Name: name, Type: engine.Bool, Help: "Without effect: there is nothing of the kind."}
+		return engine.Field{Name: name, Type: engine.Bool, Help: "Without effect: this server stores no such data."}
 	}
 	return []engine.Field{
 		{Name: "tidy_cert_store", Type: engine.Bool, Help: "Remove certificates that have expired."},
-		{Name: "tidy_revoked_certs", Type: engine.Bool, Help: "Remove revocations of certificates that have expired."},
-		{Name: "tidy_expired_issuers", Type: engine.Bool, Help: "Remove issuers that have expired, but not the default one, and no keys."},
-		{Name: "safety_buffer", Type: engine.Duration, Default: 72 * time.Hour, Help: "Keep what has not expired so long ago."},
-		{Name: "issuer_safety_buffer", Type: engine.Duration, Default: 8760 * time.Hour, Help: "Keep issuers that have not expired so long ago."},
-		{Name: "pause_duration", Type: engine.Duration, Help: fmt.Sprintf("Pause after each step of %d records.", tidyBatch)},
+		{Name: "tidy_revoked_certs", Type: engine.Bool, Help: "Remove the revocation records of expired certificates."},
+		{Name: "tidy_expired_issuers", Type: engine.Bool, Help: "Remove expired issuers. The default issuer and all keys are kept."},
+		{Name: "safety_buffer", Type: engine.Duration, Default: 72 * time.Hour, Help: "How long to keep certificates and revocation records after they expire."},
+		{Name: "issuer_safety_buffer", Type: engine.Duration, Default: 8760 * time.Hour, Help: "How long to keep issuers after they expire."},
+		{Name: "pause_duration", Type: engine.Duration, Help: fmt.Sprintf("How long to pause after each batch of %d records.", tidyBatch)},
 		{Name: "tidy_revocation_list", Type: engine.Bool, Of: "tidy_revoked_certs", Help: "Old name of tidy_revoked_certs."},
 		no("tidy_revoked_cert_issuer_associations"), no("tidy_move_legacy_ca_bundle"), no("tidy_revocation_queue"),
-		no("tidy_cross_cluster_revoked_certs"), {Name: "tidy_acme", Type: engine.Bool, Help: "Without effect: orders and accounts of ACME are removed by themselves."},
+		no("tidy_cross_cluster_revoked_certs"), {Name: "tidy_acme", Type: engine.Bool, Help: "Without effect: ACME orders and accounts are removed automatically."},
 		no("tidy_cert_metadata"), no("tidy_cmpv2_nonce_store"),
 		{Name: "revocation_queue_safety_buffer", Type: engine.Duration, Help: "Without effect."}, {Name: "acme_account_safety_buffer", Type: engine.Duration, Help: "Without effect: idle accounts are always deleted after 90 days."},
 	}
@@ -96,17 +96,17 @@ type tidying struct {
 // tidyRoutes clean up.
 func (h *tidying) routes() []engine.Route {
 	auto := append([]engine.Field{
-		{Name: "enabled", Type: engine.Bool, Help: "Clean up by itself."},
-		{Name: "interval_duration", Type: engine.Duration, Help: "Time between two clean-ups; 12 h."},
+		{Name: "enabled", Type: engine.Bool, Help: "Run tidy automatically."},
+		{Name: "interval_duration", Type: engine.Duration, Help: "Time between automatic tidy runs. The default is 12h."},
 		{Name: "min_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: the schedule survives a restart."},
 		{Name: "max_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: the schedule survives a restart."},
-		{Name: "maintain_stored_certificate_counts", Type: engine.Bool, Help: "Not supported: nobody counts certificates."},
-		{Name: "publish_stored_certificate_count_metrics", Type: engine.Bool, Help: "Not supported: nobody counts certificates."}}, tidyFields()...)
+		{Name: "maintain_stored_certificate_counts", Type: engine.Bool, Help: "Not supported: this server does not count certificates."},
+		{Name: "publish_stored_certificate_count_metrics", Type: engine.Bool, Help: "Not supported: this server does not count certificates."}}, tidyFields()...)
 	return []engine.Route{
-		{Path: "tidy", Help: "Begin to remove what has expired.", Fields: tidyFields(), Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: startTidy},
-		{Path: "tidy-status", Help: "The clean-up that runs, or ran last.", Answers: engine.Answers{engine.Read: tidyInfo{}}, Read: tidyStatus},
-		{Path: "tidy-cancel", Help: "End the clean-up that runs.", Answers: engine.Answers{engine.Update: tidyInfo{}}, Write: h.cancelTidy},
-		{Path: "config/auto-tidy", Help: "The clean-up that happens by itself.", Fields: auto, Answers: engine.Answers{engine.Read: autoTidyInfo{}, engine.Update: autoTidyInfo{}}, Read: h.readAutoTidy, Write: writeAutoTidy},
+		{Path: "tidy", Help: "Start a tidy, which removes expired data.", Fields: tidyFields(), Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: startTidy},
+		{Path: "tidy-status", Help: "Status of the running or most recent tidy.", Answers: engine.Answers{engine.Read: tidyInfo{}}, Read: tidyStatus},
+		{Path: "tidy-cancel", Help: "Cancel the running tidy.", Answers: engine.Answers{engine.Update: tidyInfo{}}, Write: h.cancelTidy},
+		{Path: "config/auto-tidy", Help: "Settings for automatic tidy.", Fields: auto, Answers: engine.Answers{engine.Read: autoTidyInfo{}, engine.Update: autoTidyInfo{}}, Read: h.readAutoTidy, Write: writeAutoTidy},
 	}
 }
 
@@ -164,16 +164,16 @@ func startTidy(ctx context.Context, req *engine.Request) (*engine.Response, erro
 		return nil, err
 	}
 	if t.State == running {
-		return &engine.Response{Accepted: true, Warnings: []string{"A tidy is still running, so no other was started. Read tidy-status to follow it."}}, nil
+		return &engine.Response{Accepted: true, Warnings: []string{"A tidy is already running, so a new one was not started. Read tidy-status to follow its progress."}}, nil
 	}
 	var does tidyConfig
 	if err := does.edit(req.Data, true); err != nil {
 		return nil, err
 	}
 	if !does.Certs && !does.Revoked && !does.Issuers {
-		return &engine.Response{Warnings: []string{"Nothing was started. Say what to remove with tidy_cert_store, tidy_revoked_certs or tidy_expired_issuers."}}, nil
+		return &engine.Response{Warnings: []string{"No tidy was started. Choose what to remove with tidy_cert_store, tidy_revoked_certs or tidy_expired_issuers."}}, nil
 	}
-	resp := &engine.Response{Accepted: true, Warnings: []string{"The tidy runs in the background. Read tidy-status to follow it."}}
+	resp := &engine.Response{Accepted: true, Warnings: []string{"The tidy runs in the background. Read tidy-status to follow its progress."}}
 	return resp, t.begin(req, does, false)
 }
 
@@ -226,7 +226,7 @@ func (t *tidyRun) describe() map[string]any {
 		data["error"] = t.Error
 	}
 	if t.State == running {
-		data["message"] = fmt.Sprintf("Tidying %s: %d entries looked at", []string{"certificate store", "revoked certificates", "issuers"}[min(t.Phase, 2)], t.Seen)
+		data["message"] = fmt.Sprintf("Tidying %s: %d entries checked", []string{"certificate store", "revoked certificates", "issuers"}[min(t.Phase, 2)], t.Seen)
 	}
 	return data
 }
@@ -255,7 +255,7 @@ func (a *autoTidy) describe() map[string]any {
 func writeAutoTidy(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	for _, name := range []string{"maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics"} {
 		if req.Data.Bool(name) {
-			return nil, engine.Invalidf("%s: certificates are not counted by this server: leave it out", name)
+			return nil, engine.Invalidf("%s: this server does not count certificates: omit the field", name)
 		}
 	}
 	c, err := configure(ctx, req.Storage, func(c *config) error {
@@ -324,7 +324,7 @@ func (b *backend) Expire(ctx context.Context, req *engine.Request, at int64, id 
 		return err
 	}
 	// Others wait behind it in the index.
-	b.logger.Error("what is due failed and will be tried again", "what", id, "error", err)
+	b.logger.Error("a scheduled task failed; will retry", "what", id, "error", err)
 	req.Due.Add(at+retryAfter, id)
 	return nil
 }
@@ -361,8 +361,8 @@ func (h *tidying) expireTidy(ctx context.Context, req *engine.Request, at int64)
 	case errors.Is(err, storage.ErrConflict) || ctx.Err() != nil:
 		return err
 	case err != nil:
-		h.logger.Error("a clean-up of certificates failed", "error", err)
-		t.finish("Error", "a record could not be read: the server's log says which")
+		h.logger.Error("failed to tidy certificates", "error", err)
+		t.finish("Error", "a record could not be read: see the server's log for details")
 		return t.scheduleAuto(req, c)
 	case !done:
 		return t.next(req, time.Now().Unix()+t.Pause)
@@ -451,7 +451,7 @@ func (h *tidying) tidyIssuers(ctx context.Context, req *engine.Request, t *tidyR
 				return err
 			}
 			if e.ID != c.DefaultIssuer && over(i.cert.NotAfter.Unix(), t.IssuerBuffer) {
-				h.logger.Info("an issuer that has expired is removed; its key is kept", "issuer_id", e.ID, "issuer_name", e.Name, "certificate", pemText("CERTIFICATE", i.Certificate))
+				h.logger.Info("removing an expired issuer; its key is kept", "issuer_id", e.ID, "issuer_name", e.Name, "certificate", pemText("CERTIFICATE", i.Certificate))
 				req.Storage.Delete(issuerPrefix + e.ID)
 				gone = append(gone, e.ID)
 			}

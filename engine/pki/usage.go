@@ -30,7 +30,7 @@ func parseKeyUsage(list []string) (usage x509.KeyUsage, err error) {
 	for _, s := range list {
 		u, ok := keyUsages()[strings.ToLower(s)]
 		if !ok {
-			return 0, engine.Invalidf("unknown key_usage %q: it must be one of the names of Go's x509.KeyUsage, such as DigitalSignature", s)
+			return 0, engine.Invalidf("unknown key_usage %q: use a name from Go's x509.KeyUsage, such as DigitalSignature", s)
 		}
 		usage |= u
 	}
@@ -42,7 +42,7 @@ func putExtKeyUsage(t *x509.Certificate, list, oids []string) error {
 	for _, s := range list {
 		u, ok := extKeyUsages()[strings.ToLower(s)]
 		if !ok {
-			return engine.Invalidf("unknown ext_key_usage %q: it must be one of the names of Go's x509.ExtKeyUsage, such as ServerAuth", s)
+			return engine.Invalidf("unknown ext_key_usage %q: use a name from Go's x509.ExtKeyUsage, such as ServerAuth", s)
 		}
 		t.ExtKeyUsage = append(t.ExtKeyUsage, u)
 	}

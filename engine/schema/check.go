@@ -102,11 +102,11 @@ func checkText(s Object, kind, v, at string) error {
 		return expect(false, at, kind, "a string")
 	}
 	if known := texts(s["enum"]); known != nil && !slices.Contains(known, v) {
-		return fmt.Errorf("%s is %q, which is none of %q", name(at), v, known)
+		return fmt.Errorf("%s is %q, which is not one of %q", name(at), v, known)
 	}
 	if s["format"] == "date-time" {
 		if _, err := time.Parse(time.RFC3339Nano, v); err != nil {
-			return fmt.Errorf("%s is %q, no time", name(at), v)
+			return fmt.Errorf("%s is %q, which is not a time", name(at), v)
 		}
 	}
 	return nil
@@ -118,7 +118,7 @@ func (b *Book) checkMembers(s Object, members map[string]any, at string) error {
 	for _, key := range slices.Sorted(maps.Keys(members)) {
 		p, known := properties[key].(Object)
 		if !known && !open {
-			return fmt.Errorf("%s is not described", name(at+"."+key))
+			return fmt.Errorf("%s is not in the schema", name(at+"."+key))
 		}
 		if !known {
 			p = others

@@ -13,7 +13,7 @@ type keyInfo struct {
 	PlaintextBackup   bool                  `json:"allow_plaintext_backup"`
 	DeletionAllowed   bool                  `json:"deletion_allowed"`
 	AutoRotate        int64                 `json:"auto_rotate_period" help:"Seconds; 0: never."`
-	Keys              map[string]keyVersion `json:"keys" help:"By number."`
+	Keys              map[string]keyVersion `json:"keys" help:"Keyed by version number."`
 	Latest            int                   `json:"latest_version"`
 	MinDecryption     int                   `json:"min_decryption_version"`
 	MinEncryption     int                   `json:"min_encryption_version"`
@@ -25,7 +25,7 @@ type keyInfo struct {
 	Imported          bool                  `json:"imported_key"`
 	AllowRotation     bool                  `json:"imported_key_allow_rotation,omitempty"`
 	SoftDeleted       bool                  `json:"soft_deleted,omitempty"`
-	Size              int                   `json:"key_size,omitempty" help:"Bytes of an HMAC key."`
+	Size              int                   `json:"key_size,omitempty" help:"Size of an HMAC key in bytes."`
 	KDF               string                `json:"kdf,omitempty"`
 	Convergent        bool                  `json:"convergent_encryption,omitempty"`
 	ConvergentVersion int                   `json:"convergent_encryption_version,omitempty"`
@@ -49,7 +49,7 @@ type datakeys struct {
 type exportedKey struct {
 	Name string            `json:"name"`
 	Type string            `json:"type"`
-	Keys map[string]string `json:"keys" help:"By number."`
+	Keys map[string]string `json:"keys" help:"Keyed by version number."`
 }
 
 type csrInfo struct {

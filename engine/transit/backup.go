@@ -105,9 +105,9 @@ func (h *exporting) backup(ctx context.Context, req *engine.Request) (*engine.Re
 	case k == nil:
 		return nil, refusal("invalid key %q", req.Data.String("name"))
 	case !k.Exportable:
-		return nil, refusal("exporting is disallowed on the policy")
+		return nil, refusal("the key cannot be backed up, because it is not exportable")
 	case !k.PlaintextBackup:
-		return nil, refusal("plaintext backup is disallowed on the policy")
+		return nil, refusal("the key cannot be backed up, because allow_plaintext_backup is not set")
 	}
 	out := &backup{Policy: policy{
 		Name: k.name, Size: k.Size, Keys: map[string]entry{}, Derived: k.Derived, Convergent: k.Convergent, Exportable: k.Exportable, PlaintextBackup: k.PlaintextBackup,
@@ -250,7 +250,7 @@ func (v *version) setECDSA(e *entry, curve elliptic.Curve) (err error) {
 	return err
 }
 
-var errBackup = engine.Invalidf("the backup is malformed: it must be what backup has answered, whole")
+var errBackup = engine.Invalidf("the backup is malformed: send the complete value that the backup endpoint returned")
 
 func restore(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
@@ -316,10 +316,10 @@ func (in *backup) parse() (*key, []*version, error) {
 		p.Kind = hmacOnly.is().number
 	}
 	if k.Kind, ok = numbered(p.Kind); !ok {
-		return nil, nil, engine.Invalidf("the backup holds a key of a type that this server does not have")
+		return nil, nil, engine.Invalidf("the backup contains a key type that this server does not support")
 	}
 	if p.Derived && p.KDF != hkdfNumber {
-		return nil, nil, engine.Invalidf("the backup holds a key that is derived by a method of Vault before 0.6, which this server does not have: decrypt its data there")
+		return nil, nil, engine.Invalidf("the backup's key uses a derivation method from before Vault 0.6, which this server does not support: decrypt its data with Vault")
 	}
 	first := max(p.MinAvailable, 1)
 	count := k.Latest - first + 1

@@ -98,7 +98,7 @@ func parseTask(req *engine.Request) (t task, err error) {
 }
 
 func parseBatch(raw []byte) ([]item, error) {
-	bad := engine.Invalidf("failed to parse batch_input: it must be a list of objects, whose values are text; key_version is a number")
+	bad := engine.Invalidf("failed to parse batch_input: it must be a list of objects with string values, except that key_version is a number")
 	d := json.NewDecoder(bytes.NewReader(raw))
 	if t, err := d.Token(); err != nil || t != json.Delim('[') {
 		return nil, bad
@@ -184,7 +184,7 @@ func (t task) response(results []result) *engine.Response {
 func (t task) respondStrictly(ctx context.Context, d engine.Data, do func(*item) (result, error)) (*engine.Response, error) {
 	partial := d.Int("partial_failure_response_code")
 	if partial != 0 && (partial < 200 || partial > 599 || partial == http.StatusNoContent || partial == http.StatusNotModified) {
-		return nil, engine.Invalidf("partial_failure_response_code must be a status code that has a body, from 200 to 599")
+		return nil, engine.Invalidf("partial_failure_response_code must be an HTTP status from 200 to 599 that allows a response body")
 	}
 	results, failures, err := t.run(ctx, do)
 	if err != nil {

@@ -16,17 +16,17 @@ type certifying struct{ keys *keyStore }
 
 // certificateRoutes are csr and set-certificate.
 func (h *certifying) routes() []engine.Route {
-	version := engine.Field{Name: "version", Help: "Number of a version, or latest (default)."}
+	version := engine.Field{Name: "version", Help: "Version number, or latest (the default)."}
 	return []engine.Route{
 		{
 			Path: "keys/{name}/csr", Help: "Sign a certificate signing request with a key.",
-			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "PEM of a request to take over, but for its key; an empty one otherwise."}},
+			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "Optional CSR in PEM format to use as a template. Its subject and extensions are copied, and its key is replaced."}},
 			Answers: engine.Answers{engine.Update: csrInfo{}},
 			Write:   h.signCSR,
 		},
 		{
-			Path: "keys/{name}/set-certificate", Help: "Keep the certificates of a key beside it.",
-			Fields:  []engine.Field{name("Name of the key."), version, {Name: "certificate_chain", Required: true, Help: "PEM of certificates, the key's own first, each signed by the next."}},
+			Path: "keys/{name}/set-certificate", Help: "Store a certificate chain with a key.",
+			Fields:  []engine.Field{name("Name of the key."), version, {Name: "certificate_chain", Required: true, Help: "Certificate chain in PEM format, starting with the key's own certificate. Each certificate must be signed by the next."}},
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Write:   h.setCertificate,
 		},
@@ -75,7 +75,7 @@ func (h *certifying) signCSR(ctx context.Context, req *engine.Request) (*engine.
 	if s := req.Data.String("csr"); s != "" {
 		block, err := usertext.OneBlock(s)
 		if err != nil {
-			return nil, engine.Invalidf("csr must be PEM of one request: %v", err)
+			return nil, engine.Invalidf("csr must be a single CSR in PEM format: %v", err)
 		}
 		given, err := x509.ParseCertificateRequest(block.Bytes)
 		if err != nil {
@@ -129,18 +129,18 @@ func parseChain(text string) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate
 	blocks, err := usertext.Blocks(text)
 	if err != nil && strings.TrimSpace(text) != "" {
-		return nil, engine.Invalidf("certificate_chain must be PEM of certificates: %v", err)
+		return nil, engine.Invalidf("certificate_chain must be certificates in PEM format: %v", err)
 	}
 	for _, block := range blocks {
 		if block.Type != "CERTIFICATE" {
-			return nil, engine.Invalidf("certificate_chain must be PEM of certificates")
+			return nil, engine.Invalidf("certificate_chain must be certificates in PEM format")
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return nil, engine.Invalidf("certificate %d of the chain could not be parsed", len(chain)+1)
 		}
 		if i := len(chain); i > 0 && chain[i-1].CheckSignatureFrom(c) != nil {
-			return nil, engine.Invalidf("certificate %d of the chain is not signed by the next: order it from the key's own certificate up", i)
+			return nil, engine.Invalidf("certificate %d of the chain is not signed by the next one: start with the key's own certificate, and follow each with its issuer", i)
 		}
 		if chain = append(chain, c); len(chain) > maxChain {
 			return nil, engine.Invalidf("certificate_chain has more than %d certificates", maxChain)

@@ -28,14 +28,14 @@ type cacheSettings struct {
 func configRoutes() []engine.Route {
 	return []engine.Route{
 		{
-			Path: "config/keys", Help: "Settings for all keys of the mount.",
-			Fields:  []engine.Field{{Name: "disable_upsert", Type: engine.Bool, Help: "An encryption does not make its key."}},
+			Path: "config/keys", Help: "Settings for all keys in the mount.",
+			Fields:  []engine.Field{{Name: "disable_upsert", Type: engine.Bool, Help: "Do not create a missing key on an encrypt request."}},
 			Answers: engine.Answers{engine.Read: settings{}, engine.Update: settings{}},
 			Read:    readSettings, Write: writeSettings,
 		},
 		{
-			Path: "cache-config", Help: "Size of Vault's cache of keys; it has no effect here.",
-			Fields:  []engine.Field{{Name: "size", Type: engine.Int, Help: "Number of keys; 0: unlimited, else at least 10."}},
+			Path: "cache-config", Help: "Size of the key cache. It is accepted for compatibility with Vault, and has no effect.",
+			Fields:  []engine.Field{{Name: "size", Type: engine.Int, Help: "Number of keys to cache: at least 10, or 0 for no limit."}},
 			Answers: engine.Answers{engine.Read: cacheSettings{}, engine.Update: cacheSettings{}},
 			Read:    readCache, Write: writeCache,
 		},
@@ -86,6 +86,6 @@ func writeCache(_ context.Context, req *engine.Request) (*engine.Response, error
 	}
 	return &engine.Response{
 		Data:     s,
-		Warnings: []string{"this server bounds its cache of keys by itself: the size is kept, and changes nothing"},
+		Warnings: []string{"the size was stored but has no effect, because this server limits its key cache automatically"},
 	}, storage.PutJSON(req.Storage, cacheKey, s)
 }

@@ -33,7 +33,7 @@ func (b *backend) Expire(ctx context.Context, req *engine.Request, at int64, nam
 		return k.save(req, at)
 	}
 	// Others wait behind it in the index.
-	b.logger.Error("a key could not be rotated and will be tried again", "key", name, "after", retryAfter, "error", err)
+	b.logger.Error("failed to rotate a key; will retry", "key", name, "after", retryAfter, "error", err)
 	req.Due.Add(now.Add(retryAfter).Unix(), name)
 	return nil
 }

@@ -14,49 +14,49 @@ type encrypting struct{ keys *keyStore }
 
 // cipherRoutes are encrypt, decrypt, rewrap and datakey.
 func (h *encrypting) routes() []engine.Route {
-	context := engine.Field{Name: "context", Help: "Base64 of the context that a derived key needs."}
-	nonce := engine.Field{Name: "nonce", Help: "Base64 of a 12-byte nonce; only for convergent keys of Vault 0.6.1."}
-	keyVersion := engine.Field{Name: "key_version", Type: engine.Int, Help: "Version of the key to use; the latest if 0."}
-	data := engine.Field{Name: "associated_data", Help: "Base64 of data to authenticate with an AEAD cipher."}
-	reference := engine.Field{Name: "reference", Help: "Text that comes back beside the result; in a batch's items only."}
-	input := engine.Field{Name: "batch_input", Type: engine.Any, Help: "List of objects to work on in one request, each with the parameters of one."}
-	partial := engine.Field{Name: "partial_failure_response_code", Type: engine.Int, Help: "HTTP status if some, not all, of a batch fail; 400 otherwise."}
+	context := engine.Field{Name: "context", Help: "Base64-encoded context for key derivation. Required for a derived key."}
+	nonce := engine.Field{Name: "nonce", Help: "Base64-encoded 12-byte nonce. Only for convergent keys from Vault 0.6.1."}
+	keyVersion := engine.Field{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."}
+	data := engine.Field{Name: "associated_data", Help: "Base64-encoded associated data, which an AEAD cipher authenticates but does not encrypt."}
+	reference := engine.Field{Name: "reference", Help: "A string that is returned with the result. Used only in batch items."}
+	input := engine.Field{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with the parameters of a single operation."}
+	partial := engine.Field{Name: "partial_failure_response_code", Type: engine.Int, Help: "HTTP status to return if only some items in a batch fail. The default is 400."}
 	padding := func(name string) engine.Field {
-		return engine.Field{Name: name, Default: paddingOAEP, Help: "Padding of an RSA key: oaep or pkcs1v15."}
+		return engine.Field{Name: name, Default: paddingOAEP, Help: "Padding scheme for an RSA key: oaep or pkcs1v15."}
 	}
-	ciphertext := engine.Field{Name: "ciphertext", Help: "Text that encrypt answered."}
+	ciphertext := engine.Field{Name: "ciphertext", Help: "Ciphertext returned by encrypt."}
 	return []engine.Route{
 		{
-			Path: "encrypt/{name}", Help: "Encrypt with a key, which is made if the caller may create it.",
-			Fields: []engine.Field{name("Name of the key."), {Name: "plaintext", Help: "Base64 of what to encrypt."}, context, nonce, data, keyVersion, padding("padding_scheme"), reference, input, partial,
-				{Name: "type", Default: string(aes256), Help: "Type of the key, if it is made."},
-				{Name: "convergent_encryption", Type: engine.Bool, Help: "Whether a key that is made encrypts equal plaintexts equally."}},
+			Path: "encrypt/{name}", Help: "Encrypt data. A missing key is created if the caller has the create capability.",
+			Fields: []engine.Field{name("Name of the key."), {Name: "plaintext", Help: "Base64-encoded plaintext to encrypt."}, context, nonce, data, keyVersion, padding("padding_scheme"), reference, input, partial,
+				{Name: "type", Default: string(aes256), Help: "Key type to use if this request creates the key."},
+				{Name: "convergent_encryption", Type: engine.Bool, Help: "If this request creates the key, enable convergent encryption: the same plaintext always produces the same ciphertext."}},
 			Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}},
 			Exists:  exists, Write: h.encrypt,
 		},
 		{
-			Path: "decrypt/{name}", Help: "Decrypt what a key has encrypted.",
+			Path: "decrypt/{name}", Help: "Decrypt a ciphertext.",
 			Fields:  []engine.Field{name("Name of the key."), ciphertext, context, nonce, data, padding("padding_scheme"), reference, input, partial},
 			Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}},
 			Write:   h.decrypt,
 		},
 		{
-			Path: "rewrap/{name}", Help: "Encrypt again with the latest version of a key, without showing the plaintext.",
+			Path: "rewrap/{name}", Help: "Re-encrypt a ciphertext with the latest key version, without returning the plaintext.",
 			Fields:  []engine.Field{name("Name of the key."), ciphertext, context, nonce, data, keyVersion, padding("decrypt_padding_scheme"), padding("encrypt_padding_scheme"), reference, input, partial},
 			Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}},
 			Write:   h.rewrap,
 		},
 		{
-			Path: "datakey/{plaintext}/{name}", Help: "Make a random key and encrypt it; wrapped does not show it, plaintext does.",
-			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext or wrapped."}, name("Name of the key that encrypts."), context, nonce, data, keyVersion, padding("padding_scheme"),
+			Path: "datakey/{plaintext}/{name}", Help: "Generate a data key and return it encrypted. The plaintext type also returns the unencrypted key.",
+			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext returns both the encrypted and the unencrypted key. wrapped returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new key in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: result{}},
 			Write:   h.datakey,
 		},
 		{
-			Path: "datakeys/{plaintext}/{name}", Help: "Make several random keys and encrypt them; wrapped does not show them, plaintext does.",
-			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext or wrapped."}, name("Name of the key that encrypts."), context, nonce, data, keyVersion, padding("padding_scheme"),
-				{Name: "count", Type: engine.Int, Required: true, Help: "How many keys to make."},
+			Path: "datakeys/{plaintext}/{name}", Help: "Generate several data keys and return them encrypted. The plaintext type also returns the unencrypted keys.",
+			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext returns both the encrypted and the unencrypted key. wrapped returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
+				{Name: "count", Type: engine.Int, Required: true, Help: "Number of keys to generate."},
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new keys in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: datakeys{}},
 			Write:   h.datakeys,
@@ -99,7 +99,7 @@ func (h *encrypting) encryptionKey(ctx context.Context, req *engine.Request, ite
 		}
 	}
 	if contexts != 0 && contexts != len(items) {
-		return nil, engine.Invalidf("only some items of batch_input have a context: give one to each, or split the batch")
+		return nil, engine.Invalidf("only some items in batch_input have a context: set a context on every item, or split the batch")
 	}
 	k, err := h.keys.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {

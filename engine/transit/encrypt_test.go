@@ -121,7 +121,7 @@ func TestDerivedAndConvergent(t *testing.T) {
 		seen[nonce] = true
 	}
 	refused(t, m, "PUT keys/x", with("convergent_encryption", true), "also needs derived=true")
-	refused(t, m, "PUT keys/x", with("derived", true, "convergent_encryption", true, "type", "ed25519"), "leave out convergent_encryption")
+	refused(t, m, "PUT keys/x", with("derived", true, "convergent_encryption", true, "type", "ed25519"), "omit convergent_encryption")
 	refused(t, m, "PUT keys/x", with("derived", true, "type", "rsa-2048"), "rsa-2048 cannot be derived")
 }
 
@@ -177,7 +177,7 @@ func TestCiphertextErrors(t *testing.T) {
 		refused(t, m, "PUT encrypt/k", body, want)
 	}
 	must(t, m, "PUT keys/k/config", with("min_encryption_version", 2))
-	refused(t, m, "PUT encrypt/k", with("plaintext", fox, "key_version", 1), "version 1 is retired for encryption")
+	refused(t, m, "PUT encrypt/k", with("plaintext", fox, "key_version", 1), "version 1 can no longer be used for encryption")
 	refused(t, m, "PUT decrypt/none", with("ciphertext", c), "encryption key not found")
 	must(t, m, "PUT keys/e", with("type", "ed25519"))
 	refused(t, m, "PUT encrypt/e", with("plaintext", fox), "message encryption not supported for key type ed25519")
@@ -240,7 +240,7 @@ func TestBatch(t *testing.T) {
 	refused(t, m, "PUT encrypt/k", with("batch_input", "s3cret"), "failed to parse batch_input")
 	refused(t, m, "PUT encrypt/k", with("batch_input", []any{map[string]any{"plaintext": 5}}), "failed to parse batch_input")
 	refused(t, m, "PUT encrypt/k", `{"batch_input":[`+strings.Repeat("{},", maxItems)+`{}]}`, "more than 100000 items")
-	refused(t, m, "PUT encrypt/k", with("batch_input", []any{map[string]any{"plaintext": fox, "context": here}, good}), "only some items of batch_input have a context")
+	refused(t, m, "PUT encrypt/k", with("batch_input", []any{map[string]any{"plaintext": fox, "context": here}, good}), "only some items in batch_input have a context")
 	refused(t, m, "PUT encrypt/k", with("batch_input", []any{good}, "partial_failure_response_code", 204), "partial_failure_response_code")
 	refused(t, m, "PUT decrypt/none", with("batch_input", []any{good}), "encryption key not found")
 }

@@ -29,21 +29,21 @@ type exporting struct{ keys *keyStore }
 
 // exportRoutes are export, byok-export, backup and restore.
 func (h *exporting) routes() []engine.Route {
-	version := engine.Field{Name: "version", Help: "Number of a version, or latest; all if left out."}
+	version := engine.Field{Name: "version", Help: "Version number, or latest. If omitted, all versions are exported."}
 	exported := []engine.Field{{Name: "type", Help: "encryption-key, signing-key, hmac-key, public-key or certificate-chain."}, name("Name of the key."), version}
-	wrapped := []engine.Field{{Name: "destination", Help: "Name of the RSA key to wrap for."}, {Name: "source", Help: "Name of the key to wrap."}, version,
-		{Name: "hash", Default: "SHA256", Help: "Hash of the RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."}}
-	restored := []engine.Field{{Name: "name", Help: "Name of the restored key; that of the backup if left out."}, {Name: "backup", Required: true, Help: "What backup answered, here or on Vault."},
-		{Name: "force", Type: engine.Bool, Help: "Replace a key of that name."}}
+	wrapped := []engine.Field{{Name: "destination", Help: "Name of the RSA key to wrap with."}, {Name: "source", Help: "Name of the key to wrap."}, version,
+		{Name: "hash", Default: "SHA256", Help: "Hash function for RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."}}
+	restored := []engine.Field{{Name: "name", Help: "Name for the restored key. The default is the name in the backup."}, {Name: "backup", Required: true, Help: "A backup from this server or from Vault."},
+		{Name: "force", Type: engine.Bool, Help: "Replace an existing key that has the same name."}}
 	material := engine.Answers{engine.Read: exportedKey{}}
 	return []engine.Route{
-		{Path: "export/{type}/{name}", Help: "The material of an exportable key.", Fields: exported, Answers: material, Read: h.export},
-		{Path: "export/{type}/{name}/{version}", Help: "The material of one version of an exportable key.", Fields: exported, Answers: material, Read: h.export},
-		{Path: "byok-export/{destination}/{source}", Help: "The material of an exportable key, wrapped for import elsewhere.", Fields: wrapped, Answers: material, Read: h.exportWrapped},
-		{Path: "byok-export/{destination}/{source}/{version}", Help: "The material of one version, wrapped for import elsewhere.", Fields: wrapped, Answers: material, Read: h.exportWrapped},
-		{Path: "backup/{name}", Help: "A whole key, in plaintext.", Fields: []engine.Field{name("Name of the key.")}, Answers: engine.Answers{engine.Read: backupInfo{}}, Read: h.backup},
-		{Path: "restore", Help: "Make a key of a backup.", Fields: restored, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: restore},
-		{Path: "restore/{name}", Help: "Make a key of a backup.", Fields: restored, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: restore},
+		{Path: "export/{type}/{name}", Help: "Export an exportable key.", Fields: exported, Answers: material, Read: h.export},
+		{Path: "export/{type}/{name}/{version}", Help: "Export one version of an exportable key.", Fields: exported, Answers: material, Read: h.export},
+		{Path: "byok-export/{destination}/{source}", Help: "Export an exportable key, wrapped for import into another system.", Fields: wrapped, Answers: material, Read: h.exportWrapped},
+		{Path: "byok-export/{destination}/{source}/{version}", Help: "Export one version of a key, wrapped for import into another system.", Fields: wrapped, Answers: material, Read: h.exportWrapped},
+		{Path: "backup/{name}", Help: "Back up a key with all its versions, in plaintext.", Fields: []engine.Field{name("Name of the key.")}, Answers: engine.Answers{engine.Read: backupInfo{}}, Read: h.backup},
+		{Path: "restore", Help: "Restore a key from a backup.", Fields: restored, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: restore},
+		{Path: "restore/{name}", Help: "Restore a key from a backup.", Fields: restored, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: restore},
 	}
 }
 
@@ -52,7 +52,7 @@ func (h *exporting) export(ctx context.Context, req *engine.Request) (*engine.Re
 	switch sort {
 	case encryptionKey, signingKey, hmacKey, publicKey, certificateChain:
 	case "cmac-key":
-		return nil, engine.Invalidf("CMAC is an Enterprise feature of Vault that this server does not have")
+		return nil, engine.Invalidf("CMAC is a Vault Enterprise feature that this server does not support")
 	default:
 		return nil, engine.Invalidf("invalid export type: %s", strconv.Quote(sort))
 	}
@@ -196,9 +196,9 @@ func (h *exporting) exportWrapped(ctx context.Context, req *engine.Request) (*en
 	}
 	switch {
 	case to == nil:
-		return nil, engine.Invalidf("no such destination key to export to")
+		return nil, engine.Invalidf("the destination key does not exist")
 	case from == nil:
-		return nil, engine.Invalidf("no such source key for export")
+		return nil, engine.Invalidf("the source key does not exist")
 	case !from.Exportable:
 		return nil, engine.Invalidf("key is not exportable")
 	case to.Kind.is().bits == 0:

@@ -59,23 +59,23 @@ type hashing struct{ keys *keyStore }
 // hashRoutes are hash, hmac and random.
 func (h *hashing) routes() []engine.Route {
 	algorithm := engine.Field{Name: "algorithm", Help: "sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384 or sha3-512."}
-	inURL := engine.Field{Name: "urlalgorithm", Help: "The algorithm, in the path."}
-	input := engine.Field{Name: "input", Help: "Base64 of the input."}
-	format := engine.Field{Name: "format", Help: "hex or base64."}
+	inURL := engine.Field{Name: "urlalgorithm", Help: "Hash algorithm, as part of the path."}
+	input := engine.Field{Name: "input", Help: "Base64-encoded input."}
+	format := engine.Field{Name: "format", Help: "Output encoding: hex or base64."}
 	hashed := []engine.Field{input, algorithm, inURL, format}
 	mac := []engine.Field{name("Name of the key."), input, algorithm, inURL,
-		{Name: "key_version", Type: engine.Int, Help: "Version of the key to use; the latest if 0."},
-		{Name: "batch_input", Type: engine.Any, Help: "List of objects to work on in one request: input and reference."}}
-	bytes := []engine.Field{{Name: "urlbytes", Help: "Number of bytes, or the source, in the path."}, {Name: "bytes", Type: engine.Int, Default: int64(32), Help: "Number of bytes."},
-		{Name: "source", Help: "platform (default) or all; seal is not supported."}, format}
+		{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."},
+		{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with input and reference."}}
+	bytes := []engine.Field{{Name: "urlbytes", Help: "Number of bytes, or the entropy source, as part of the path."}, {Name: "bytes", Type: engine.Int, Default: int64(32), Help: "Number of bytes."},
+		{Name: "source", Help: "Entropy source: platform (the default) or all. seal is not supported."}, format}
 	return []engine.Route{
 		{Path: "hash", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},
 		{Path: "hash/{urlalgorithm}", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},
-		{Path: "hmac/{name}", Help: "The HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: h.hmac},
-		{Path: "hmac/{name}/{urlalgorithm}", Help: "The HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: h.hmac},
-		{Path: "random", Help: "Random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
-		{Path: "random/{urlbytes}", Help: "Random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
-		{Path: "random/{source}/{urlbytes}", Help: "Random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
+		{Path: "hmac/{name}", Help: "Generate the HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: h.hmac},
+		{Path: "hmac/{name}/{urlalgorithm}", Help: "Generate the HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: h.hmac},
+		{Path: "random", Help: "Generate random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
+		{Path: "random/{urlbytes}", Help: "Generate random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
+		{Path: "random/{source}/{urlbytes}", Help: "Generate random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
 	}
 }
 
@@ -137,14 +137,14 @@ func randomBytes(_ context.Context, req *engine.Request) (*engine.Response, erro
 		var err error
 		if n, err = strconv.ParseInt(s, 10, 64); err != nil {
 			if source != "" {
-				return nil, engine.Invalidf("error parsing url-set byte count: %s is no number", strconv.Quote(s))
+				return nil, engine.Invalidf("invalid byte count in the path: %s is not a number", strconv.Quote(s))
 			}
 			n, source = d.Int("bytes"), s
 		}
 	}
 	switch {
 	case source == "seal":
-		return nil, engine.Invalidf("the source seal is an Enterprise feature of Vault that this server does not have: use platform")
+		return nil, engine.Invalidf("the entropy source \"seal\" is a Vault Enterprise feature that this server does not support: use platform")
 	case source != "" && source != "platform" && source != "all":
 		return nil, engine.Invalidf("unsupported entropy source %s; must be \"platform\" or \"all\"", strconv.Quote(source))
 	case n < 1:

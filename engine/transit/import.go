@@ -38,27 +38,27 @@ type importing struct {
 // importRoutes are the ways of foreign keys into the engine (BYOK).
 func (h *importing) routes() []engine.Route {
 	material := []engine.Field{name("Name of the key."),
-		{Name: "ciphertext", Help: "Base64 of the key, wrapped for the wrapping_key: RSA-OAEP of an AES-256 key, then the key under that by AES-KWP."},
-		{Name: "hash_function", Default: "SHA256", Help: "Hash of the RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."},
-		{Name: "public_key", Help: "PEM of a public key, instead of the ciphertext: it encrypts and verifies only."}}
+		{Name: "ciphertext", Help: "Base64-encoded wrapped key: an AES-256 key encrypted to wrapping_key with RSA-OAEP, followed by the imported key wrapped with that AES key using AES-KWP."},
+		{Name: "hash_function", Default: "SHA256", Help: "Hash function for RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."},
+		{Name: "public_key", Help: "Public key in PEM format, as an alternative to ciphertext. Such a key can only encrypt and verify."}}
 	return []engine.Route{
-		{Path: "wrapping_key", Help: "The public key that imported keys are wrapped for.", Answers: engine.Answers{engine.Read: wrappingKeyInfo{}}, Read: h.wrapping.readWrapping},
+		{Path: "wrapping_key", Help: "Read the public key used to wrap keys for import.", Answers: engine.Answers{engine.Read: wrappingKeyInfo{}}, Read: h.wrapping.readWrapping},
 		{
-			Path: "keys/{name}/import", Help: "Make a key of foreign key material.",
+			Path: "keys/{name}/import", Help: "Create a key from imported key material.",
 			Fields: append(material[:len(material):len(material)], engine.Field{Name: "type", Default: string(aes256), Help: "Type of the key."},
-				engine.Field{Name: "allow_rotation", Type: engine.Bool, Help: "The key may be rotated here; then no more can be imported."},
-				engine.Field{Name: "derived", Type: engine.Bool, Help: "A key of its own is derived for each context."},
-				engine.Field{Name: "context", Help: "Base64 of a context; not needed."},
-				engine.Field{Name: "convergent_encryption", Type: engine.Bool, Help: "Refused: the engine cannot know whether foreign keys have been used with other nonces."},
-				engine.Field{Name: "exportable", Type: engine.Bool, Help: "The key may be exported; cannot be taken back."},
-				engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "The key may be backed up in plaintext; cannot be taken back."},
-				engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Rotate the key this often by itself: an hour or more; 0: never."}),
+				engine.Field{Name: "allow_rotation", Type: engine.Bool, Help: "Allow this server to rotate the key. After a rotation, no more versions can be imported."},
+				engine.Field{Name: "derived", Type: engine.Bool, Help: "Derive a separate key for each context."},
+				engine.Field{Name: "context", Help: "Base64-encoded context. It is not required."},
+				engine.Field{Name: "convergent_encryption", Type: engine.Bool, Help: "Refused: the engine cannot know which nonces an imported key has already been used with."},
+				engine.Field{Name: "exportable", Type: engine.Bool, Help: "Allow the key to be exported. This cannot be undone."},
+				engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."},
+				engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Interval between automatic rotations. The minimum is an hour, and 0 disables them."}),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Write:   h.importKey,
 		},
 		{
-			Path: "keys/{name}/import_version", Help: "Add foreign key material to an imported key.",
-			Fields:  append(material[:len(material):len(material)], engine.Field{Name: "version", Type: engine.Int, Help: "Version that has only its public key, to add the private key to."}),
+			Path: "keys/{name}/import_version", Help: "Import a new version of an imported key.",
+			Fields:  append(material[:len(material):len(material)], engine.Field{Name: "version", Type: engine.Int, Help: "Version to add the private key to. It must have only a public key so far."}),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Write:   h.importVersion,
 		},
@@ -154,9 +154,9 @@ func (h *importing) importKey(ctx context.Context, req *engine.Request) (*engine
 	case !validName(k.name):
 		return nil, errName
 	case d.Bool("convergent_encryption"):
-		return nil, engine.Invalidf("an imported key cannot be convergent: leave out convergent_encryption")
+		return nil, engine.Invalidf("an imported key cannot be convergent: omit convergent_encryption")
 	case k.Derived && !k.Kind.is().derives:
-		return nil, engine.Invalidf("a key of type %v cannot be derived: leave out derived", k.Kind)
+		return nil, engine.Invalidf("a key of type %v cannot be derived: omit derived", k.Kind)
 	}
 	n, err := h.foreign(ctx, req, k.Kind)
 	if err != nil {
@@ -183,16 +183,16 @@ func (h *importing) foreign(ctx context.Context, req *engine.Request, k kind) (*
 	wrapped, public := req.Data.String("ciphertext"), req.Data.String("public_key")
 	switch {
 	case wrapped != "" && public != "":
-		return nil, engine.Invalidf("give ciphertext or public_key, not both")
+		return nil, engine.Invalidf("set ciphertext or public_key, not both")
 	case wrapped == "" && public == "":
 		return nil, engine.Invalidf("either ciphertext or public_key must be set")
 	case public != "":
 		block, err := usertext.OneBlock(public)
 		if err != nil {
-			return nil, engine.Invalidf("public_key must be PEM: %v", err)
+			return nil, engine.Invalidf("public_key must be in PEM format: %v", err)
 		}
 		if v.public, err = x509.ParsePKIXPublicKey(block.Bytes); err != nil || k.symmetric() {
-			return nil, engine.Invalidf("public_key must hold a public key (SubjectPublicKeyInfo) of type %v", k)
+			return nil, engine.Invalidf("public_key must contain a public key (SubjectPublicKeyInfo) of type %v", k)
 		}
 	default:
 		if err := h.wrapping.unwrap(ctx, req, k, wrapped, v); err != nil {
@@ -203,7 +203,7 @@ func (h *importing) foreign(ctx context.Context, req *engine.Request, k kind) (*
 		v.hmac = random(hmacSize)
 	}
 	if err := v.prepare(k); err != nil {
-		return nil, engine.Invalidf("the key material is not that of a key of type %v", k)
+		return nil, engine.Invalidf("the key material does not match the key type %v", k)
 	}
 	return v, nil
 }
@@ -224,7 +224,7 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 	}
 	material, err := keywrap.Open(private, newHash, box)
 	if err != nil {
-		return engine.Invalidf("the ciphertext could not be unwrapped: it must be made for the current wrapping_key, with hash_function for its RSA-OAEP")
+		return engine.Invalidf("the ciphertext could not be unwrapped: wrap it with the current wrapping_key, and use the same hash for RSA-OAEP as in hash_function")
 	}
 	if k.symmetric() {
 		v.secret = material
@@ -232,7 +232,7 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 	}
 	defer clear(material)
 	if v.private, err = parsePrivate(material); err != nil {
-		return engine.Invalidf("the key material must be a private key in PKCS #8, DER")
+		return engine.Invalidf("the key material must be a private key in PKCS #8 DER format")
 	}
 	return nil
 }
@@ -247,7 +247,7 @@ func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*en
 		return nil, engine.Invalidf("key %s does not exist: create it with keys/%[1]s/import", d.String("name"))
 	}
 	if !k.Imported {
-		return nil, engine.Invalidf("the latest version was generated here, so this key takes no imported versions: rotate it instead")
+		return nil, engine.Invalidf("the latest version was generated by this server, so no more versions can be imported: rotate the key instead")
 	}
 	n, err := h.foreign(ctx, req, k.Kind)
 	if err != nil {
@@ -279,7 +279,7 @@ func (h *importing) complete(ctx context.Context, v storage.View, k *key, into i
 	case err != nil:
 		return err
 	case had.public == nil || had.private != nil || n.private == nil:
-		return engine.Invalidf("key version %d cannot be updated: only a private key can be added, to a version that has only its public key", into)
+		return engine.Invalidf("key version %d cannot be updated: you can only add a private key to a version that has just a public key", into)
 	case !samePublic(had.public, n.public):
 		return engine.Invalidf("the private key does not belong to the public key of version %d", into)
 	}

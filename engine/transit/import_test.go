@@ -97,7 +97,7 @@ func TestImportEveryType(t *testing.T) {
 		}
 		must(t, m, "PUT keys/"+string(k)+"/import_version", with("hash_function", "SHA512", "ciphertext", wrapped(t, m, sha512.New, random(size))))
 		must(t, m, "PUT keys/"+string(k)+"/rotate", "") // and then it is a key of this server
-		refused(t, m, "PUT keys/"+string(k)+"/import_version", with("ciphertext", wrapped(t, m, sha256.New, material)), "takes no imported versions")
+		refused(t, m, "PUT keys/"+string(k)+"/import_version", with("ciphertext", wrapped(t, m, sha256.New, material)), "no more versions can be imported")
 	}
 }
 
@@ -109,7 +109,7 @@ func TestImportErrors(t *testing.T) {
 	must(t, m, "PUT keys/own", "")
 	for _, c := range []struct{ request, body, want string }{
 		{"PUT keys/own/import", with("ciphertext", good), "this key already exists"},
-		{"PUT keys/own/import_version", with("ciphertext", good), "takes no imported versions"},
+		{"PUT keys/own/import_version", with("ciphertext", good), "no more versions can be imported"},
 		{"PUT keys/none/import_version", with("ciphertext", good), "create it with keys/none/import"},
 		{"PUT keys/k/import", with(), "either ciphertext or public_key must be set"},
 		{"PUT keys/k/import", with("ciphertext", good, "public_key", "x"), "not both"},
@@ -117,16 +117,16 @@ func TestImportErrors(t *testing.T) {
 		{"PUT keys/k/import", with("ciphertext", here), "the ciphertext could not be unwrapped"},
 		{"PUT keys/k/import", with("ciphertext", good, "hash_function", "SHA384"), "the ciphertext could not be unwrapped"},
 		{"PUT keys/k/import", with("ciphertext", good, "hash_function", "MD5"), "unsupported hash function"},
-		{"PUT keys/k/import", with("ciphertext", good, "type", "aes128-gcm96"), "not that of a key of type aes128-gcm96"},
+		{"PUT keys/k/import", with("ciphertext", good, "type", "aes128-gcm96"), "does not match the key type aes128-gcm96"},
 		{"PUT keys/k/import", with("ciphertext", good, "type", "rsa-2048"), "PKCS #8"},
-		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p384"), "not that of a key of type ecdsa-p384"},
-		{"PUT keys/k/import", with("ciphertext", p256, "type", "ed25519"), "not that of a key of type ed25519"},
+		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p384"), "does not match the key type ecdsa-p384"},
+		{"PUT keys/k/import", with("ciphertext", p256, "type", "ed25519"), "does not match the key type ed25519"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "cannot be derived"},
 		{"PUT keys/k/import", with("ciphertext", good, "auto_rotate_period", "1h"), "imported without allow_rotation"},
-		{"PUT keys/k/import", with("public_key", "x", "type", "rsa-2048"), "public_key must be PEM"},
-		{"PUT keys/k/import", with("public_key", pemText("PUBLIC KEY", []byte("x")), "type", "rsa-2048"), "public_key must hold a public key"},
+		{"PUT keys/k/import", with("public_key", "x", "type", "rsa-2048"), "public_key must be in PEM format"},
+		{"PUT keys/k/import", with("public_key", pemText("PUBLIC KEY", []byte("x")), "type", "rsa-2048"), "public_key must contain a public key"},
 		{"PUT keys/k/import", with("ciphertext", good, "derived", true, "convergent_encryption", true), "cannot be convergent"},
-		{"PUT keys/k-/import", with("ciphertext", good), "the name of a key"},
+		{"PUT keys/k-/import", with("ciphertext", good), "a key name may contain only"},
 	} {
 		refused(t, m, c.request, c.body, c.want)
 	}
@@ -190,8 +190,8 @@ func TestWrappedExport(t *testing.T) {
 	must(t, from, "PUT keys/locked", "")
 	refused(t, from, "GET byok-export/theirs/locked", "", "key is not exportable")
 	refused(t, from, "GET byok-export/hmac/hmac", "", "the destination key must be of type rsa-2048")
-	refused(t, from, "GET byok-export/none/hmac", "", "no such destination key")
-	refused(t, from, "GET byok-export/theirs/none", "", "no such source key")
+	refused(t, from, "GET byok-export/none/hmac", "", "the destination key does not exist")
+	refused(t, from, "GET byok-export/theirs/none", "", "the source key does not exist")
 }
 
 // The sample of Vault's documentation: a backup by Vault itself.
@@ -224,7 +224,7 @@ func TestRestoreOlderKeys(t *testing.T) {
 	for _, c := range []struct {
 		convergent, kdf int
 		want            string
-	}{{0, 1, ""}, {1, 1, ""}, {2, 1, ""}, {-1, 1, "the backup is malformed"}, {4, 1, "the backup is malformed"}, {2, 0, "a method of Vault before 0.6"}} {
+	}{{0, 1, ""}, {1, 1, ""}, {2, 1, ""}, {-1, 1, "the backup is malformed"}, {4, 1, "the backup is malformed"}, {2, 0, "method from before Vault 0.6"}} {
 		m := mount(t)
 		old := backup{Policy: policy{Name: "k", Keys: map[string]entry{"1": {Key: make([]byte, 32), Created: t0}}, Derived: true, KDF: c.kdf, Convergent: true, ConvergentVersion: c.convergent, Latest: 1}}
 		if c.convergent == -1 {
@@ -270,7 +270,7 @@ func TestBackupEveryType(t *testing.T) {
 	for _, k := range []kind{aes128, aes256, chacha20, ed25519k, ecdsa256, ecdsa384, ecdsa521, rsa2048, hmacOnly} {
 		name := string(k)
 		must(t, m, "PUT keys/"+name, with("type", k, "exportable", true, "derived", k == chacha20, "convergent_encryption", k == chacha20))
-		fails(t, m, engine.Internal, "GET backup/"+name, "", "plaintext backup is disallowed on the policy")
+		fails(t, m, engine.Internal, "GET backup/"+name, "", "allow_plaintext_backup is not set")
 		must(t, m, "PUT keys/"+name+"/config", with("allow_plaintext_backup", true, "auto_rotate_period", "24h"))
 		mac := must(t, m, "PUT hmac/"+name, with("input", fox))["hmac"]
 		made := map[string]any{}
@@ -340,7 +340,7 @@ func TestCertificates(t *testing.T) {
 	caPEM := pemText("CERTIFICATE", must1(x509.CreateCertificate(rand.Reader, ca, ca, foreign.Public(), foreign)))
 	leaf := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: csr.Subject, NotAfter: time.Now().Add(time.Hour)}
 	leafPEM := pemText("CERTIFICATE", must1(x509.CreateCertificate(rand.Reader, leaf, ca, csr.PublicKey, foreign)))
-	for chain, want := range map[string]string{"x": "must be PEM", caPEM: "does not belong to version 1", leafPEM + leafPEM: "not signed by the next", " ": "no certificates provided"} {
+	for chain, want := range map[string]string{"x": "must be certificates in PEM format", caPEM: "does not belong to version 1", leafPEM + leafPEM: "not signed by the next", " ": "no certificates provided"} {
 		refused(t, m, "PUT keys/k/set-certificate", with("certificate_chain", chain), want)
 	}
 	must(t, m, "PUT keys/k/rotate", "")
@@ -356,5 +356,5 @@ func TestCertificates(t *testing.T) {
 	must(t, m, "PUT keys/a", "")
 	refused(t, m, "PUT keys/a/csr", "", "has no public key")
 	refused(t, m, "PUT keys/k/csr", with("version", "7"), "key version does not exist")
-	refused(t, m, "PUT keys/k/csr", with("csr", strings.Repeat("x", 10)), "csr must be PEM of one request")
+	refused(t, m, "PUT keys/k/csr", with("csr", strings.Repeat("x", 10)), "csr must be a single CSR in PEM format")
 }

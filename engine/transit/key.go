@@ -235,9 +235,9 @@ func (m *keyStore) pick(ctx context.Context, v storage.View, k *key, n int64, wh
 	case n < 0:
 		return nil, 0, engine.Invalidf("requested version for %s is negative", what)
 	case n > int64(k.Latest):
-		return nil, 0, engine.Invalidf("there is no version %d for %s: the latest is %d", n, what, k.Latest)
+		return nil, 0, engine.Invalidf("version %d is not available for %s: the latest version is %d", n, what, k.Latest)
 	case n < int64(k.MinEncryption):
-		return nil, 0, engine.Invalidf("version %d is retired for %s: use min_encryption_version, %d, or later", n, what, k.MinEncryption)
+		return nil, 0, engine.Invalidf("version %d can no longer be used for %s: use version %d (min_encryption_version) or later", n, what, k.MinEncryption)
 	case n < int64(k.oldest()):
 		return nil, 0, engine.Invalidf("no such key version")
 	}

@@ -21,26 +21,26 @@ type keyHandlers struct{ keys *keyStore }
 // keyRoutes are the life of a key.
 func (h *keyHandlers) routes() []engine.Route {
 	named := name("Name of the key.")
-	exportable := engine.Field{Name: "exportable", Type: engine.Bool, Help: "The key may be exported; cannot be taken back."}
-	backup := engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "The key may be backed up in plaintext; cannot be taken back."}
-	rotate := engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Rotate the key this often by itself: an hour or more; 0: never."}
+	exportable := engine.Field{Name: "exportable", Type: engine.Bool, Help: "Allow the key to be exported. This cannot be undone."}
+	backup := engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."}
+	rotate := engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Interval between automatic rotations. The minimum is an hour, and 0 disables them."}
 	managed := []engine.Field{{Name: "managed_key_name", Help: "Not supported."}, {Name: "managed_key_id", Help: "Not supported."}}
 	changed := engine.Answers{engine.Update: keyInfo{}}
 	return []engine.Route{
 		{
-			Path: "keys", Help: "The names of all keys.",
-			Fields:  []engine.Field{{Name: "after", Help: "Begin after this name."}, {Name: "limit", Type: engine.Int, Help: "Answer at most so many names."}},
+			Path: "keys", Help: "List the keys.",
+			Fields:  []engine.Field{{Name: "after", Help: "List only the names after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Keys{}},
 			List:    list,
 		},
 		{
-			Path: "keys/{name}", Help: "A named key: make it, see its settings and versions, delete it.",
+			Path: "keys/{name}", Help: "Create, read or delete a named key.",
 			Fields: append([]engine.Field{named, {Name: "type", Default: string(aes256), Help: "aes128-gcm96, aes256-gcm96, chacha20-poly1305, ed25519, ecdsa-p256, ecdsa-p384, ecdsa-p521, rsa-2048, rsa-3072, rsa-4096 or hmac."},
-				{Name: "derived", Type: engine.Bool, Help: "A key of its own is derived for each context."},
-				{Name: "convergent_encryption", Type: engine.Bool, Help: "Equal plaintexts become equal ciphertexts; needs derived."},
+				{Name: "derived", Type: engine.Bool, Help: "Derive a separate key for each context."},
+				{Name: "convergent_encryption", Type: engine.Bool, Help: "Always encrypt the same plaintext and context to the same ciphertext. Requires derived."},
 				exportable, backup, rotate,
 				{Name: "key_size", Type: engine.Int, Help: "Size of an HMAC key in bytes, from 32 to 512."},
-				{Name: "context", Help: "Base64 of a context: a read then shows the public key derived for it."},
+				{Name: "context", Help: "Base64-encoded context. If set, a read returns the public key derived for this context."},
 				{Name: "parameter_set", Help: "Not supported."}}, managed...),
 			Answers: engine.Answers{engine.Read: keyInfo{}, engine.Update: keyInfo{}, engine.Delete: engine.Nothing{}},
 			Exists:  exists, Read: h.read, Write: h.create, Delete: remove,
@@ -49,28 +49,28 @@ func (h *keyHandlers) routes() []engine.Route {
 			Path: "keys/{name}/config", Help: "Change the settings of a key.",
 			Fields: []engine.Field{named,
 				{Name: "min_decryption_version", Type: engine.Int, Help: "Oldest version that may decrypt and verify."},
-				{Name: "min_encryption_version", Type: engine.Int, Help: "Oldest version that may encrypt, sign and make HMACs; 0: the latest by default, any on request."},
-				{Name: "deletion_allowed", Type: engine.Bool, Help: "The key may be deleted."}, exportable, backup, rotate},
+				{Name: "min_encryption_version", Type: engine.Int, Help: "Oldest version that may encrypt, sign and generate HMACs. 0 allows any version, and the latest is used by default."},
+				{Name: "deletion_allowed", Type: engine.Bool, Help: "Allow the key to be deleted."}, exportable, backup, rotate},
 			Answers: changed,
 			Write:   h.configure,
 		},
 		{
-			Path: "keys/{name}/rotate", Help: "Make a new version of a key.", Fields: append([]engine.Field{named}, managed...), Answers: changed,
+			Path: "keys/{name}/rotate", Help: "Rotate a key by generating a new version.", Fields: append([]engine.Field{named}, managed...), Answers: changed,
 			Write: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				return h.keys.change(ctx, req, "key not found", func(k *key) error { return k.rotate(req.Storage, time.Now()) })
 			},
 		},
 		{
-			Path: "keys/{name}/soft-delete", Help: "Put a key out of use, until it is restored.", Fields: []engine.Field{named},
+			Path: "keys/{name}/soft-delete", Help: "Soft-delete a key. It cannot be used until it is restored.", Fields: []engine.Field{named},
 			Answers: engine.Answers{engine.Delete: keyInfo{}}, Delete: h.softDelete(true),
 		},
 		{
-			Path: "keys/{name}/soft-delete-restore", Help: "Put a key that was softly deleted to use again.", Fields: []engine.Field{named},
+			Path: "keys/{name}/soft-delete-restore", Help: "Restore a soft-deleted key.", Fields: []engine.Field{named},
 			Answers: changed, Write: h.softDelete(false),
 		},
 		{
-			Path: "keys/{name}/trim", Help: "Delete old versions of a key for good.",
-			Fields:  []engine.Field{named, {Name: "min_available_version", Type: engine.Int, Required: true, Help: "Oldest version to keep; at most min_decryption_version and min_encryption_version."}},
+			Path: "keys/{name}/trim", Help: "Permanently delete old versions of a key.",
+			Fields:  []engine.Field{named, {Name: "min_available_version", Type: engine.Int, Required: true, Help: "Oldest version to keep. It must not exceed min_decryption_version or min_encryption_version."}},
 			Answers: changed,
 			Write:   h.trim,
 		},
@@ -91,7 +91,7 @@ func validName(name string) bool {
 	return name != ""
 }
 
-var errName = engine.Invalidf("the name of a key is letters, digits and underscores, with dashes and dots inside")
+var errName = engine.Invalidf("a key name may contain only letters, digits, underscores, dashes and dots, and must not start or end with a dash or dot")
 
 // create checks the settings of a new key, makes its first version and saves it.
 func (k *key) create(req *engine.Request, now time.Time) error {
@@ -100,13 +100,13 @@ func (k *key) create(req *engine.Request, now time.Time) error {
 	case !validName(k.name):
 		return errName
 	case k.Derived && !t.derives:
-		return engine.Invalidf("a key of type %v cannot be derived: leave out derived", k.Kind)
+		return engine.Invalidf("a key of type %v cannot be derived: omit derived", k.Kind)
 	case k.Convergent && !k.Derived:
 		return engine.Invalidf("convergent_encryption also needs derived=true")
 	case k.Convergent && !t.encrypts:
-		return engine.Invalidf("a key of type %v cannot encrypt: leave out convergent_encryption", k.Kind)
+		return engine.Invalidf("a key of type %v cannot encrypt: omit convergent_encryption", k.Kind)
 	case k.Kind == hmacOnly && (k.Size < minHMAC || k.Size > maxHMAC):
-		return engine.Invalidf("key_size is out of range: an HMAC key has %d to %d bytes", minHMAC, maxHMAC)
+		return engine.Invalidf("key_size is out of range: an HMAC key must have %d to %d bytes", minHMAC, maxHMAC)
 	case k.Kind != hmacOnly && k.Size != 0:
 		return engine.Invalidf("key_size is only for keys of type hmac")
 	}
@@ -192,10 +192,10 @@ func remove(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 		return nil, err
 	}
 	if k == nil {
-		return nil, engine.Invalidf("error deleting policy %s: could not delete key; not found", wanted)
+		return nil, engine.Invalidf("cannot delete key %s: not found", wanted)
 	}
 	if !k.DeletionAllowed {
-		return nil, engine.Invalidf("error deleting policy %s: deletion is not allowed for this key", wanted)
+		return nil, engine.Invalidf("cannot delete key %s: deletion is not allowed for this key", wanted)
 	}
 	k.erase(req)
 	return nil, nil
@@ -253,7 +253,7 @@ func (h *keyHandlers) configure(ctx context.Context, req *engine.Request) (*engi
 // mayRotate refuses a period for a key that cannot be rotated here.
 func (k *key) mayRotate() error {
 	if k.AutoRotate != 0 && k.Imported && !k.AllowRotation {
-		return engine.Invalidf("key %s was imported without allow_rotation: leave out auto_rotate_period", k.name)
+		return engine.Invalidf("key %s was imported without allow_rotation: omit auto_rotate_period", k.name)
 	}
 	return nil
 }
@@ -281,7 +281,7 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	case encrypt > latest:
 		return nil, engine.Invalidf("min_encryption_version %d does not exist yet: use %d or less", encrypt, latest)
 	case encrypt > 0 && encrypt < decrypt:
-		return nil, engine.Invalidf("min_encryption_version %d would allow ciphertexts that cannot be decrypted: raise it to min_decryption_version, %d", encrypt, decrypt)
+		return nil, engine.Invalidf("min_encryption_version %d would allow ciphertexts that cannot be decrypted: raise it to at least %d (min_decryption_version)", encrypt, decrypt)
 	case decrypt < int64(k.first()):
 		return nil, engine.Invalidf("older versions have been trimmed: min_decryption_version must be %d or more", k.first())
 	}
@@ -298,7 +298,7 @@ func (h *keyHandlers) trim(ctx context.Context, req *engine.Request) (*engine.Re
 		case least < int64(k.MinAvailable):
 			return engine.Invalidf("trimmed versions cannot be restored: min_available_version must be %d or more", k.MinAvailable)
 		case k.MinEncryption == 0:
-			return engine.Invalidf("every version may still encrypt: set min_encryption_version at keys/%s/config before you trim", k.name)
+			return engine.Invalidf("all versions can still be used to encrypt: set min_encryption_version at keys/%s/config before you trim", k.name)
 		case least > int64(k.MinDecryption), least > int64(k.MinEncryption):
 			return engine.Invalidf("this would delete versions that are in use: first raise min_decryption_version and min_encryption_version to %d", least)
 		}

@@ -85,20 +85,20 @@ func TestKeyErrors(t *testing.T) {
 		{"PUT keys/x", with("type", "managed_key"), "Enterprise feature"},
 		{"PUT keys/x", with("type", "ml-dsa", "parameter_set", "65"), "Enterprise feature"},
 		{"PUT keys/x", with("type", "des"), "unknown key type des"},
-		{"PUT keys/-x", "", "the name of a key"},
+		{"PUT keys/-x", "", "a key name may contain only"},
 		{"PUT keys/x", with("auto_rotate_period", "59m"), "auto_rotate_period is too short"},
 		{"PUT keys/x", with("type", "hmac", "key_size", 31), "has 32 to 512 bytes"},
 		{"PUT keys/x", with("type", "hmac", "key_size", 1<<40), "has 32 to 512 bytes"},
 		{"PUT keys/x", with("key_size", 32), "key_size is only for keys of type hmac"},
-		{"DELETE keys/x", "", "error deleting policy x: could not delete key; not found"},
-		{"DELETE keys/k", "", "error deleting policy k: deletion is not allowed for this key"},
+		{"DELETE keys/x", "", "cannot delete key x: not found"},
+		{"DELETE keys/k", "", "cannot delete key k: deletion is not allowed for this key"},
 		{"PUT keys/x/rotate", "", "key not found"},
 		{"PUT keys/x/config", "", "no existing key named x could be found"},
 		{"PUT keys/k/config", with("min_decryption_version", -1), "min decryption version cannot be negative"},
 		{"PUT keys/k/config", with("min_encryption_version", -1), "min encryption version cannot be negative"},
 		{"PUT keys/k/config", with("min_decryption_version", 3), "min_decryption_version 3 does not exist yet: use 2 or less"},
 		{"PUT keys/k/config", with("min_encryption_version", 3), "min_encryption_version 3 does not exist yet: use 2 or less"},
-		{"PUT keys/k/config", with("min_encryption_version", 1, "min_decryption_version", 2), "raise it to min_decryption_version, 2"},
+		{"PUT keys/k/config", with("min_encryption_version", 1, "min_decryption_version", 2), "raise it to at least 2 (min_decryption_version)"},
 		{"PUT keys/k/trim", with("min_available_version", 2), "set min_encryption_version at keys/k/config"},
 		{"PUT keys/k/trim", with("min_available_version", 0), "min_available_version"},
 		{"GET export/encryption-key/k", "", "private key material is not exportable"},
@@ -108,7 +108,7 @@ func TestKeyErrors(t *testing.T) {
 	} {
 		refused(t, m, c.request, c.body, c.want)
 	}
-	fails(t, m, engine.Internal, "GET backup/k", "", "exporting is disallowed on the policy")
+	fails(t, m, engine.Internal, "GET backup/k", "", "cannot be backed up, because it is not exportable")
 	fails(t, m, engine.Internal, "GET backup/none", "", "invalid key")
 	resp, err := call(m, "PUT keys/k/config", with("min_decryption_version", 0))
 	if err != nil || len(resp.Warnings) != 1 || field(data(t, resp), "min_decryption_version") != "1" {

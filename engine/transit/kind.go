@@ -92,7 +92,7 @@ func parseKind(name string) (kind, error) {
 	}
 	switch name {
 	case "managed_key", "aes128-cmac", "aes192-cmac", "aes256-cmac", "ml-dsa", "slh-dsa", "hybrid":
-		return "", engine.Invalidf("key type %s is an Enterprise feature of Vault that this server does not have", name)
+		return "", engine.Invalidf("key type %s is a Vault Enterprise feature that this server does not support", name)
 	}
 	return "", engine.Invalidf("unknown key type %v", name)
 }

@@ -162,13 +162,13 @@ func (s scheme) edOptions(input []byte) (*ed25519.Options, error) {
 		return nil, err
 	}
 	if len(context) > 255 {
-		return nil, engine.Invalidf("signature_context has %d bytes, at most 255 are allowed", len(context))
+		return nil, engine.Invalidf("signature_context has %d bytes, but the limit is 255", len(context))
 	}
 	options := &ed25519.Options{Context: string(context)}
 	if s.prehashed && s.hash == crypto.SHA512 {
 		options.Hash = crypto.SHA512
 		if len(input) != crypto.SHA512.Size() {
-			return nil, engine.Invalidf("the prehashed input has %d bytes, a hash by SHA-512 has %d", len(input), crypto.SHA512.Size())
+			return nil, engine.Invalidf("the prehashed input has %d bytes, but a SHA-512 hash has %d", len(input), crypto.SHA512.Size())
 		}
 	}
 	return options, nil

@@ -14,19 +14,19 @@ type signing struct{ keys *keyStore }
 // signRoutes are sign and verify.
 func (h *signing) routes() []engine.Route {
 	common := []engine.Field{name("Name of the key."),
-		{Name: "urlalgorithm", Help: "The hash algorithm, in the path."},
-		{Name: "hash_algorithm", Help: "sha1, sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384, sha3-512 or none; Ed25519 has its own."},
+		{Name: "urlalgorithm", Help: "Hash algorithm, as part of the path."},
+		{Name: "hash_algorithm", Help: "Hash algorithm: sha1, sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384, sha3-512 or none. Ed25519 uses its built-in hash."},
 		{Name: "algorithm", Help: "An older name of hash_algorithm."},
-		{Name: "input", Help: "Base64 of the input."},
-		{Name: "context", Help: "Base64 of the context that a derived key needs."},
-		{Name: "signature_context", Help: "Base64 of the context of an Ed25519ctx or Ed25519ph signature."},
-		{Name: "prehashed", Type: engine.Bool, Help: "The input is a hash already."},
-		{Name: "signature_algorithm", Default: pss, Help: "Of an RSA key: pss or pkcs1v15."},
-		{Name: "marshaling_algorithm", Default: asn1Form, Help: "Form of an ECDSA signature: asn1 or jws."},
-		{Name: "salt_length", Default: "auto", Help: "Of PSS: auto, hash, or a number of bytes."},
-		{Name: "batch_input", Type: engine.Any, Help: "List of objects to work on in one request, each with the parameters of one."}}
-	sign := append([]engine.Field{{Name: "key_version", Type: engine.Int, Help: "Version of the key to use; the latest if 0."}}, common...)
-	verify := append([]engine.Field{{Name: "signature", Help: "Text that sign answered."}, {Name: "hmac", Help: "Text that hmac answered."}, {Name: "cmac", Help: "Not supported."}}, common...)
+		{Name: "input", Help: "Base64-encoded input."},
+		{Name: "context", Help: "Base64-encoded context for key derivation. Required for a derived key."},
+		{Name: "signature_context", Help: "Base64-encoded context for an Ed25519ctx or Ed25519ph signature."},
+		{Name: "prehashed", Type: engine.Bool, Help: "The input is already hashed."},
+		{Name: "signature_algorithm", Default: pss, Help: "Signature algorithm for an RSA key: pss or pkcs1v15."},
+		{Name: "marshaling_algorithm", Default: asn1Form, Help: "Encoding of an ECDSA signature: asn1 or jws."},
+		{Name: "salt_length", Default: "auto", Help: "Salt length for PSS: auto, hash, or a number of bytes."},
+		{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with the parameters of a single operation."}}
+	sign := append([]engine.Field{{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."}}, common...)
+	verify := append([]engine.Field{{Name: "signature", Help: "Signature returned by sign."}, {Name: "hmac", Help: "HMAC returned by hmac."}, {Name: "cmac", Help: "Not supported."}}, common...)
 	cmac := []engine.Field{name("Name of the key."), {Name: "url_mac_length", Help: "Size of the CMAC."}}
 	results := engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}
 	return []engine.Route{
@@ -34,13 +34,13 @@ func (h *signing) routes() []engine.Route {
 		{Path: "cmac/{name}/{url_mac_length}", Help: "CMAC is not supported.", Fields: cmac, FreeForm: true, Answers: engine.Answers{engine.Update: engine.Never{}}, Write: noCMAC},
 		{Path: "sign/{name}", Help: "Sign an input.", Fields: sign, Answers: results, Write: h.sign},
 		{Path: "sign/{name}/{urlalgorithm}", Help: "Sign an input.", Fields: sign, Answers: results, Write: h.sign},
-		{Path: "verify/{name}", Help: "Say whether a signature or an HMAC belongs to an input.", Fields: verify, Answers: results, Write: h.verify},
-		{Path: "verify/{name}/{urlalgorithm}", Help: "Say whether a signature or an HMAC belongs to an input.", Fields: verify, Answers: results, Write: h.verify},
+		{Path: "verify/{name}", Help: "Verify a signature or an HMAC of an input.", Fields: verify, Answers: results, Write: h.verify},
+		{Path: "verify/{name}/{urlalgorithm}", Help: "Verify a signature or an HMAC of an input.", Fields: verify, Answers: results, Write: h.verify},
 	}
 }
 
 func noCMAC(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Invalidf("CMAC is an Enterprise feature of Vault that this server does not have: use an HMAC")
+	return nil, engine.Invalidf("CMAC is a Vault Enterprise feature that this server does not support: use an HMAC")
 }
 
 func (h *signing) sign(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -137,7 +137,7 @@ func TestSignErrors(t *testing.T) {
 		{"PUT sign/e", with("input", "?"), "unable to decode input as base64"},
 		{"PUT sign/e/md5", with("input", fox), "unsupported hash algorithm"},
 		{"PUT sign/e", with("input", fox, "marshaling_algorithm", "xml"), "invalid marshaling type"},
-		{"PUT sign/e", with("input", fox, "key_version", 1), "version 1 is retired for signing"},
+		{"PUT sign/e", with("input", fox, "key_version", 1), "version 1 can no longer be used for signing"},
 		{"PUT sign/e", with("input", fox, "key_version", 3), "there is no version 3 for signing"},
 		{"PUT verify/e", with("input", fox, "signature", sig), "ciphertext or signature version is disallowed by policy (too old)"},
 		{"PUT verify/e", with("input", fox, "signature", "x"), "invalid signature: no prefix"},
@@ -145,8 +145,8 @@ func TestSignErrors(t *testing.T) {
 		{"PUT verify/e", with("input", fox, "signature", "vault:v2:AAAA", "marshaling_algorithm", "jws"), "supplied signature is invalid"},
 		{"PUT verify/e", with("input", fox), "neither a 'signature' nor an 'hmac' was given"},
 		{"PUT verify/e", with("input", fox, "signature", sig, "hmac", sig), "provide one of"},
-		{"PUT verify/e", with("input", fox, "cmac", sig), "CMAC is an Enterprise feature"},
-		{"PUT cmac/e/8", with("input", fox), "CMAC is an Enterprise feature"},
+		{"PUT verify/e", with("input", fox, "cmac", sig), "CMAC is a Vault Enterprise feature"},
+		{"PUT cmac/e/8", with("input", fox), "CMAC is a Vault Enterprise feature"},
 		{"PUT verify/e", with("batch_input", []any{map[string]any{"input": fox, "hmac": sig}, map[string]any{"input": fox, "signature": sig}}), "elements of batch_input must all"},
 		{"PUT sign/r", with("input", fox, "signature_algorithm", "rot13"), "unsupported rsa signature algorithm"},
 		{"PUT sign/r", with("input", fox, "salt_length", "long"), "salt length"},
@@ -251,7 +251,7 @@ func TestHashAndRandom(t *testing.T) {
 	if a, b := must(t, m, "PUT random", ""), must(t, m, "PUT random", ""); field(a, "random_bytes") == field(b, "random_bytes") || len(field(a, "random_bytes")) != 44 {
 		t.Errorf("%v and %v", a, b)
 	}
-	for request, want := range map[string]string{"PUT random/0": "cannot be less than 1", "PUT random/999999": "should be less than", "PUT random/seal": "Enterprise", "PUT random/dice": "unsupported entropy source", "PUT random/all/x": "error parsing"} {
+	for request, want := range map[string]string{"PUT random/0": "cannot be less than 1", "PUT random/999999": "should be less than", "PUT random/seal": "Enterprise", "PUT random/dice": "unsupported entropy source", "PUT random/all/x": "invalid byte count"} {
 		refused(t, m, request, "", want)
 	}
 }

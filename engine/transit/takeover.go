@@ -54,7 +54,7 @@ func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	}
 	stored, err := into.TryWrite(ctx, "config/keys", r)
 	if err == nil && !stored {
-		err = takeover.WithholdMount("config/keys, which restricts the whole mount, cannot be imported")
+		err = takeover.WithholdMount("config/keys cannot be imported, and it restricts the whole mount")
 	}
 	return err
 }
@@ -87,7 +87,7 @@ const openBaoXChaCha = 11
 // take stores the key.
 func (in *backup) take(ctx context.Context, req *engine.Request, name string) error {
 	if in.Policy.Kind == openBaoXChaCha && in.Policy.Size == 0 {
-		return engine.Invalidf("this server has no keys of the type xchacha20-poly1305")
+		return engine.Invalidf("this server does not support the key type xchacha20-poly1305")
 	}
 	k, versions, err := in.parse()
 	if err != nil {

@@ -42,15 +42,15 @@ func NetworkCause(err error) string {
 	timeout, _ := errors.AsType[net.Error](err)
 	switch {
 	case unknown:
-		return "its TLS certificate is not signed by an authority that is trusted: set tls_ca"
+		return "its TLS certificate is not signed by a trusted CA: set tls_ca"
 	case named:
 		return "its TLS certificate is for another host name"
 	case invalid:
-		return "its TLS certificate is not valid, or not any more"
+		return "its TLS certificate is invalid or has expired"
 	case errors.Is(err, context.DeadlineExceeded) || timeout != nil && timeout.Timeout():
-		return "no answer in time"
+		return "it did not respond in time"
 	case errors.Is(err, context.Canceled):
-		return "the request was given up"
+		return "the request was cancelled"
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		return "it closed the connection"
 	}

@@ -88,7 +88,7 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	c.DBName = strings.ReplaceAll(c.DBName, "{{username}}", s.Username)
 	switch {
 	case c.User == "":
-		return errors.New("it has {{username}}, but username is not set")
+		return errors.New("it contains {{username}}, but username is not set")
 	case strings.ContainsRune(c.User+c.DBName, 0):
 		return errMalformed
 	}
@@ -113,7 +113,7 @@ func parseEndpoint(text string) (network, addr string, err error) {
 	network, addr, _ = strings.Cut(text, "(")
 	addr, closed := strings.CutSuffix(addr, ")")
 	if network == "unix" {
-		return "", "", errors.New("a Unix socket is refused, because a database may trust this server's process without a password: use tcp(host:port)")
+		return "", "", errors.New("Unix sockets are not allowed, because the database may trust this server's process without a password: use tcp(host:port)")
 	}
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -138,7 +138,7 @@ func setOption(c *mysql.Config, name, value string) error {
 			return errors.New("must be true or false")
 		}
 		if refused {
-			return errors.New("is refused, because it exposes this server's files or the password to the database: remove it")
+			return errors.New("is not allowed, because it exposes this server's files or the password to the database: remove it")
 		}
 	case durations[name] != nil:
 		if *durations[name], err = time.ParseDuration(value); err != nil || *durations[name] < 0 {

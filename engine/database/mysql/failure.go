@@ -51,9 +51,9 @@ func connectFailure(err error) error {
 	case !ok:
 		return refusal("cannot connect to the database: %s", cause(err))
 	case e.Number == errAccessDenied || e.Number == errAccessDeniedNoPassword:
-		return &dbms.Failure{Login: true, Text: fmt.Sprintf("the database refuses the connection's username and password, or requires TLS for that user (error %d)", e.Number)}
+		return &dbms.Failure{Login: true, Text: fmt.Sprintf("the database rejected the connection's username and password, or requires TLS for that user (error %d)", e.Number)}
 	}
-	return refusal("the database refuses the connection: %.500s (error %d)", e.Message, e.Number)
+	return refusal("the database refused the connection: %.500s (error %d)", e.Message, e.Number)
 }
 
 // failure explains why an operation failed, without any part of the password.
@@ -63,10 +63,10 @@ func (c *session) failure(err error) error {
 		f = &dbms.Failure{Text: "the database did not respond: " + cause(err)}
 	}
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		f.Text = fmt.Sprintf("the database refuses: %.500s (error %d)", e.Message, e.Number)
+		f.Text = fmt.Sprintf("the database returned an error: %.500s (error %d)", e.Message, e.Number)
 		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
 		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
-			f.Text = fmt.Sprintf("the database refuses a statement (error %d). Its message is hidden, because it may contain the password: check the statement's syntax", e.Number)
+			f.Text = fmt.Sprintf("the database rejected a statement (error %d). Its message is hidden, because it may contain the password: check the statement's syntax", e.Number)
 		}
 	}
 	f.Doubt = c.changed
@@ -85,7 +85,7 @@ func cause(err error) string {
 	case err.Error() == "sql: database is closed": // database/sql does not export this error
 		return "the connection's password or settings have just changed: try again"
 	case strings.HasSuffix(err.Error(), "is not registered"):
-		return "it asked for a file of this server, and LOAD DATA LOCAL is refused"
+		return "it requested a file from this server, but LOAD DATA LOCAL is not allowed"
 	}
 	if text := dbms.NetworkCause(err); text != "" {
 		return text

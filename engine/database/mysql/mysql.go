@@ -57,7 +57,7 @@ func (s *Server) Run(ctx context.Context, statements []string, v dbms.Values) er
 				return err
 			}
 			if len(hosts) == 0 {
-				return refusal("the database has no user of this name")
+				return refusal("the database has no user with this name")
 			}
 			statements = []string{"ALTER USER " + accounts(hosts, " IDENTIFIED BY '{{password}}'")}
 		}
@@ -78,7 +78,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 			return err
 		}
 		if len(hosts) > 0 {
-			return &dbms.Failure{Taken: true, Text: "the database already has a user of this name: add {{random 8}} to username_template"}
+			return &dbms.Failure{Taken: true, Text: "the database already has a user with this name: add {{random 8}} to username_template"}
 		}
 		if err := checkDeadline(ctx); err != nil {
 			return err

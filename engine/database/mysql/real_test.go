@@ -246,7 +246,7 @@ func (d db) errorsHidePassword(t *testing.T) {
 	for _, statement := range []string{`ALTER USER x NOTHING '{{password}}'`, `DROP USER '{{password}}'`, `SET @p = '{{password}}'; SET sql_mode = @p`} {
 		for _, password := range []string{"Zq8-Wx7-Vy6", `Z'q'8'W'x'7`} {
 			err := d.admin(t, "").Run(t.Context(), []string{statement}, dbms.Values{Name: "x", Password: dbms.Secret(password)})
-			if f := failure(t, err, "the database refuses"); strings.ContainsAny(f.Text, "ZqW") {
+			if f := failure(t, err, "the database re"); strings.ContainsAny(f.Text, "ZqW") {
 				t.Errorf("%s: %v", statement, err)
 			}
 		}
@@ -272,7 +272,7 @@ func (d db) localFiles(t *testing.T) {
 	check(t, os.WriteFile(file, []byte("private\n"), 0o600))
 	d.Query(t, "CREATE TABLE app.loaded (line TEXT)")
 	err := d.admin(t, "").Run(t.Context(), []string{"LOAD DATA LOCAL INFILE '" + file + "' INTO TABLE app.loaded"}, dbms.Values{})
-	if failure(t, err, "LOAD DATA LOCAL is refused"); len(d.Query(t, "SELECT line FROM app.loaded")) > 0 {
+	if failure(t, err, "LOAD DATA LOCAL is not allowed"); len(d.Query(t, "SELECT line FROM app.loaded")) > 0 {
 		t.Error("the database read a file of this server")
 	}
 }

@@ -110,7 +110,7 @@ func (c *session) dialect(ctx context.Context) (dialect, error) {
 		return dialect{}, err
 	}
 	if c.values.Password != "" && slices.Contains([]string{"big5", "cp932", "gb18030", "gbk", "sjis"}, charset) { // a backslash can be half of a character
-		return dialect{}, refusal("passwords cannot be quoted safely in the character set %s: do not set it for this connection", charset)
+		return dialect{}, refusal("passwords cannot be quoted safely in the character set %s: use a different character set for this connection", charset)
 	}
 	return parseSQLMode(mode), nil
 }

@@ -57,11 +57,11 @@ func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err
 			n, token = commentLength(text), " "
 		case strings.IndexByte("'\"`", text[0]) >= 0:
 			if n = d.quotedLength(text); n == 0 {
-				return s, "", refusal("a statement has a quote that is not closed")
+				return s, "", refusal("a statement has an unclosed quote")
 			}
 			s.passwords += strings.Count(text[:n], passwordPlaceholder)
 			if token, err = d.fillQuoted(text[:n], v); err == nil && versioned && (strings.Contains(token, "*/") || strings.Contains(token, "/*")) {
-				err = refusal("a value with /* or */ cannot stand within /*! … */: move it out of the comment")
+				err = refusal("a value that contains /* or */ cannot appear inside /*! … */: move it out of the comment")
 			}
 		case text[0] == '{':
 			if name := placeholder.FindString(text[:min(len(text), len("{{expiration}}"))]); name != "" && strings.HasPrefix(text, name) {

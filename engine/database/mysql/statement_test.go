@@ -36,7 +36,7 @@ func TestStatements(t *testing.T) {
 	for text, why := range map[string]string{
 		"BY {{password}}":                "without quotes",
 		"USER {{name}}":                  "without quotes",
-		"BY '{{password}}":               "not closed",
+		"BY '{{password}}":               "unclosed quote",
 		`SET @s = "BY '{{password}}'"`:   "longer string",
 		"/*!99999 BY '{{password}}' */ ": "move it out",
 	} {

@@ -57,7 +57,7 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 	if s.Key != "" {
 		pair, err := usertext.ParseKeyPair(string(s.Key), string(s.Key))
 		if err != nil {
-			return fmt.Errorf("tls_certificate_key must hold a certificate and its private key in PEM: %w", err)
+			return fmt.Errorf("tls_certificate_key must contain a certificate and its private key in PEM format: %w", err)
 		}
 		c.TLS.Certificates = []tls.Certificate{pair}
 	}

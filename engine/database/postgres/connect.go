@@ -55,14 +55,14 @@ func configure(s dbms.Settings) (*pgconn.Config, error) {
 		return nil, err
 	}
 	if !authentication.MatchString(o["channel_binding"] + o["require_auth"]) {
-		return nil, errors.New("connection_url: channel_binding must be disable, prefer or require; require_auth a list of methods such as scram-sha-256")
+		return nil, errors.New("connection_url: channel_binding must be disable, prefer or require, and require_auth must be a list of methods such as scram-sha-256")
 	}
 	if os.Getenv("PGSERVICE") != "" { // the one variable that the seed cannot outdo: no file has a service by no name
-		return nil, errors.New("the server's environment has PGSERVICE, by which others than connection_url would say where to connect: start the server without it")
+		return nil, errors.New("PGSERVICE is set in the server's environment and could override connection_url: start the server without it")
 	}
 	config, err := pgconn.ParseConfig(fmt.Sprintf(seed, cmp.Or(o["channel_binding"], "prefer"), o["require_auth"]))
 	if err != nil {
-		return nil, errors.New("connection_url: channel_binding or require_auth has a value that is not known")
+		return nil, errors.New("connection_url: channel_binding or require_auth has an unknown value")
 	}
 	hosts, err := hosts(o["host"], o["port"])
 	if err != nil {
@@ -119,20 +119,20 @@ func options(s dbms.Settings) (map[string]string, error) {
 		u, uerr := url.PathUnescape(username)
 		p, perr := url.PathUnescape(password)
 		if uerr != nil || perr != nil {
-			return nil, errors.New("with disable_escaping, username and password must be as they stand in a URL")
+			return nil, errors.New("with disable_escaping, username and password must already be URL-escaped")
 		}
 		username, password = u, p
 	}
 	for name, value := range o {
 		if instead, refused := local[name]; refused {
-			text := "it would have the server use files or rights of its own machine, or is of no use here"
+			text := "it would use this server's local files or privileges, or does not apply here"
 			if instead != "" {
 				text += ": use " + instead + " instead"
 			}
-			return nil, fmt.Errorf("connection_url: the option %s is refused: %s", name, text)
+			return nil, fmt.Errorf("connection_url: the option %s is not allowed: %s", name, text)
 		}
 		if !known(name) && !parameter.MatchString(name) {
-			return nil, errors.New("connection_url: an option has a name that none has")
+			return nil, errors.New("connection_url: an option has an invalid name")
 		}
 		if name == "user" || name == "dbname" {
 			value = strings.ReplaceAll(value, "{{username}}", username)
@@ -141,19 +141,19 @@ func options(s dbms.Settings) (map[string]string, error) {
 			value = strings.ReplaceAll(value, "{{password}}", password)
 		}
 		if strings.Contains(value, "{{") && name != "password" || strings.ContainsRune(value, 0) {
-			return nil, fmt.Errorf("connection_url: {{username}} may stand for the user or the database, {{password}} for the password, and nothing in %s", name)
+			return nil, fmt.Errorf("connection_url: invalid value for %s: {{username}} is allowed only in the user or database name, and {{password}} only in the password", name)
 		}
 		o[name] = value
 	}
 	if o["user"] == "" {
-		return nil, errors.New("connection_url names no user: begin it with postgresql://{{username}}:{{password}}@ and give username and password")
+		return nil, errors.New("connection_url has no user: start it with postgresql://{{username}}:{{password}}@ and set username and password")
 	}
 	return o, nil
 }
 
 // location reads postgresql://user:password@host:port,host:port/database?option=value.
 func location(text string) (map[string]string, error) {
-	bad := errors.New("it must be like postgresql://{{username}}:{{password}}@host:5432/database?sslmode=verify-full")
+	bad := errors.New("it must have the form postgresql://{{username}}:{{password}}@host:5432/database?sslmode=verify-full")
 	_, rest, _ := strings.Cut(text, "://")
 	rest, query, _ := strings.Cut(rest, "?")
 	rest, path, _ := strings.Cut(rest, "/")
@@ -198,7 +198,7 @@ func location(text string) (map[string]string, error) {
 // keywords reads host=… port=… user='…', where a backslash takes the next character
 // as it stands.
 func keywords(text string) (map[string]string, error) {
-	bad := errors.New("it must be a URL that begins with postgresql://, or pairs such as host=db.example.com port=5432 user={{username}} password={{password}} dbname=app")
+	bad := errors.New("it must be a URL that starts with postgresql://, or key=value pairs such as host=db.example.com port=5432 user={{username}} password={{password}} dbname=app")
 	o := map[string]string{}
 	const space = " \t\r\n\v\f"
 	for text = strings.TrimLeft(text, space); text != ""; text = strings.TrimLeft(text, space) {
@@ -242,22 +242,22 @@ func hosts(names, ports string) ([]*pgconn.FallbackConfig, error) {
 	for i, name := range strings.Split(names, ",") {
 		switch {
 		case name == "":
-			return nil, errors.New("connection_url names no host")
+			return nil, errors.New("connection_url has no host")
 		case name[0] == '/' || name[0] == '@':
-			return nil, errors.New("connection_url: a Unix socket is of the server's own machine, where it could be trusted without a password: name a host")
+			return nil, errors.New("connection_url: Unix sockets are not allowed, because the database may trust this server's process without a password: specify a host")
 		case len(out) == maxHosts:
-			return nil, fmt.Errorf("connection_url: at most %d hosts", maxHosts)
+			return nil, fmt.Errorf("connection_url: at most %d hosts are allowed", maxHosts)
 		}
 		text := given[0] // one port for all
 		if len(given) > 1 {
 			if len(given) <= i {
-				return nil, errors.New("connection_url: as many ports as hosts are needed, or one")
+				return nil, errors.New("connection_url: specify either one port, or one port for each host")
 			}
 			text = given[i]
 		}
 		port, err := strconv.ParseUint(cmp.Or(text, defaultPort), 10, 16)
 		if err != nil || port == 0 {
-			return nil, errors.New("connection_url: a port is a number from 1 to 65535")
+			return nil, errors.New("connection_url: a port must be a number from 1 to 65535")
 		}
 		out = append(out, &pgconn.FallbackConfig{Host: name, Port: uint16(port)})
 	}
@@ -271,7 +271,7 @@ func timeout(text string) (time.Duration, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return 0, errors.New("connection_url: connect_timeout is a number of seconds")
+		return 0, errors.New("connection_url: connect_timeout must be a number of seconds")
 	}
 	return min(time.Duration(n)*time.Second, maxConnectTimeout), nil
 }
@@ -286,5 +286,5 @@ func role(attrs string) (pgconn.ValidateConnectFunc, error) {
 	case "primary":
 		return pgconn.ValidateConnectTargetSessionAttrsPrimary, nil
 	}
-	return nil, errors.New("connection_url: target_session_attrs must be any, read-write or primary: users are made, which others cannot do")
+	return nil, errors.New("connection_url: target_session_attrs must be any, read-write or primary, because creating users needs a writable server")
 }

@@ -22,10 +22,10 @@ const (
 func connecting(err error) error {
 	f := &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
-		f.Text = "the database refuses the connection: " + pg.Message + " (SQLSTATE " + pg.Code + ")"
+		f.Text = "the database refused the connection: " + pg.Message + " (SQLSTATE " + pg.Code + ")"
 		if strings.HasPrefix(pg.Code, classLogin) {
 			f.Login = true
-			f.Text = "the database does not take the user name and password of the connection, or its pg_hba.conf refuses them (SQLSTATE " + pg.Code + ")"
+			f.Text = "the database rejected the connection's username and password, or its pg_hba.conf does not allow the login (SQLSTATE " + pg.Code + ")"
 		}
 	}
 	return f
@@ -35,13 +35,13 @@ func connecting(err error) error {
 func running(err error, secrets []string) error {
 	pg, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {
-		return &dbms.Failure{Text: "the database did not answer: " + cause(err), Doubt: true}
+		return &dbms.Failure{Text: "the database did not respond: " + cause(err), Doubt: true}
 	}
-	text := "the database refuses: " + pg.Message + " (SQLSTATE " + pg.Code + ")"
+	text := "the database returned an error: " + pg.Message + " (SQLSTATE " + pg.Code + ")"
 	// A syntax error shows the word that it stands at: a password that no quotes
 	// surround, or a part of one.
 	if pg.Code == syntaxError || slices.ContainsFunc(secrets, func(secret string) bool { return dbms.Reveals(pg.Message, secret) }) {
-		text = "the database refuses: a statement is wrong (SQLSTATE " + pg.Code + "); check its quotes, as in '{{password}}' and \"{{name}}\""
+		text = "the database rejected an invalid statement (SQLSTATE " + pg.Code + "); check its quotes, as in '{{password}}' and \"{{name}}\""
 	}
 	return &dbms.Failure{Text: text}
 }
@@ -49,7 +49,7 @@ func running(err error, secrets []string) error {
 // cause describes err without the settings of the connection.
 func cause(err error) string {
 	if strings.Contains(err.Error(), "server refused TLS connection") {
-		return "it does not speak TLS, which sslmode asks for"
+		return "it does not support TLS, which sslmode requires"
 	}
-	return cmp.Or(dbms.NetworkCause(err), "the connection broke, or what answers is no PostgreSQL")
+	return cmp.Or(dbms.NetworkCause(err), "the connection broke, or the peer is not PostgreSQL")
 }

@@ -66,7 +66,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 	})
 	if f, ok := errors.AsType[*dbms.Failure](err); ok && had && !f.Doubt {
 		f.Taken = true // nothing is left of the transaction, and the user is not this server's
-		f.Text = "the database has a user of this name already: have username_template make names of their own, with {{random 20}}; " + f.Text
+		f.Text = "the database already has a user with this name: add {{random 20}} to username_template to make names unique; " + f.Text
 	}
 	return err
 }
@@ -126,7 +126,7 @@ func (s *Server) within(ctx context.Context, secrets []string, do func(*pgconn.P
 }
 
 // errCommit: whether the transaction was committed is not known.
-var errCommit = errors.New("no answer to COMMIT")
+var errCommit = errors.New("no response to COMMIT")
 
 // transaction begins by the statements begin, and commits what do has done.
 func transaction(ctx context.Context, c *pgconn.PgConn, begin string, do func() error) error {

@@ -115,7 +115,7 @@ func TestUnansweredConnections(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	for addr, why := range map[net.Addr]string{silent.Addr(): "no answer in time", web.Addr(): "cannot connect"} {
+	for addr, why := range map[net.Addr]string{silent.Addr(): "did not respond in time", web.Addr(): "cannot connect"} {
 		srv := open(t, dbms.Settings{URL: "postgresql://u:p@" + addr.String() + "/x?sslmode=disable&connect_timeout=1", MaxOpen: 1})
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		start := time.Now()
@@ -208,8 +208,8 @@ func TestTLS(t *testing.T) {
 		own                 bool
 	}{
 		{mode: "sslmode=verify-full", ca: trusted.pem}, {mode: "", ca: trusted.pem}, {mode: "sslmode=require"}, {mode: "sslmode=prefer"}, {mode: "sslmode=allow"}, {mode: "sslmode=disable"},
-		{mode: "sslmode=verify-full", ca: other.pem, why: "not signed by an authority"}, {mode: "sslmode=require", ca: other.pem, why: "not signed by an authority"},
-		{mode: "sslmode=verify-full", why: "not signed by an authority"},
+		{mode: "sslmode=verify-full", ca: other.pem, why: "not signed by a trusted CA"}, {mode: "sslmode=require", ca: other.pem, why: "not signed by a trusted CA"},
+		{mode: "sslmode=verify-full", why: "not signed by a trusted CA"},
 		{mode: "sslmode=verify-full", ca: trusted.pem, host: "localhost", why: "for another host name"}, {mode: "sslmode=verify-ca", ca: trusted.pem, host: "localhost"},
 		{mode: "sslmode=verify-full", ca: trusted.pem, own: true},
 	} {

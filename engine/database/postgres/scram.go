@@ -21,7 +21,7 @@ const (
 func verifier(password string) (string, error) {
 	for i := range len(password) {
 		if c := password[i]; c < ' ' || c > '~' { // RFC 4013 would change it first
-			return "", &dbms.Failure{Text: "password_authentication scram-sha-256 needs passwords of ASCII characters: change the password policy"}
+			return "", &dbms.Failure{Text: "password_authentication scram-sha-256 needs ASCII passwords: change the password policy"}
 		}
 	}
 	salt := make([]byte, saltSize)
@@ -32,7 +32,7 @@ func verifier(password string) (string, error) {
 func verifierOf(password string, salt []byte) (string, error) {
 	salted, err := pbkdf2.Key(sha256.New, password, salt, iterations, sha256.Size)
 	if err != nil {
-		return "", &dbms.Failure{Text: "the password cannot be hashed by scram-sha-256"}
+		return "", &dbms.Failure{Text: "the password cannot be hashed with scram-sha-256"}
 	}
 	mac := func(text string) []byte {
 		h := hmac.New(sha256.New, salted)

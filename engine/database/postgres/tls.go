@@ -37,7 +37,7 @@ func secure(config *pgconn.Config, hosts []*pgconn.FallbackConfig, mode string, 
 		switch mode {
 		case "disable", "allow", "prefer":
 			if own {
-				return errors.New("connection_url: with tls_ca, tls_certificate and private_key, sslmode must be verify-full, verify-ca or require")
+				return errors.New("connection_url: sslmode must be verify-full, verify-ca or require when tls_ca, tls_certificate or private_key is set")
 			}
 			secured.InsecureSkipVerify = true // these modes ask nobody who they are
 			tries = append(tries, map[string][]*pgconn.FallbackConfig{"disable": {plain}, "allow": {plain, with}, "prefer": {with, plain}}[mode]...)
@@ -71,7 +71,7 @@ func credentials(s dbms.Settings) (*tls.Config, error) {
 	}
 	pair, err := usertext.ParseKeyPair(string(s.Certificate), string(s.Key))
 	if err != nil {
-		return nil, fmt.Errorf("tls_certificate and private_key must both be in PEM, and belong together: %w", err)
+		return nil, fmt.Errorf("tls_certificate and private_key must be a matching pair in PEM format: %w", err)
 	}
 	c.Certificates = []tls.Certificate{pair}
 	return c, nil

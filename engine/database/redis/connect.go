@@ -40,13 +40,13 @@ func Open(s dbms.Settings) (*Server, error) {
 	_, notIP := netip.ParseAddr(r.Host)
 	switch {
 	case r.Host == "":
-		return nil, errors.New("host cannot be empty: give the server's host name or IP address")
+		return nil, errors.New("host cannot be empty: specify the server's host name or IP address")
 	case notIP != nil && !hostName.MatchString(r.Host):
 		return nil, errors.New("host must be a host name or an IP address, without scheme or port")
 	case r.Port < 1 || r.Port > 65535:
-		return nil, errors.New("port must be between 1 and 65535; the usual one is 6379")
+		return nil, errors.New("port must be between 1 and 65535; the usual port is 6379")
 	case s.Username == "":
-		return nil, errors.New("username cannot be empty: give a user that may run the commands of @admin")
+		return nil, errors.New("username cannot be empty: specify a user that can run the @admin commands")
 	case s.Password == "":
 		return nil, errors.New("password cannot be empty")
 	case !slices.Contains([]string{"", PersistAuto, PersistACLFile, PersistRewrite, PersistNone}, r.Persistence):

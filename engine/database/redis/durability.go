@@ -16,7 +16,7 @@ const (
 )
 
 const (
-	unsavedWarning = "the server does not save its users: after a restart, dynamic users are gone and rotated passwords revert. " +
+	unsavedWarning = "the server does not save its users: after a restart, dynamic users are lost and rotated passwords revert. " +
 		"Configure an aclfile on the server, or set persistence_mode=rewrite"
 	saveAdvice = "; let the server write its users to disk, or set persistence_mode=none to accept that a restart undoes every change"
 )
@@ -40,7 +40,7 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 			d.Warnings = append(d.Warnings, unsavedWarning)
 		}
 		if !saved && c.settings.Persistence != PersistNone {
-			d.RootRisk = "the server has no ACL file, so a restart would bring the old password back and lock this connection out. " +
+			d.RootRisk = "the server has no ACL file, so a restart would restore the old password and lock this connection out. " +
 				"Configure an aclfile, set persistence_mode=rewrite, or accept the risk with persistence_mode=none"
 		}
 		return err

@@ -28,14 +28,14 @@ func connectFailure(err error) error {
 	case !ok:
 		return &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
 	case strings.HasPrefix(string(refusal), "WRONGPASS"):
-		return &dbms.Failure{Login: true, Text: "the server rejects the connection's username and password. If rotate-root has just run, try again. " +
-			"If it still fails because a restart or failover has reverted the password, write the earlier one to the connection"}
+		return &dbms.Failure{Login: true, Text: "the server rejected the connection's username and password. If rotate-root has just run, try again. " +
+			"If a restart or failover has reverted the password, write the earlier password to the connection"}
 	case strings.HasPrefix(string(refusal), "DENIED"):
 		return &dbms.Failure{Text: "the server runs in protected mode: give its default user a password"}
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
 		return &dbms.Failure{Text: "the server has reached maxclients"}
 	}
-	return &dbms.Failure{Text: "the server refuses the HELLO command: it must be Redis 6 or later, or Valkey, and not behind a proxy that blocks HELLO"}
+	return &dbms.Failure{Text: "the server rejected the HELLO command: it must be Redis 6 or later, or Valkey, and not behind a proxy that blocks HELLO"}
 }
 
 // commandFailure explains a failed command. No command after the login contains a password.
@@ -49,7 +49,7 @@ func commandFailure(command string, err error) error {
 	case strings.HasPrefix(string(refusal), "NOPERM"):
 		return &dbms.Failure{Text: fmt.Sprintf("the connection's user may not run %s: grant it +@admin", command)}
 	}
-	return &dbms.Failure{Text: fmt.Sprintf("the server refuses %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
+	return &dbms.Failure{Text: fmt.Sprintf("the server rejected %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
 }
 
 // cause describes a network error without the address.

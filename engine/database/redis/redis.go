@@ -50,7 +50,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		return &dbms.Failure{Text: err.Error()}
 	}
 	if s.settings.Redis.Persistence == PersistRewrite && strings.ContainsAny(strings.Join(rules, ""), `"'`) {
-		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, and after CONFIG REWRITE the server could not read its configuration file: " +
+		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, which would make the server's configuration file unreadable after CONFIG REWRITE: " +
 			"remove the quote, or use an ACL file and persistence_mode=aclfile"}
 	}
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
@@ -59,7 +59,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 			return err
 		}
 		if user != nil { // ACL SETUSER would merge the two
-			return &dbms.Failure{Text: "the server already has a user of this name: request credentials again", Taken: true}
+			return &dbms.Failure{Text: "the server already has a user with this name: request credentials again", Taken: true}
 		}
 		if _, err := c.checkTopology(); err != nil {
 			return err
@@ -87,7 +87,7 @@ func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool,
 		}
 		found = deleted != int64(0)
 		if _, err := c.save(); err != nil {
-			return &dbms.Failure{Text: "it is deleted, but would return after a restart: " + err.Error(), Doubt: true}
+			return &dbms.Failure{Text: "the deletion was not saved, so the user would return after a restart: " + err.Error(), Doubt: true}
 		}
 		return nil
 	})

@@ -71,7 +71,7 @@ func Wrap(kek, material []byte) ([]byte, error) {
 		return nil, fmt.Errorf("keywrap: %w", err)
 	}
 	if len(material) == 0 || len(material) > maxKey {
-		return nil, fmt.Errorf("keywrap: %d bytes cannot be wrapped, only 1 to %d", len(material), maxKey)
+		return nil, fmt.Errorf("keywrap: cannot wrap %d bytes: the size must be 1 to %d", len(material), maxKey)
 	}
 	out := make([]byte, 8+(len(material)+7)/8*8)
 	copy(out, header)
