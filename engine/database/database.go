@@ -78,7 +78,7 @@ func kinds() map[string]kind {
 
 // backend is one mounted engine.
 type backend struct {
-	importing
+	importer
 	id      string // of this one alone, of all that there ever are for the mount
 	logger  hclog.Logger
 	kinds   map[string]kind
@@ -90,7 +90,7 @@ type backend struct {
 func Factory(env engine.Env) (engine.Engine, error) { return newBackend(env, kinds()), nil }
 
 func newBackend(env engine.Env, kinds map[string]kind) *backend {
-	return &backend{importing: importing{env.Databases}, id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers()}
+	return &backend{importer: importer{env.Databases}, id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers()}
 }
 
 // kindOf returns the kind of c. Its open is nil if this server has no such kind.

@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importing imports what another server has stored.
-type importing struct {
+// importer imports what another server has stored.
+type importer struct {
 	plugins engine.DatabasePlugins // nil: the server runs none
 }
 
@@ -19,7 +19,7 @@ type importing struct {
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
 // Import implements takeover.Importer. It connects to no database.
-func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (i importer) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	refused := map[string]*connection{} // their plugins and allowed roles
 	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := i.importConnection(ctx, into, name, r)
@@ -36,7 +36,7 @@ func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 			into.Lost("roles/"+name, "not imported, because its connection was not imported")
 			return nil
 		}
-		return into.Write(ctx, "roles/"+name, credential(r.Lift("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
+		return into.Write(ctx, "roles/"+name, convertCredentialType(r.Lift("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
 			"rollback", "rollback_statements", "renewal", "renew_statements")).Drop("static_account", "skip_import_rotation"))
 	}); err != nil {
 		return err
@@ -48,8 +48,8 @@ func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 }
 
 // importConnection stores a connection without verifying it, and reports whether it was stored.
-func (i importing) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
-	at := "config/" + name
+func (i importer) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
+	path := "config/" + name
 	_, builtin := kinds()[r.Text("plugin_name")]
 	details, external := r["connection_details"], !builtin && i.plugins != nil
 	if external {
@@ -75,20 +75,20 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 	if external {
 		stored, err = i.importPluginConnection(ctx, into, name, r, details)
 	} else {
-		stored, err = into.TryWrite(ctx, at, r.Set("verify_connection", false))
+		stored, err = into.TryWrite(ctx, path, r.Set("verify_connection", false))
 	}
 	if err != nil {
 		return false, err
 	}
 	if !stored {
-		into.Alert(at, "this server cannot drop the users that the old server created in this database: revoke their leases on the old server before the switch")
+		into.Alert(path, "this server cannot drop the users that the old server created in this database: revoke their leases on the old server before the switch")
 		return false, nil
 	}
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
-		into.Note(at, "the connection's user needs GRANT SELECT (User, Host) ON mysql.user to create and revoke users. The old server did not need this grant")
+		into.Note(path, "the connection's user needs GRANT SELECT (User, Host) ON mysql.user to create and revoke users. The old server did not need this grant")
 	}
 	if scheduled {
-		into.Alert(at, "imported without scheduled rotation of the root password: write to rotate-root on your own schedule")
+		into.Alert(path, "imported without scheduled rotation of the root password: write to rotate-root on your own schedule")
 	}
 	return true, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
@@ -96,15 +96,15 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(at, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the server cannot write its ACL file, set persistence_mode=none")
+			into.Note(path, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the server cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})
 }
 
-// credential replaces the number of the credential type with its name.
-func credential(r takeover.Record) takeover.Record {
+// convertCredentialType replaces the number of the convertCredentialType type with its name.
+func convertCredentialType(r takeover.Record) takeover.Record {
 	var kind int
 	if json.Unmarshal(r["credential_type"], &kind) == nil && kind >= 0 && kind < len(credentialTypes) {
 		r.Set("credential_type", credentialTypes[kind])
@@ -113,7 +113,7 @@ func credential(r takeover.Record) takeover.Record {
 }
 
 // Lent implements takeover.Lender.
-func (importing) Lent(internal takeover.Record) ([]byte, error) {
+func (importer) Lent(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
 	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers kept none
 	if l.Connection == "" || l.Name == "" {

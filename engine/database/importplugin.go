@@ -12,11 +12,11 @@ import (
 
 // importPluginConnection stores a connection whose plugin is not built in, and reports whether it was stored. It does not start the plugin.
 // r has the parameters that the server uses, and details those of the plugin.
-func (i importing) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
-	at, plugin := "config/"+name, r.Text("plugin_name")
+func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
+	path, plugin := "config/"+name, r.Text("plugin_name")
 	body, unknown := r.Fill(commonFields())
 	if len(unknown) > 0 {
-		into.Alert(at, takeover.UnknownParameters(unknown))
+		into.Alert(path, takeover.UnknownParameters(unknown))
 		return false, nil
 	}
 	c, config := &connection{name: name, AllowedRoles: []string{}}, map[string]any{}
@@ -25,7 +25,7 @@ func (i importing) importPluginConnection(ctx context.Context, into takeover.Tar
 		err = c.takePlugin(ctx, i.plugins, d)
 	}
 	if engine.KindOf(err) == engine.Invalid && err != nil {
-		into.Lost(at, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
+		into.Lost(path, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
 		return false, nil
 	}
 	if err != nil {

@@ -36,21 +36,21 @@ type oldStatic struct {
 func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
-		old := &oldStatic{name: name, Record: credential(r)}
+		old := &oldStatic{name: name, Record: convertCredentialType(r)}
 		if json.Unmarshal(r["static_account"], &old.account) != nil {
 			return takeover.Malformed("the stored static role %s", name)
 		}
 		const advice = ": read its credentials on the old server before the switch"
-		at, c := "static-roles/"+name, refused[r.Text("db_name")]
+		path, c := "static-roles/"+name, refused[r.Text("db_name")]
 		switch {
 		case c != nil && (kinds()[c.Plugin].open == nil || !c.allows(name)):
-			into.Lost(at, "not imported, because its connection was not imported"+advice)
+			into.Lost(path, "not imported, because its connection was not imported"+advice)
 			return nil
 		case !old.Blank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
-			into.Lost(at, "not imported, because static roles support only passwords that the connection's user rotates"+advice)
+			into.Lost(path, "not imported, because static roles support only passwords that the connection's user rotates"+advice)
 			return nil
 		case c != nil:
-			into.Alert(at, "imported with its password, which is not rotated until you write its connection again")
+			into.Alert(path, "imported with its password, which is not rotated until you write its connection again")
 		}
 		if c != nil {
 			old.plugin = c.Plugin

@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// compact is data without space between tokens, or why it cannot be stored.
-func compact(data []byte) ([]byte, error) {
+// compactData is data without space between tokens, or why it cannot be stored.
+func compactData(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	if err := json.Compact(&out, data); err != nil || out.Len() == 0 || out.Bytes()[0] != '{' {
 		return nil, engine.Invalidf("the stored data is not a JSON object")
@@ -45,7 +45,7 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 		if err != nil {
 			return err
 		}
-		data, err := compact(value)
+		data, err := compactData(value)
 		if err == nil {
 			err = checkPath(path)
 		}
@@ -67,23 +67,23 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 // is encrypted but which says the path itself. Each version's data is another, under
 // a hash of path and version.
 func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	below := from.Backend() + "/"
-	salt, err := from.Get(below + "salt")
+	prefix := from.Backend() + "/"
+	salt, err := from.Get(prefix + "salt")
 	if err != nil {
 		return err
 	}
 	for _, known := range []string{"policy/metadata", "archive/metadata"} {
-		if err := from.Pass(below + known); err != nil {
+		if err := from.Pass(prefix + known); err != nil {
 			return err
 		}
 	}
-	if err := importUnconverted(ctx, from, into, below); err != nil {
+	if err := importUnconverted(ctx, from, into, prefix); err != nil {
 		return err
 	}
-	if err := importConfig(ctx, from, into, below+"config"); err != nil {
+	if err := importConfig(ctx, from, into, prefix+"config"); err != nil {
 		return err
 	}
-	for key, err := range from.Keys(below + "metadata/") {
+	for key, err := range from.Keys(prefix + "metadata/") {
 		if err != nil {
 			return err
 		}
@@ -91,25 +91,25 @@ func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeove
 		if err != nil {
 			return err
 		}
-		s, err := readForeign(value)
+		s, err := parseOldSecret(value)
 		if err != nil {
 			return fmt.Errorf("kv: read the metadata at %s: %w", key, err)
 		}
-		s.at = func(n uint64) string {
+		s.versionKey = func(n uint64) string {
 			sum := sha256.Sum256(fmt.Appendf(nil, "%s%s|%d", salt, s.path, n))
 			name := hex.EncodeToString(sum[:])
-			return below + "versions/" + name[:3] + "/" + name[3:]
+			return prefix + "versions/" + name[:3] + "/" + name[3:]
 		}
 		if err := s.store(ctx, from, into); err != nil {
 			return err
 		}
 	}
-	return from.Pass(below + "versions/") // data that no metadata names was unreadable in Vault too
+	return from.Pass(prefix + "versions/") // data that no metadata names was unreadable in Vault too
 }
 
 // importUnconverted imports the secrets that an unfinished upgrade to version 2 has not reached. Converted ones overwrite them later.
-func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover.Target, below string) error {
-	value, err := from.Get(below + "upgrading")
+func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover.Target, prefix string) error {
+	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover
 	}); err != nil || done {
 		return err
 	}
-	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, below) })
+	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, prefix) })
 }
 
 func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target, key string) error {
@@ -148,20 +148,20 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return storage.PutJSON(req.Storage, configKey, c) })
 }
 
-// foreign is a secret as the other server has it.
-type foreign struct {
+// oldSecret is a secret as the other server has it.
+type oldSecret struct {
 	record
-	path     string
-	versions map[uint64]version
-	authors  authors
-	upgraded bool                  // oldest_version is 1
-	last     []byte                // last_updated_by
-	at       func(n uint64) string // where the data of version n is
+	path       string
+	versions   map[uint64]version
+	authors    authors
+	upgraded   bool                  // oldest_version is 1
+	lastAuthor []byte                // last_updated_by
+	versionKey func(n uint64) string // where the data of version n is
 }
 
-// readForeign reads a secret's metadata.
-func readForeign(b []byte) (*foreign, error) {
-	s, custom := &foreign{versions: map[uint64]version{}}, map[string]string{}
+// parseOldSecret reads a secret's metadata.
+func parseOldSecret(b []byte) (*oldSecret, error) {
+	s, custom := &oldSecret{versions: map[uint64]version{}}, map[string]string{}
 	err := takeover.Message(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
@@ -192,7 +192,7 @@ func readForeign(b []byte) (*foreign, error) {
 			name, value, err = f.Pair()
 			custom[name] = value
 		case 11: // OpenBao has a number here
-			s.last, err = readAuthor(f.Bytes)
+			s.lastAuthor, err = readAuthor(f.Bytes)
 		}
 		return err
 	})
@@ -219,7 +219,7 @@ func readAuthor(b []byte) ([]byte, error) {
 }
 
 // readVersion reads an entry of the map from numbers to versions, and collects its authors.
-func (s *foreign) readVersion(b []byte) (n uint64, v version, err error) {
+func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
 	err = takeover.Message(b, func(f takeover.Field) error {
 		if f.ID == 1 {
@@ -252,10 +252,10 @@ func (s *foreign) readVersion(b []byte) (n uint64, v version, err error) {
 }
 
 // store brings the secret with the data of its versions into the mount.
-func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (s *oldSecret) store(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	if err := checkPath(s.path); err != nil {
 		into.Lost("data/"+s.path, err.Error())
-		return s.pass(from)
+		return s.skipVersions(from)
 	}
 	first := s.current + 1
 	for ; first > 1; first-- {
@@ -270,7 +270,7 @@ func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeove
 	}
 	for n := first; n <= s.current; n++ {
 		v := s.versions[n]
-		data, err := s.load(from, n, &v)
+		data, err := s.loadVersionData(from, n, &v)
 		if err != nil {
 			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
 			v.destroyed = true
@@ -301,20 +301,20 @@ func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeove
 }
 
 // allAuthors are the entries to store, once the history is complete.
-func (s *foreign) allAuthors() authors {
+func (s *oldSecret) allAuthors() authors {
 	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
 	if s.upgraded {
 		s.authors = slices.Insert(s.authors, 0, authorEntry{kind: upgraded, at: s.created})
 	}
-	if current, _ := s.version(s.current); s.last != nil {
-		s.authors = append(s.authors, authorEntry{updatedBy, current.created, s.last})
+	if current, _ := s.version(s.current); s.lastAuthor != nil {
+		s.authors = append(s.authors, authorEntry{updatedBy, current.created, s.lastAuthor})
 	}
 	return s.authors.prune(&s.record)
 }
 
-// load is the data of version n.
-func (s *foreign) load(from takeover.Foreign, n uint64, v *version) (data []byte, err error) {
-	value, err := from.Get(s.at(n))
+// loadVersionData is the data of version n.
+func (s *oldSecret) loadVersionData(from takeover.Foreign, n uint64, v *version) (data []byte, err error) {
+	value, err := from.Get(s.versionKey(n))
 	if err != nil || v.destroyed {
 		return nil, err
 	}
@@ -332,13 +332,13 @@ func (s *foreign) load(from takeover.Foreign, n uint64, v *version) (data []byte
 	if strings.TrimSpace(string(data)) == "null" { // as older versions of Vault store no data
 		data = []byte("{}")
 	}
-	return compact(data)
+	return compactData(data)
 }
 
-// pass notes that the versions of the secret are known.
-func (s *foreign) pass(from takeover.Foreign) error {
+// skipVersions notes that the versions of the secret are known.
+func (s *oldSecret) skipVersions(from takeover.Foreign) error {
 	for n := range s.versions {
-		if err := from.Pass(s.at(n)); err != nil {
+		if err := from.Pass(s.versionKey(n)); err != nil {
 			return err
 		}
 	}

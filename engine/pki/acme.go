@@ -14,10 +14,10 @@ import (
 // acme issues certificates to whoever proves to control the names in them: RFC 8555.
 // Clients prove who they are by signatures, not by tokens.
 type acme struct {
-	configs *configStore
-	issuing *issuing
-	nonces  *nonces
-	prover  prover // looks whether a client controls a name
+	configs   *configStore
+	issuing   *issuing
+	nonces    *nonceSource
+	validator validator // looks whether a client controls a name
 }
 
 // directory is one of the places at which clients begin. Accounts belong to one.
@@ -39,8 +39,8 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// visit is one request of a client, once its signature has been checked.
-type visit struct {
+// acmeRequest is one request of a client, once its signature has been checked.
+type acmeRequest struct {
 	*engine.Request
 	config    *config
 	directory directory
@@ -50,17 +50,17 @@ type visit struct {
 }
 
 // url is where the client finds path of its directory.
-func (v *visit) url(path string) string {
+func (v *acmeRequest) url(path string) string {
 	return v.config.Path + "/" + v.directory.path + "/" + path
 }
 
-// read takes the payload into out.
-func (v *visit) read(out any) error {
+// decodePayload takes the payload into out.
+func (v *acmeRequest) decodePayload(out any) error {
 	if len(v.payload) == 0 {
 		return nil
 	}
 	if json.Unmarshal(v.payload, out) != nil {
-		return troublef(malformed, "the payload is not the JSON object that this URL expects")
+		return problemf(malformed, "the payload is not the JSON object that this URL expects")
 	}
 	return nil
 }
@@ -77,29 +77,29 @@ func (h *acme) routes() []engine.Route {
 }
 
 func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engine.Route) {
-	open := func(path, help string, external bool, answer any, read engine.Handler) {
-		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, External: external, Fields: fields, Answers: engine.Answers{engine.Read: answer}, Read: read})
+	addPublicRoute := func(path, help string, external bool, response any, read engine.Handler) {
+		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, External: external, Fields: fields, Answers: engine.Answers{engine.Read: response}, Read: read})
 	}
-	open("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
-	open("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
+	addPublicRoute("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
+	addPublicRoute("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
 	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "When to renew a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
 		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the serial number, each base64url-encoded, joined by a dot."})})
-	signed := func(path, help string, handle handler, ids ...engine.Field) {
-		with := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a read."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
-		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: with, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.signed(path, handle)})
+	addSignedRoute := func(path, help string, handle signedHandler, ids ...engine.Field) {
+		routeFields := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a read."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
+		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: routeFields, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.requireSignature(path, handle)})
 	}
-	id := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }
-	signed("new-account", "Register an ACME account, or look up an existing one.", newAccount)
-	signed("account/{kid}", "Read, update or deactivate an ACME account.", changeAccount, id("kid"))
-	signed("key-change", "Change the key of an ACME account.", changeKey)
-	signed("new-order", "Order a certificate through ACME.", h.newOrder)
-	signed("orders", "List the orders of an ACME account.", listOrders)
-	signed("order/{order_id}", "Read an ACME order.", showOrder, id("order_id"))
-	signed("order/{order_id}/finalize", "Submit the CSR for an order whose names have been validated.", h.finalize, id("order_id"))
-	signed("order/{order_id}/cert", "Download an order's certificate and its chain.", h.download, id("order_id"))
-	signed("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.", showAuthorization, id("auth_id"))
-	signed("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.", h.challenge, id("auth_id"), id("challenge_type"))
-	signed("revoke-cert", "Revoke a certificate through ACME.", h.revokeCert)
+	idField := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }
+	addSignedRoute("new-account", "Register an ACME account, or look up an existing one.", newAccount)
+	addSignedRoute("account/{kid}", "Read, update or deactivate an ACME account.", updateAccount, idField("kid"))
+	addSignedRoute("key-change", "Change the key of an ACME account.", changeKey)
+	addSignedRoute("new-order", "Order a certificate through ACME.", h.newOrder)
+	addSignedRoute("orders", "List the orders of an ACME account.", listOrders)
+	addSignedRoute("order/{order_id}", "Read an ACME order.", showOrder, idField("order_id"))
+	addSignedRoute("order/{order_id}/finalize", "Submit the CSR for an order whose names have been validated.", h.finalize, idField("order_id"))
+	addSignedRoute("order/{order_id}/cert", "Download an order's certificate and its chain.", h.download, idField("order_id"))
+	addSignedRoute("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.", showAuthorization, idField("auth_id"))
+	addSignedRoute("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.", h.handleChallenge, idField("auth_id"), idField("challenge_type"))
+	addSignedRoute("revoke-cert", "Revoke a certificate through ACME.", h.revokeCert)
 	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Generate an external account binding (EAB) key for a new ACME account.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
 }
 
@@ -115,36 +115,36 @@ type directoryShown struct {
 }
 
 type directoryMeta struct {
-	Bound    bool              `json:"externalAccountRequired"`
-	Profiles map[string]string `json:"profiles,omitempty"` // descriptions by name: draft-ietf-acme-profiles
+	EABRequired bool              `json:"externalAccountRequired"`
+	Profiles    map[string]string `json:"profiles,omitempty"` // descriptions by name: draft-ietf-acme-profiles
 }
 
 func (h *acme) showDirectory(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	v, err := h.open(ctx, req)
+	v, err := h.resolveDirectory(ctx, req)
 	if err != nil {
-		return respondTrouble(err)
+		return problemResponse(err)
 	}
-	meta := directoryMeta{Bound: v.config.acme().EABPolicy != bindingFree}
+	meta := directoryMeta{EABRequired: v.config.acme().EABPolicy != eabNotRequired}
 	if v.directory.role == "" {
 		meta.Profiles = map[string]string{}
 		for _, name := range v.config.acme().Profiles {
 			meta.Profiles[name] = "Certificates issued with the role " + name + "."
 		}
 	}
-	return jsonAnswer(http.StatusOK, directoryShown{NewNonce: v.url("new-nonce"), NewAccount: v.url("new-account"), NewOrder: v.url("new-order"), RevokeCert: v.url("revoke-cert"),
+	return jsonResponse(http.StatusOK, directoryShown{NewNonce: v.url("new-nonce"), NewAccount: v.url("new-account"), NewOrder: v.url("new-order"), RevokeCert: v.url("revoke-cert"),
 		KeyChange: v.url("key-change"), RenewalInfo: v.url("renewal-info"), Meta: meta}), nil
 }
 
 func (h *acme) newNonce(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	v, err := h.open(ctx, req)
+	v, err := h.resolveDirectory(ctx, req)
 	if err != nil {
-		return respondTrouble(err)
+		return problemResponse(err)
 	}
-	return h.finish(v, &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/octet-stream"}}), nil
+	return h.addACMEHeaders(v, &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/octet-stream"}}), nil
 }
 
-// open refuses requests of directories that are not served, or could not be.
-func (h *acme) open(ctx context.Context, req *engine.Request) (*visit, error) {
+// resolveDirectory refuses requests of directories that are not served, or could not be.
+func (h *acme) resolveDirectory(ctx context.Context, req *engine.Request) (*acmeRequest, error) {
 	c, err := h.configs.settings(ctx, req.Storage)
 	if err != nil {
 		return nil, err
@@ -152,55 +152,55 @@ func (h *acme) open(ctx context.Context, req *engine.Request) (*visit, error) {
 	if !c.acme().Enabled {
 		return nil, engine.Errorf(engine.NotFound, "ACME is disabled: an operator can enable it by setting enabled=true at config/acme")
 	}
-	if lacks := c.lacksForACME(req); lacks != "" {
-		return nil, troublef(serverInternal, "%s", lacks)
+	if missing := c.missingACMESetup(req); missing != "" {
+		return nil, problemf(serverInternal, "%s", missing)
 	}
-	v := &visit{Request: req, config: c, directory: directoryOf(req)}
-	_, _, err = h.policy(ctx, v, "")
+	v := &acmeRequest{Request: req, config: c, directory: directoryOf(req)}
+	_, _, err = h.roleAndIssuer(ctx, v, "")
 	return v, err
 }
 
-// lacksForACME says what an operator has yet to set up before ACME works; "" if nothing.
-func (c *config) lacksForACME(req *engine.Request) string {
+// missingACMESetup says what an operator has yet to set up before ACME works; "" if nothing.
+func (c *config) missingACMESetup(req *engine.Request) string {
 	if c.Path == "" {
 		return "ACME needs the URL of this mount: write https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + " to the path field of config/cluster"
 	}
 	for _, name := range []string{"Replay-Nonce", "Link", "Location"} {
-		if !allowedHeader(req, name) {
+		if !headerAllowed(req, name) {
 			return "ACME needs response headers that this mount does not allow: run vault secrets tune -allowed-response-headers=Replay-Nonce -allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
 		}
 	}
 	return ""
 }
 
-// allowedHeader says whether the mount may send a header.
-func allowedHeader(req *engine.Request, name string) bool {
+// headerAllowed says whether the mount may send a header.
+func headerAllowed(req *engine.Request, name string) bool {
 	return slices.ContainsFunc(req.Mount.ResponseHeaders, func(allowed string) bool { return strings.EqualFold(allowed, name) })
 }
 
-// finish gives an answer a nonce, and the other headers that clients want.
-func (h *acme) finish(v *visit, resp *engine.Response) *engine.Response {
+// addACMEHeaders gives an answer a nonce, and the other headers that clients want.
+func (h *acme) addACMEHeaders(v *acmeRequest, resp *engine.Response) *engine.Response {
 	if resp.Raw.Header == nil {
 		resp.Raw.Header = http.Header{}
 	}
 	resp.Raw.Header.Set("Replay-Nonce", h.nonces.next())
 	resp.Raw.Header.Add("Link", "<"+v.url("directory")+`>;rel="index"`)
 	for name := range resp.Raw.Header {
-		if !allowedHeader(v.Request, name) {
+		if !headerAllowed(v.Request, name) {
 			resp.Raw.Header.Del(name)
 		}
 	}
 	return resp
 }
 
-// jsonAnswer is a bare JSON body.
-func jsonAnswer(status int, body any) *engine.Response {
-	text, _ := json.Marshal(body) // only our own types come here
-	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: http.Header{}, Body: text}}
+// jsonResponse is a bare JSON body.
+func jsonResponse(status int, body any) *engine.Response {
+	encoded, _ := json.Marshal(body) // only our own types come here
+	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: http.Header{}, Body: encoded}}
 }
 
-// located is resp with the URL of what it shows.
-func located(resp *engine.Response, url string) *engine.Response {
+// withLocation is resp with the URL of what it shows.
+func withLocation(resp *engine.Response, url string) *engine.Response {
 	resp.Raw.Header.Set("Location", url)
 	return resp
 }

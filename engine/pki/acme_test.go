@@ -88,14 +88,14 @@ func newSite(t testing.TB) *clientSite {
 			if err != nil {
 				return
 			}
-			go answerTLS(c.(*tls.Conn), web.Config.Handler)
+			go serveTLSConn(c.(*tls.Conn), web.Config.Handler)
 		}
 	}()
 	return s
 }
 
-// answerTLS shows its certificate to who wants that alone, and answers others with what is below /tls.
-func answerTLS(c *tls.Conn, h http.Handler) {
+// serveTLSConn shows its certificate to who wants that alone, and answers others with what is below /tls.
+func serveTLSConn(c *tls.Conn, h http.Handler) {
 	defer c.Close()
 	if c.Handshake() != nil || c.ConnectionState().NegotiatedProtocol == client.ALPNProto {
 		return
@@ -172,13 +172,13 @@ func mountHandler(t testing.TB, m *enginetest.Mounted) http.Handler {
 	})
 }
 
-// overHTTP enables ACME with the names of s, and returns the URL of the mount.
-func overHTTP(t testing.TB, m *enginetest.Mounted, s *clientSite) string {
+// serveACME enables ACME with the names of s, and returns the URL of the mount.
+func serveACME(t testing.TB, m *enginetest.Mounted, s *clientSite) string {
 	t.Helper()
 	server := httptest.NewServer(mountHandler(t, m))
 	t.Cleanup(server.Close)
 	m.Mount.ResponseHeaders = []string{"replay-nonce", "Link", "Location"}
-	m.Engine.(*backend).acme.prover.connect = s.connect
+	m.Engine.(*backend).acme.validator.connect = s.connect
 	must(t, m, "PUT config/cluster", with("path", server.URL+"/v1/pki"))
 	must(t, m, "PUT config/acme", with("enabled", true, "dns_resolver", s.dns))
 	return server.URL + "/v1/pki"
@@ -186,8 +186,8 @@ func overHTTP(t testing.TB, m *enginetest.Mounted, s *clientSite) string {
 
 func newKey() crypto.Signer { return must1(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
-// registered is a client with an account at a directory.
-func registered(t testing.TB, at string) *client.Client {
+// registerClient is a client with an account at a directory.
+func registerClient(t testing.TB, at string) *client.Client {
 	t.Helper()
 	c := &client.Client{Key: newKey(), DirectoryURL: at}
 	if _, err := c.Register(t.Context(), &client.Account{Contact: []string{"mailto:a@example.com"}}, client.AcceptTOS); err != nil {
@@ -196,8 +196,8 @@ func registered(t testing.TB, at string) *client.Client {
 	return c
 }
 
-// meet does what a challenge wants, at s.
-func (s *clientSite) meet(t testing.TB, c *client.Client, name string, ch *client.Challenge) {
+// fulfill does what a challenge wants, at s.
+func (s *clientSite) fulfill(t testing.TB, c *client.Client, name string, ch *client.Challenge) {
 	t.Helper()
 	switch ch.Type {
 	case "http-01":
@@ -212,25 +212,25 @@ func (s *clientSite) meet(t testing.TB, c *client.Client, name string, ch *clien
 	}
 }
 
-// proved is an order whose names have all been proved in one way.
-func (s *clientSite) proved(t testing.TB, c *client.Client, way string, ids ...client.AuthzID) *client.Order {
+// validatedOrder is an order whose names have all been validatedOrder in one way.
+func (s *clientSite) validatedOrder(t testing.TB, c *client.Client, challengeType string, ids ...client.AuthzID) *client.Order {
 	t.Helper()
 	o, err := c.AuthorizeOrder(t.Context(), ids)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s.prove(t, c, way, o)
+	return s.validateOrder(t, c, challengeType, o)
 }
 
-func (s *clientSite) prove(t testing.TB, c *client.Client, way string, o *client.Order) *client.Order {
+func (s *clientSite) validateOrder(t testing.TB, c *client.Client, challengeType string, o *client.Order) *client.Order {
 	t.Helper()
 	for _, url := range o.AuthzURLs {
 		z := must1(c.GetAuthorization(t.Context(), url))
-		n := slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == way })
+		n := slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == challengeType })
 		if n < 0 {
-			t.Fatalf("%s cannot be proved by %s", z.Identifier.Value, way)
+			t.Fatalf("%s cannot be proved by %s", z.Identifier.Value, challengeType)
 		}
-		s.meet(t, c, z.Identifier.Value, z.Challenges[n])
+		s.fulfill(t, c, z.Identifier.Value, z.Challenges[n])
 		if _, err := c.Accept(t.Context(), z.Challenges[n]); err != nil {
 			t.Fatal(err)
 		}
@@ -249,15 +249,15 @@ func csrFor(k crypto.Signer, common string, dns ...string) []byte {
 func TestACME(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	at := overHTTP(t, m, s)
+	at := serveACME(t, m, s)
 	must(t, m, "PUT roles/web", with("allowed_domains", "example.com", "allow_subdomains", true, "key_type", "ec", "ttl", "1h"))
 	must(t, m, "PUT roles/acme", with("allow_any_name", true, "key_type", "ec"))
 	root := x509.NewCertPool()
 	root.AddCert(cert(t, must(t, m, "GET cert/ca", "")))
 	for _, tc := range []struct {
-		directory, way string
-		ids            []client.AuthzID
-		common         string
+		directory, challengeType string
+		ids                      []client.AuthzID
+		common                   string
 	}{
 		{"acme", "http-01", client.DomainIDs("a.example.com", "B.example.com"), "a.example.com"},
 		{"roles/web/acme", "dns-01", client.DomainIDs("*.example.com"), ""},
@@ -265,8 +265,8 @@ func TestACME(t *testing.T) {
 		{"issuer/root/acme", "tls-alpn-01", client.DomainIDs("a.example.org"), ""},
 		{"issuer/root/roles/web/acme", "http-01", client.DomainIDs("c.example.com"), "c.example.com"},
 	} {
-		c := registered(t, at+"/"+tc.directory+"/directory")
-		o := s.proved(t, c, tc.way, tc.ids...)
+		c := registerClient(t, at+"/"+tc.directory+"/directory")
+		o := s.validatedOrder(t, c, tc.challengeType, tc.ids...)
 		var names []string
 		for _, id := range tc.ids {
 			names = append(names, strings.ToLower(id.Value))
@@ -286,14 +286,14 @@ func TestACME(t *testing.T) {
 		if again := must1(c.FetchCert(t.Context(), url, true)); len(again) != 2 {
 			t.Errorf("%s: %d certificates at %s", tc.directory, len(again), url)
 		}
-		if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(k, "", names...), true); !isTrouble(err, orderNotReady) {
+		if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(k, "", names...), true); !isProblem(err, orderNotReady) {
 			t.Errorf("%s: finalized twice: %v", tc.directory, err)
 		}
 		by := crypto.Signer(nil)
-		if tc.way == "http-01" {
+		if tc.challengeType == "http-01" {
 			by = k // of the certificate
 		}
-		if err := registered(t, at+"/acme/directory").RevokeCert(t.Context(), nil, der[0], client.CRLReasonUnspecified); !isTrouble(err, unauthorized) {
+		if err := registerClient(t, at+"/acme/directory").RevokeCert(t.Context(), nil, der[0], client.CRLReasonUnspecified); !isProblem(err, unauthorized) {
 			t.Errorf("%s: revoked by a stranger: %v", tc.directory, err)
 		}
 		if err := c.RevokeCert(t.Context(), by, der[0], client.CRLReasonUnspecified); err != nil {
@@ -309,11 +309,11 @@ func TestACME(t *testing.T) {
 func TestACMEProfiles(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	at := overHTTP(t, m, s)
+	at := serveACME(t, m, s)
 	must(t, m, "PUT roles/shortlived", with("allow_any_name", true, "key_type", "any", "ttl", "24h"))
 	must(t, m, "PUT roles/other", with("allow_any_name", true))
 	must(t, m, "PUT config/acme", with("profiles", "shortlived"))
-	c := registered(t, at+"/acme/directory")
+	c := registerClient(t, at+"/acme/directory")
 	if d := must1(c.Discover(t.Context())); len(d.Profiles) != 1 || d.Profiles["shortlived"] == "" || d.AuthzURL != "" { // without pre-authorization: RFC 8555, 7.4.1
 		t.Errorf("the directory: %+v", d)
 	}
@@ -321,7 +321,7 @@ func TestACMEProfiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o = s.prove(t, c, "http-01", o)
+	o = s.validateOrder(t, c, "http-01", o)
 	der, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "a.example.com"), false)
 	if err != nil {
 		t.Fatal(err)
@@ -330,12 +330,12 @@ func TestACMEProfiles(t *testing.T) {
 		t.Errorf("the certificate lives for %v", life)
 	}
 	// A profile that is withdrawn before the order ends, one that is a role and no profile, and a directory whose role is fixed.
-	o = s.prove(t, c, "http-01", must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("b.example.com"), client.WithOrderIssuanceProfile("shortlived"))))
+	o = s.validateOrder(t, c, "http-01", must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("b.example.com"), client.WithOrderIssuanceProfile("shortlived"))))
 	must(t, m, "PUT config/acme", with("profiles", "other"))
-	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "b.example.com"), false); !isTrouble(err, invalidProfile) {
+	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "b.example.com"), false); !isProblem(err, invalidProfile) {
 		t.Errorf("a profile that was withdrawn: %v", err)
 	}
-	if _, err := c.AuthorizeOrder(t.Context(), client.DomainIDs("a.example.com"), client.WithOrderIssuanceProfile("shortlived")); !isTrouble(err, invalidProfile) {
+	if _, err := c.AuthorizeOrder(t.Context(), client.DomainIDs("a.example.com"), client.WithOrderIssuanceProfile("shortlived")); !isProblem(err, invalidProfile) {
 		t.Errorf("a role that is no profile: %v", err)
 	}
 	if d := must1((&client.Client{DirectoryURL: at + "/roles/other/acme/directory"}).Discover(t.Context())); len(d.Profiles) != 0 {
@@ -344,8 +344,8 @@ func TestACMEProfiles(t *testing.T) {
 	refused(t, m, "PUT config/acme", with("profiles", "none"), "profiles: unknown role: none")
 }
 
-// isTrouble says whether a client was told of a trouble of that type.
-func isTrouble(err error, kind string) bool {
+// isProblem says whether a client was told of a trouble of that type.
+func isProblem(err error, kind string) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && e.ProblemType == "urn:ietf:params:acme:error:"+kind
 }
@@ -354,8 +354,8 @@ func isTrouble(err error, kind string) bool {
 func TestLessonACMECertificatesHoldWhatWasProved(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
-	o := s.proved(t, c, "http-01", client.DomainIDs("a.example.com")...)
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
+	o := s.validatedOrder(t, c, "http-01", client.DomainIDs("a.example.com")...)
 	k := newKey()
 	mail := named("a.example.com")
 	mail.EmailAddresses = []string{"a@example.com"}
@@ -367,7 +367,7 @@ func TestLessonACMECertificatesHoldWhatWasProved(t *testing.T) {
 		"the account's key": csrFor(c.Key, "", "a.example.com"),
 		"no request":        []byte("x"),
 	} {
-		if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, der, true); !isTrouble(err, badCSR) {
+		if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, der, true); !isProblem(err, badCSR) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -380,7 +380,7 @@ func TestLessonACMECertificatesHoldWhatWasProved(t *testing.T) {
 func TestACMEFollowsToHTTPS(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
 	o := must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("a.test")))
 	z := must1(c.GetAuthorization(t.Context(), o.AuthzURLs[0]))
 	ch := z.Challenges[slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == "http-01" })]
@@ -396,30 +396,30 @@ func TestACMEFollowsToHTTPS(t *testing.T) {
 func TestLessonACMELooksAtProofsAlone(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
 	for _, tc := range []struct {
-		name, way, kind string
-		meet            func(path string)
+		name, challengeType, kind string
+		meet                      func(path string)
 	}{
-		{"a.test", "http-01", connection, func(string) {}},
-		{"b.test", "http-01", incorrect, func(path string) { s.files[path] = "secret of the inside" }},
-		{"c.test", "http-01", connection, func(path string) { s.files[path] = "https://c.test" + path }},
-		{"d.test", "http-01", connection, func(path string) { s.files[path] = "http://d.test:8080" + path }},
-		{"e.test", "http-01", connection, func(path string) { s.files[path] = "http://e.test/admin?delete=all" }},
-		{"nowhere.test", "http-01", dnsTrouble, func(string) {}},
-		{"f.test", "dns-01", dnsTrouble, func(string) {}},
-		{"g.test", "dns-01", incorrect, func(string) { s.txt["_acme-challenge.g.test"] = "other" }},
-		{"h.test", "tls-alpn-01", tlsTrouble, func(string) {}},
+		{"a.test", "http-01", connectionFailed, func(string) {}},
+		{"b.test", "http-01", incorrectResponse, func(path string) { s.files[path] = "secret of the inside" }},
+		{"c.test", "http-01", connectionFailed, func(path string) { s.files[path] = "https://c.test" + path }},
+		{"d.test", "http-01", connectionFailed, func(path string) { s.files[path] = "http://d.test:8080" + path }},
+		{"e.test", "http-01", connectionFailed, func(path string) { s.files[path] = "http://e.test/admin?delete=all" }},
+		{"nowhere.test", "http-01", dnsProblem, func(string) {}},
+		{"f.test", "dns-01", dnsProblem, func(string) {}},
+		{"g.test", "dns-01", incorrectResponse, func(string) { s.txt["_acme-challenge.g.test"] = "other" }},
+		{"h.test", "tls-alpn-01", tlsProblem, func(string) {}},
 	} {
 		o := must1(c.AuthorizeOrder(t.Context(), client.DomainIDs(tc.name)))
 		z := must1(c.GetAuthorization(t.Context(), o.AuthzURLs[0]))
-		ch := z.Challenges[slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == tc.way })]
+		ch := z.Challenges[slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == tc.challengeType })]
 		s.set(func() { tc.meet(c.HTTP01ChallengePath(ch.Token)) })
 		if _, err := c.Accept(t.Context(), ch); err != nil {
 			t.Fatal(err)
 		}
 		_, err := c.WaitAuthorization(t.Context(), o.AuthzURLs[0])
-		if e, ok := errors.AsType[*client.AuthorizationError](err); !ok || len(e.Errors) != 1 || !isTrouble(e.Errors[0], tc.kind) || strings.Contains(err.Error(), "secret") {
+		if e, ok := errors.AsType[*client.AuthorizationError](err); !ok || len(e.Errors) != 1 || !isProblem(e.Errors[0], tc.kind) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", tc.name, err)
 		}
 		if _, err := c.WaitOrder(t.Context(), o.URI); err == nil {
@@ -432,8 +432,8 @@ func TestLessonACMELooksAtProofsAlone(t *testing.T) {
 func TestACMEAccounts(t *testing.T) {
 	t.Parallel()
 	ctx, s, m := context.Background(), newSite(t), withRoot(t)
-	at := overHTTP(t, m, s)
-	c := registered(t, at+"/acme/directory")
+	at := serveACME(t, m, s)
+	c := registerClient(t, at+"/acme/directory")
 	first := must1(c.GetReg(ctx, ""))
 	old := c.Key
 	next := newKey()
@@ -446,10 +446,10 @@ func TestACMEAccounts(t *testing.T) {
 	if _, err := (&client.Client{Key: old, DirectoryURL: c.DirectoryURL}).GetReg(ctx, ""); !errors.Is(err, client.ErrNoAccount) {
 		t.Errorf("the old key: %v", err)
 	}
-	if err := c.AccountKeyRollover(ctx, registered(t, c.DirectoryURL).Key); err == nil {
+	if err := c.AccountKeyRollover(ctx, registerClient(t, c.DirectoryURL).Key); err == nil {
 		t.Error("two accounts have one key")
 	}
-	if _, err := c.UpdateReg(ctx, &client.Account{Contact: []string{"tel:1"}}); !isTrouble(err, invalidContact) {
+	if _, err := c.UpdateReg(ctx, &client.Account{Contact: []string{"tel:1"}}); !isProblem(err, invalidContact) {
 		t.Errorf("a contact that is none: %v", err)
 	}
 	if _, err := (&client.Client{Key: next, DirectoryURL: at + "/issuer/root/acme/directory"}).GetReg(ctx, ""); !errors.Is(err, client.ErrNoAccount) {
@@ -458,13 +458,13 @@ func TestACMEAccounts(t *testing.T) {
 	if err := c.DeactivateReg(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.AuthorizeOrder(ctx, client.DomainIDs("a.test")); !isTrouble(err, unauthorized) {
+	if _, err := c.AuthorizeOrder(ctx, client.DomainIDs("a.test")); !isProblem(err, unauthorized) {
 		t.Errorf("after its end: %v", err)
 	}
 
 	must(t, m, "PUT config/acme", with("eab_policy", "always-required"))
 	late := &client.Client{Key: newKey(), DirectoryURL: at + "/acme/directory"}
-	if _, err := late.Register(ctx, &client.Account{}, client.AcceptTOS); !isTrouble(err, bindingRequired) {
+	if _, err := late.Register(ctx, &client.Account{}, client.AcceptTOS); !isProblem(err, bindingRequired) {
 		t.Errorf("without a binding: %v", err)
 	}
 	made := must(t, m, "PUT acme/new-eab", "")
@@ -474,14 +474,14 @@ func TestACMEAccounts(t *testing.T) {
 	with := func(key []byte) *client.Account {
 		return &client.Account{ExternalAccountBinding: &client.ExternalAccountBinding{KID: field(made, "id"), Key: key}}
 	}
-	if _, err := late.Register(ctx, with([]byte("another key, which is long enough")), client.AcceptTOS); !isTrouble(err, unauthorized) {
+	if _, err := late.Register(ctx, with([]byte("another key, which is long enough")), client.AcceptTOS); !isProblem(err, unauthorized) {
 		t.Errorf("with a wrong key: %v", err)
 	}
 	key := must1(base64.RawURLEncoding.DecodeString(field(made, "key")))
 	if _, err := late.Register(ctx, with(key), client.AcceptTOS); err != nil {
 		t.Error(err)
 	}
-	if _, err := (&client.Client{Key: newKey(), DirectoryURL: late.DirectoryURL}).Register(ctx, with(key), client.AcceptTOS); !isTrouble(err, unauthorized) {
+	if _, err := (&client.Client{Key: newKey(), DirectoryURL: late.DirectoryURL}).Register(ctx, with(key), client.AcceptTOS); !isProblem(err, unauthorized) {
 		t.Errorf("a binding counts twice: %v", err)
 	}
 }

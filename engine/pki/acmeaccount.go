@@ -20,12 +20,12 @@ const (
 	accountPrefix = "acme/account/"
 	// accountKeyPrefix: acme/key/<thumbprint>/<directory> is the ID of the account with that key.
 	accountKeyPrefix = "acme/key/"
-	// accountIdle is how long an account without orders is kept after its last request.
-	accountIdle = 90 * 24 * time.Hour
-	// useInterval is how often an account's requests are recorded, so that polling does not write.
-	useInterval = time.Hour
-	maxContacts = 10
-	dueACME     = "acme/" // before account/<id> or order/<account>/<id>, in the due index
+	// accountIdleTimeout is how long an account without orders is kept after its last request.
+	accountIdleTimeout = 90 * 24 * time.Hour
+	// recordUseInterval is how often an account's requests are recorded, so that polling does not write.
+	recordUseInterval = time.Hour
+	maxContacts       = 10
+	dueACME           = "acme/" // before account/<id> or order/<account>/<id>, in the due index
 )
 
 // States of accounts, orders and authorizations: RFC 8555, 7.1.6.
@@ -53,8 +53,8 @@ type account struct {
 	id string
 }
 
-// accountShown is an account as the client sees it.
-type accountShown struct {
+// accountResponse is an account as the client sees it.
+type accountResponse struct {
 	Status  string   `json:"status"`
 	Contact []string `json:"contact,omitempty"`
 	Orders  string   `json:"orders"`
@@ -68,87 +68,87 @@ func (a *account) key() (*accountKey, error) {
 	return newAccountKey(k)
 }
 
-// accountAt is the account whose URL is kid.
-func (v *visit) accountAt(ctx context.Context, kid string) (*account, error) {
+// loadAccountByURL is the account whose URL is kid.
+func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
 	a := &account{id: id}
 	if !ok || uuid.Validate(id) != nil {
-		return nil, troublef(accountMissing, "kid is not the URL of an account in this directory")
+		return nil, problemf(accountMissing, "kid is not the URL of an account in this directory")
 	}
 	found, err := storage.GetJSON(ctx, v.Storage, accountPrefix+id, a)
 	if err == nil && (!found || a.Directory != v.directory.path) {
-		err = troublef(accountMissing, "the account does not exist in this directory: register again")
+		err = problemf(accountMissing, "the account does not exist in this directory: register again")
 	}
 	return a, err
 }
 
-// usable refuses requests of accounts that may ask for nothing any more.
-func (a *account) usable(v *visit) error {
+// checkUsable refuses requests of accounts that may ask for nothing any more.
+func (a *account) checkUsable(v *acmeRequest) error {
 	switch {
 	case a.Status != valid:
-		return troublef(unauthorized, "the account is %s", a.Status)
-	case a.Binding == "" && v.config.acme().EABPolicy == bindingAlways:
-		return troublef(bindingRequired, "the account lacks the required external account binding: register a new account with a key from new-eab")
+		return problemf(unauthorized, "the account is %s", a.Status)
+	case a.Binding == "" && v.config.acme().EABPolicy == eabAlwaysRequired:
+		return problemf(bindingRequired, "the account lacks the required external account binding: register a new account with a key from new-eab")
 	}
 	return nil
 }
 
-func (a *account) place() string { return accountPrefix + a.id }
-func (a *account) due() string   { return dueACME + "account/" + a.id }
+func (a *account) storageKey() string { return accountPrefix + a.id }
+func (a *account) dueID() string      { return dueACME + "account/" + a.id }
 
 // recordUse postpones the deletion of the account.
 func (a *account) recordUse(v storage.View) error {
-	if time.Since(time.Unix(a.Used, 0)) < useInterval {
+	if time.Since(time.Unix(a.Used, 0)) < recordUseInterval {
 		return nil
 	}
 	a.Used = time.Now().Unix()
-	return storage.PutJSON(v, a.place(), a)
+	return storage.PutJSON(v, a.storageKey(), a)
 }
 
-func (a *account) shown(v *visit, status int) *engine.Response {
-	return located(jsonAnswer(status, accountShown{a.Status, a.Contact, v.url("orders")}), v.url("account/"+a.id))
+func (a *account) response(v *acmeRequest, status int) *engine.Response {
+	return withLocation(jsonResponse(status, accountResponse{a.Status, a.Contact, v.url("orders")}), v.url("account/"+a.id))
 }
 
 // checkContacts refuses what is no e-mail address.
 func checkContacts(list []string) error {
 	if len(list) > maxContacts {
-		return troublef(invalidContact, "an account can have at most %d contacts", maxContacts)
+		return problemf(invalidContact, "an account can have at most %d contacts", maxContacts)
 	}
 	for _, s := range list {
 		address, ok := strings.CutPrefix(s, "mailto:")
 		if parsed, err := mail.ParseAddress(address); !ok || err != nil || parsed.Address != address || len(s) > 320 {
-			return troublef(invalidContact, "a contact must be mailto: followed by one e-mail address")
+			return problemf(invalidContact, "a contact must be mailto: followed by one e-mail address")
 		}
 	}
 	return nil
 }
 
-func newAccount(ctx context.Context, v *visit) (*engine.Response, error) {
+func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	var in struct {
-		Contact []string        `json:"contact"`
-		Old     bool            `json:"onlyReturnExisting"`
-		Binding json.RawMessage `json:"externalAccountBinding"`
+		Contact      []string        `json:"contact"`
+		OnlyExisting bool            `json:"onlyReturnExisting"`
+		Binding      json.RawMessage `json:"externalAccountBinding"`
 	}
-	if err := v.read(&in); err != nil {
+	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
-	index := accountKeyPrefix + v.key.print + "/" + v.directory.path
+	index := accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path
 	e, err := v.Storage.Get(ctx, index)
 	if err != nil {
 		return nil, err
 	}
 	if e.Exists() {
-		a, err := v.accountAt(ctx, v.url("account/"+string(e.Value)))
+		a, err := v.loadAccountByURL(ctx, v.url("account/"+string(e.Value)))
 		if err != nil {
 			return nil, err
 		}
 		if a.Status != valid {
-			return nil, troublef(unauthorized, "the account with this key is %s", a.Status)
+			return nil, problemf(unauthorized, "the account with this key is %s", a.Status)
 		}
-		return a.shown(v, http.StatusOK), a.recordUse(v.Storage)
+		return a.response(v, http.StatusOK), a.recordUse(v.Storage)
 	}
-	if in.Old {
-		return nil, troublef(accountMissing, "no account exists for this key")
+	if in.OnlyExisting {
+		return nil, problemf(accountMissing, "no account exists for this key")
 	}
 	if err := checkContacts(in.Contact); err != nil {
 		return nil, err
@@ -159,27 +159,27 @@ func newAccount(ctx context.Context, v *visit) (*engine.Response, error) {
 		return nil, err
 	}
 	if len(in.Binding) > 0 && string(in.Binding) != "null" {
-		if a.Binding, err = v.bind(ctx, in.Binding); err != nil {
+		if a.Binding, err = v.consumeBinding(ctx, in.Binding); err != nil {
 			return nil, err
 		}
-	} else if v.config.acme().EABPolicy != bindingFree {
-		return nil, troublef(bindingRequired, "an external account binding is required: ask the server's operator to generate a key at %s/new-eab", v.directory.path)
+	} else if v.config.acme().EABPolicy != eabNotRequired {
+		return nil, problemf(bindingRequired, "an external account binding is required: ask the server's operator to generate a key at %s/new-eab", v.directory.path)
 	}
 	v.Storage.Put(index, []byte(a.id))
-	v.Due.Add(now.Add(accountIdle).Unix(), a.due())
-	return a.shown(v, http.StatusCreated), storage.PutJSON(v.Storage, a.place(), a)
+	v.Due.Add(now.Add(accountIdleTimeout).Unix(), a.dueID())
+	return a.response(v, http.StatusCreated), storage.PutJSON(v.Storage, a.storageKey(), a)
 }
 
-// changeAccount shows an account, changes its contacts, or ends it.
-func changeAccount(_ context.Context, v *visit) (*engine.Response, error) {
+// updateAccount shows an account, changes its contacts, or ends it.
+func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) {
 	if v.Data.String("kid") != v.account.id {
-		return nil, troublef(unauthorized, "the request was signed by a different account")
+		return nil, problemf(unauthorized, "the request was signed by a different account")
 	}
 	var in struct {
 		Contact *[]string `json:"contact"`
 		Status  string    `json:"status"`
 	}
-	if err := v.read(&in); err != nil {
+	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
 	switch in.Status {
@@ -187,7 +187,7 @@ func changeAccount(_ context.Context, v *visit) (*engine.Response, error) {
 	case deactivated:
 		v.account.Status = deactivated
 	default:
-		return nil, troublef(malformed, "an account's status can only be changed to deactivated")
+		return nil, problemf(malformed, "an account's status can only be changed to deactivated")
 	}
 	if in.Contact != nil {
 		if err := checkContacts(*in.Contact); err != nil {
@@ -196,14 +196,14 @@ func changeAccount(_ context.Context, v *visit) (*engine.Response, error) {
 		v.account.Contact = *in.Contact
 	}
 	if in.Contact == nil && in.Status == "" {
-		return v.account.shown(v, http.StatusOK), nil
+		return v.account.response(v, http.StatusOK), nil
 	}
-	return v.account.shown(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.place(), v.account)
+	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
 // changeKey gives an account the key that has signed the JWS in the payload: RFC 8555, 7.3.5.
-func changeKey(ctx context.Context, v *visit) (*engine.Response, error) {
-	inner, err := parseSigned(string(v.payload), algorithms())
+func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
+	inner, err := parseJWS(string(v.payload), accountAlgorithms())
 	if err != nil {
 		return nil, err
 	}
@@ -211,51 +211,51 @@ func changeKey(ctx context.Context, v *visit) (*engine.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := inner.Verify(k.JSONWebKey)
+	payload, err := inner.Verify(k.JSONWebKey)
 	if err != nil {
-		return nil, troublef(malformed, "the inner signature is invalid")
+		return nil, problemf(malformed, "the inner signature is invalid")
 	}
 	var in struct {
 		Account string           `json:"account"`
-		Old     *jose.JSONWebKey `json:"oldKey"`
+		OldKey  *jose.JSONWebKey `json:"oldKey"`
 	}
-	if json.Unmarshal(text, &in) != nil || in.Old == nil || inner.url != v.url("key-change") || in.Account != v.url("account/"+v.account.id) || !samePublic(v.key.Key, in.Old.Key) {
-		return nil, troublef(malformed, "the inner JWS must have the same url as the outer JWS, and must specify the account and its old key")
+	if json.Unmarshal(payload, &in) != nil || in.OldKey == nil || inner.url != v.url("key-change") || in.Account != v.url("account/"+v.account.id) || !samePublic(v.key.Key, in.OldKey.Key) {
+		return nil, problemf(malformed, "the inner JWS must have the same url as the outer JWS, and must specify the account and its old key")
 	}
-	index := accountKeyPrefix + k.print + "/" + v.directory.path
+	index := accountKeyPrefix + k.thumbprint + "/" + v.directory.path
 	e, err := v.Storage.Get(ctx, index)
 	if err != nil {
 		return nil, err
 	}
 	if e.Exists() {
-		t := troublef(malformed, "an account already uses this key")
+		t := problemf(malformed, "an account already uses this key")
 		t.Status = http.StatusConflict
 		return nil, t
 	}
 	if v.account.Key, err = json.Marshal(k.JSONWebKey); err != nil {
 		return nil, err
 	}
-	v.Storage.Delete(accountKeyPrefix + v.key.print + "/" + v.directory.path)
+	v.Storage.Delete(accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path)
 	v.Storage.Put(index, []byte(v.account.id))
-	return v.account.shown(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.place(), v.account)
+	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
 // expireAccount deletes an account that has no orders and has been idle for accountIdle. Otherwise it schedules the next check.
 func expireAccount(ctx context.Context, req *engine.Request, at int64, id string) error {
 	a := &account{id: id}
-	found, err := storage.GetJSON(ctx, req.Storage, a.place(), a)
+	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
 	if err != nil || !found {
 		return err
 	}
-	now, idle := max(at, time.Now().Unix()), int64(accountIdle/time.Second)
+	now, idle := max(at, time.Now().Unix()), int64(accountIdleTimeout/time.Second)
 	if a.Used == 0 { // its last request may have been a minute ago
 		a.Used = now
-		if err := storage.PutJSON(req.Storage, a.place(), a); err != nil {
+		if err := storage.PutJSON(req.Storage, a.storageKey(), a); err != nil {
 			return err
 		}
 	}
 	if a.Used+idle > now {
-		req.Due.Add(a.Used+idle, a.due())
+		req.Due.Add(a.Used+idle, a.dueID())
 		return nil
 	}
 	orders, err := req.Storage.List(ctx, orderPrefix+id+"/", "", 1)
@@ -263,14 +263,14 @@ func expireAccount(ctx context.Context, req *engine.Request, at int64, id string
 		return err
 	}
 	if len(orders) > 0 {
-		req.Due.Add(now+idle, a.due())
+		req.Due.Add(now+idle, a.dueID())
 		return nil
 	}
 	k, err := a.key()
 	if err != nil {
 		return err
 	}
-	req.Storage.Delete(a.place())
-	req.Storage.Delete(accountKeyPrefix + k.print + "/" + a.Directory)
+	req.Storage.Delete(a.storageKey())
+	req.Storage.Delete(accountKeyPrefix + k.thumbprint + "/" + a.Directory)
 	return nil
 }

@@ -72,8 +72,8 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 func TestACMERenewalCanBeRetried(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	at := overHTTP(t, m, s)
-	c := registered(t, at+"/acme/directory")
+	at := serveACME(t, m, s)
+	c := registerClient(t, at+"/acme/directory")
 	finalize := func(o *client.Order) *x509.Certificate {
 		der, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "a.test"), false)
 		if err != nil {
@@ -81,12 +81,12 @@ func TestACMERenewalCanBeRetried(t *testing.T) {
 		}
 		return must1(x509.ParseCertificate(der[0]))
 	}
-	leaf := finalize(s.proved(t, c, byHTTP, client.DomainIDs("a.test")...))
+	leaf := finalize(s.validatedOrder(t, c, challengeHTTP, client.DomainIDs("a.test")...))
 	id := base64.RawURLEncoding.EncodeToString(leaf.AuthorityKeyId) + "." + base64.RawURLEncoding.EncodeToString(leaf.SerialNumber.Bytes())
 	renew := func(when, id string, want int) *client.Order {
 		t.Helper()
 		nonce := m.Engine.(*backend).acme.nonces.next()
-		body := signedBy(t, c.Key, jose.ES256, at+"/acme/new-order", string(c.KID), nonce, with("identifiers", []identifier{{"dns", "a.test"}}, "replaces", id))
+		body := signJWS(t, c.Key, jose.ES256, at+"/acme/new-order", string(c.KID), nonce, with("identifiers", []identifier{{"dns", "a.test"}}, "replaces", id))
 		resp := must1(http.Post(at+"/acme/new-order", "application/jose+json", strings.NewReader(body)))
 		resp.Body.Close()
 		if resp.StatusCode != want {
@@ -100,7 +100,7 @@ func TestACMERenewalCanBeRetried(t *testing.T) {
 		return o
 	}
 	renew("with a padded ID", id+strings.Repeat("\n", maxCertID), http.StatusBadRequest)
-	editStored(t, m, orderedPrefix+serialDigits(serialText(leaf.SerialNumber)), func(o *ordered) { o.Replaced = true })
+	editStored(t, m, certOwnerPrefix+serialDigits(serialText(leaf.SerialNumber)), func(o *certOwner) { o.Replaced = true })
 	o := renew("that an earlier release has blocked", id, http.StatusCreated)
 	renew("while another is pending", id, http.StatusConflict)
 
@@ -110,8 +110,8 @@ func TestACMERenewalCanBeRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	renew("after a deactivated authorization", id, http.StatusCreated)
-	m.Expire(time.Now().Add(orderLife + time.Minute))
-	o = s.prove(t, c, byHTTP, renew("after an expired order", id, http.StatusCreated))
+	m.Expire(time.Now().Add(orderTTL + time.Minute))
+	o = s.validateOrder(t, c, challengeHTTP, renew("after an expired order", id, http.StatusCreated))
 	renew("while another is ready", id, http.StatusConflict)
 	finalize(o)
 	renew("after a successful one", id, http.StatusConflict)
@@ -121,7 +121,7 @@ func TestACMERenewalCanBeRetried(t *testing.T) {
 func TestACMEDirectoriesOfAnyName(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
-	at := overHTTP(t, m, newSite(t))
+	at := serveACME(t, m, newSite(t))
 	for _, name := range []string{"acme", "roles", "issuer", "directory", "order", "new-account"} {
 		must(t, m, "PUT roles/"+name, with("allow_any_name", true))
 		must(t, m, "PATCH issuer/default", with("issuer_name", name))
@@ -146,8 +146,8 @@ func TestACMEDirectoriesOfAnyName(t *testing.T) {
 func TestACMERefusesHugeKeysBeforeVerifying(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
-	o := s.proved(t, c, byHTTP, client.DomainIDs("a.test")...)
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
+	o := s.validatedOrder(t, c, challengeHTTP, client.DomainIDs("a.test")...)
 	const size = 16 << 10 // bytes
 	n := new(big.Int).Lsh(big.NewInt(1), 8*size)
 	public := must1(x509.MarshalPKIXPublicKey(&rsa.PublicKey{N: n.Sub(n, big.NewInt(1)), E: 65537}))
@@ -162,7 +162,7 @@ func TestACMERefusesHugeKeysBeforeVerifying(t *testing.T) {
 		Algorithm pkix.AlgorithmIdentifier
 		Signature asn1.BitString
 	}{info{Key: asn1.RawValue{FullBytes: public}}, pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 1, 11}}, asn1.BitString{Bytes: make([]byte, size), BitLength: 8 * size}}))
-	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, der, false); !isTrouble(err, badCSR) || !strings.Contains(err.Error(), "8192 bits") {
+	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, der, false); !isProblem(err, badCSR) || !strings.Contains(err.Error(), "8192 bits") {
 		t.Errorf("a key of %d bits with a wrong signature: %v", 8*size, err)
 	}
 }

@@ -35,7 +35,7 @@ type bindingMade struct {
 	bindingListed
 }
 
-func (b *binding) listed() bindingListed {
+func (b *binding) listEntry() bindingListed {
 	return bindingListed{"hs", b.Directory + "/directory", time.Unix(b.Created, 0).UTC().Format(time.RFC3339)}
 }
 
@@ -43,7 +43,7 @@ func newBinding(_ context.Context, req *engine.Request) (*engine.Response, error
 	b := &binding{Key: make([]byte, 32), Directory: directoryOf(req).path, Created: time.Now().Unix()}
 	rand.Read(b.Key) // never fails: crypto/rand
 	id := uuid.NewString()
-	return &engine.Response{Data: bindingMade{id, base64.RawURLEncoding.EncodeToString(b.Key), b.listed()}}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
+	return &engine.Response{Data: bindingMade{id, base64.RawURLEncoding.EncodeToString(b.Key), b.listEntry()}}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
 }
 
 func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -60,20 +60,20 @@ func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, e
 		if _, err := storage.GetJSON(ctx, req.Storage, bindingPrefix+id, b); err != nil {
 			return nil, err
 		}
-		info[id] = b.listed()
+		info[id] = b.listEntry()
 	}
 	return &engine.Response{Data: engine.Named[bindingListed]{Keys: ids, Info: info}}, nil
 }
 
-// bind checks the binding that a new account brings, and uses its key up. It returns the key's ID.
-func (v *visit) bind(ctx context.Context, text json.RawMessage) (string, error) {
-	jws, err := parseSigned(string(text), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
+// consumeBinding checks the binding that a new account brings, and uses its key up. It returns the key's ID.
+func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessage) (string, error) {
+	jws, err := parseJWS(string(encoded), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
 	if err != nil {
 		return "", err
 	}
 	id := jws.header.KeyID
 	if uuid.Validate(id) != nil {
-		return "", troublef(unauthorized, "the external account binding key is unknown or has already been used")
+		return "", problemf(unauthorized, "the external account binding key is unknown or has already been used")
 	}
 	b := &binding{}
 	found, err := storage.GetJSON(ctx, v.Storage, bindingPrefix+id, b)
@@ -82,15 +82,15 @@ func (v *visit) bind(ctx context.Context, text json.RawMessage) (string, error) 
 	}
 	defer clear(b.Key)
 	if !found || b.Directory != v.directory.path {
-		return "", troublef(unauthorized, "the external account binding key is unknown, has already been used, or is for another directory")
+		return "", problemf(unauthorized, "the external account binding key is unknown, has already been used, or is for another directory")
 	}
 	signed, err := jws.Verify(b.Key)
 	if err != nil {
-		return "", troublef(unauthorized, "the external account binding is not signed by the key that its kid specifies")
+		return "", problemf(unauthorized, "the external account binding is not signed by the key that its kid specifies")
 	}
 	var bound jose.JSONWebKey
 	if json.Unmarshal(signed, &bound) != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {
-		return "", troublef(malformed, "the external account binding must contain the account's key and have the same url as the request")
+		return "", problemf(malformed, "the external account binding must contain the account's key and have the same url as the request")
 	}
 	v.Storage.Delete(bindingPrefix + id)
 	return id, nil

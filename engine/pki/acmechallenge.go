@@ -14,143 +14,143 @@ import (
 
 // The ways to prove that one controls a name.
 const (
-	byHTTP = "http-01"
-	byDNS  = "dns-01"
-	byTLS  = "tls-alpn-01"
+	challengeHTTP = "http-01"
+	challengeDNS  = "dns-01"
+	challengeTLS  = "tls-alpn-01"
 )
 
 const (
-	maxLooks  = 3 // at one proof, for what is slow to spread
-	lookAgain = 3 // seconds later
+	maxValidationAttempts  = 3 // at one proof, for what is slow to spread
+	validationRetrySeconds = 3 // seconds later
 )
 
-// authorizationShown is an authorization as the client sees it: RFC 8555, 7.1.4.
-type authorizationShown struct {
-	Identifier identifier       `json:"identifier"`
-	Status     string           `json:"status"`
-	Expires    string           `json:"expires"`
-	Challenges []challengeShown `json:"challenges"`
-	Wildcard   bool             `json:"wildcard,omitempty"`
+// authorizationResponse is an authorization as the client sees it: RFC 8555, 7.1.4.
+type authorizationResponse struct {
+	Identifier identifier          `json:"identifier"`
+	Status     string              `json:"status"`
+	Expires    string              `json:"expires"`
+	Challenges []challengeResponse `json:"challenges"`
+	Wildcard   bool                `json:"wildcard,omitempty"`
 }
 
-type challengeShown struct {
+type challengeResponse struct {
 	Type      string   `json:"type"`
 	URL       string   `json:"url"`
 	Token     string   `json:"token"`
 	Status    string   `json:"status"`
 	Validated string   `json:"validated,omitempty"`
-	Trouble   *trouble `json:"error,omitempty"`
+	Problem   *problem `json:"error,omitempty"`
 }
 
-// ways are how a name can be proved.
-func (p *authorization) ways() []string {
+// challengeTypes are how a name can be proved.
+func (p *authorization) challengeTypes() []string {
 	switch {
-	case p.Kind == "ip":
-		return []string{byHTTP}
+	case p.Type == "ip":
+		return []string{challengeHTTP}
 	case p.Wildcard:
-		return []string{byDNS}
+		return []string{challengeDNS}
 	}
-	return []string{byHTTP, byDNS, byTLS}
+	return []string{challengeHTTP, challengeDNS, challengeTLS}
 }
 
-// challengeAt shows one way to prove p, whose ID is id.
-func (p *authorization) challengeAt(v *visit, id, way string) challengeShown {
-	c := challengeShown{Type: way, URL: v.url("challenge/" + id + "/" + way), Token: p.Token, Status: pending}
-	if p.Tried == way {
-		c.Status, c.Trouble = p.Status, p.Trouble
-		if p.At != 0 {
-			c.Validated = time.Unix(p.At, 0).UTC().Format(time.RFC3339)
+// describeChallenge shows one way to prove p, whose ID is id.
+func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType string) challengeResponse {
+	c := challengeResponse{Type: challengeType, URL: v.url("challenge/" + id + "/" + challengeType), Token: p.Token, Status: pending}
+	if p.ChallengeType == challengeType {
+		c.Status, c.Problem = p.Status, p.Problem
+		if p.ValidatedAt != 0 {
+			c.Validated = time.Unix(p.ValidatedAt, 0).UTC().Format(time.RFC3339)
 		}
 	}
 	return c
 }
 
-// authorization finds an authorization by its ID: that of the order and a number.
-func (v *visit) authorization(ctx context.Context) (*acmeOrder, *authorization, error) {
+// loadAuthorization finds an loadAuthorization by its ID: that of the order and a number.
+func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *authorization, error) {
 	id, number, _ := strings.Cut(v.Data.String("auth_id"), ".")
-	o, err := v.order(ctx, id)
+	o, err := v.loadOrder(ctx, id)
 	if err != nil {
 		return nil, nil, err
 	}
 	n, err := strconv.Atoi(number)
-	if err != nil || n < 0 || n >= len(o.Proofs) {
-		return nil, nil, noOrder()
+	if err != nil || n < 0 || n >= len(o.Authorizations) {
+		return nil, nil, orderNotFound()
 	}
-	return o, o.Proofs[n], nil
+	return o, o.Authorizations[n], nil
 }
 
-func showAuthorization(ctx context.Context, v *visit) (*engine.Response, error) {
-	o, p, err := v.authorization(ctx)
+func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
+	o, p, err := v.loadAuthorization(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var in struct {
 		Status string `json:"status"`
 	}
-	if err := v.read(&in); err != nil {
+	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
 	if in.Status != "" && in.Status != deactivated {
-		return nil, troublef(malformed, "an authorization's status can only be changed to deactivated")
+		return nil, problemf(malformed, "an authorization's status can only be changed to deactivated")
 	}
 	changed := in.Status == deactivated && p.Status != deactivated
 	if changed {
 		p.Status = deactivated
 	}
-	out := authorizationShown{Identifier: identifier{p.Kind, p.Value}, Status: p.Status, Expires: time.Unix(o.Expires, 0).UTC().Format(time.RFC3339), Wildcard: p.Wildcard}
+	out := authorizationResponse{Identifier: identifier{p.Type, p.Value}, Status: p.Status, Expires: time.Unix(o.Expires, 0).UTC().Format(time.RFC3339), Wildcard: p.Wildcard}
 	if p.Status == processing {
 		out.Status = pending
 	}
-	for _, way := range p.ways() {
-		if p.Tried == "" || p.Tried == way {
-			out.Challenges = append(out.Challenges, p.challengeAt(v, v.Data.String("auth_id"), way))
+	for _, challengeType := range p.challengeTypes() {
+		if p.ChallengeType == "" || p.ChallengeType == challengeType {
+			out.Challenges = append(out.Challenges, p.describeChallenge(v, v.Data.String("auth_id"), challengeType))
 		}
 	}
 	if !changed {
-		return jsonAnswer(http.StatusOK, out), nil
+		return jsonResponse(http.StatusOK, out), nil
 	}
-	return jsonAnswer(http.StatusOK, out), storage.PutJSON(v.Storage, o.place(), o)
+	return jsonResponse(http.StatusOK, out), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// challenge shows a challenge, or has the server look whether the client has met it.
-func (h *acme) challenge(ctx context.Context, v *visit) (*engine.Response, error) {
-	o, p, err := v.authorization(ctx)
+// handleChallenge shows a handleChallenge, or has the server look whether the client has met it.
+func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
+	o, p, err := v.loadAuthorization(ctx)
 	if err != nil {
 		return nil, err
 	}
-	id, way := v.Data.String("auth_id"), v.Data.String("challenge_type")
-	if !slices.Contains(p.ways(), way) {
-		return nil, noOrder()
+	id, challengeType := v.Data.String("auth_id"), v.Data.String("challenge_type")
+	if !slices.Contains(p.challengeTypes(), challengeType) {
+		return nil, orderNotFound()
 	}
-	begins := len(v.payload) > 0 && p.Status == pending && o.state() == pending
-	if begins {
-		p.Status, p.Tried = processing, way
+	startValidation := len(v.payload) > 0 && p.Status == pending && o.state() == pending
+	if startValidation {
+		p.Status, p.ChallengeType = processing, challengeType
 		v.Work.Add(time.Now().Unix(), o.account+"/"+id)
 	}
-	resp := jsonAnswer(http.StatusOK, p.challengeAt(v, id, way))
+	resp := jsonResponse(http.StatusOK, p.describeChallenge(v, id, challengeType))
 	resp.Raw.Header.Add("Link", "<"+v.url("authorization/"+id)+`>;rel="up"`)
-	if !begins {
+	if !startValidation {
 		return resp, nil
 	}
-	return resp, storage.PutJSON(v.Storage, o.place(), o)
+	return resp, storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
 // Work looks at the proof that id names, and notes what came of it. Implements engine.Worker.
 func (b *backend) Work(ctx context.Context, committer engine.Committer, at int64, id string) error {
-	return b.acme.prove(ctx, committer, at, id)
+	return b.acme.validateChallenge(ctx, committer, at, id)
 }
 
-func (h *acme) prove(ctx context.Context, committer engine.Committer, at int64, id string) error {
-	who, rest, _ := strings.Cut(id, "/")
-	order, number, _ := strings.Cut(rest, ".")
+func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer, at int64, id string) error {
+	accountID, rest, _ := strings.Cut(id, "/")
+	orderID, number, _ := strings.Cut(rest, ".")
 	n, _ := strconv.Atoi(number) // we have written it
 	var p authorization
 	var settings *acmeConfig
-	var print string
+	var thumbprint string
 	load := func(ctx context.Context, req *engine.Request) (*acmeOrder, error) {
-		o := &acmeOrder{account: who, id: order}
-		_, err := storage.GetJSON(ctx, req.Storage, o.place(), o)
-		if err != nil || n >= len(o.Proofs) || o.Proofs[n].Status != processing {
+		o := &acmeOrder{account: accountID, id: orderID}
+		_, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o)
+		if err != nil || n >= len(o.Authorizations) || o.Authorizations[n].Status != processing {
 			return nil, err // it has expired, or somebody has done it
 		}
 		return o, nil
@@ -164,22 +164,22 @@ func (h *acme) prove(ctx context.Context, committer engine.Committer, at int64, 
 		if err != nil {
 			return err
 		}
-		a := &account{id: who}
-		if _, err := storage.GetJSON(ctx, req.Storage, a.place(), a); err != nil {
+		a := &account{id: accountID}
+		if _, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a); err != nil {
 			return err
 		}
 		k, err := a.key()
 		if err != nil {
 			return err
 		}
-		p, settings, print = *o.Proofs[n], c.acme(), k.print
+		p, settings, thumbprint = *o.Authorizations[n], c.acme(), k.thumbprint
 		return nil
 	})
 	if err != nil || p.Token == "" {
 		return err
 	}
-	failed := h.prover.look(ctx, settings, &p, p.Token+"."+print)
-	if ctx.Err() != nil && failed != nil {
+	failure := h.validator.validate(ctx, settings, &p, p.Token+"."+thumbprint)
+	if ctx.Err() != nil && failure != nil {
 		return ctx.Err() // this node stops: the next one looks
 	}
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
@@ -187,16 +187,16 @@ func (h *acme) prove(ctx context.Context, committer engine.Committer, at int64, 
 		if err != nil || o == nil {
 			return err
 		}
-		switch q := o.Proofs[n]; {
-		case failed == nil:
-			q.Status, q.At = valid, time.Now().Unix()
-			req.Storage.Put(provedKey(who, q.identifier()), []byte(order))
-		case q.Looks+1 < maxLooks: // behind the others, so that names that do not answer hold up nobody
-			q.Looks++
-			req.Work.Add(max(at, time.Now().Unix())+lookAgain, id) // at another time than this item
+		switch q := o.Authorizations[n]; {
+		case failure == nil:
+			q.Status, q.ValidatedAt = valid, time.Now().Unix()
+			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
+		case q.FailedAttempts+1 < maxValidationAttempts: // behind the others, so that names that do not answer hold up nobody
+			q.FailedAttempts++
+			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // at another time than this item
 		default:
-			q.Status, q.Trouble, o.Status = invalid, failed, invalid
+			q.Status, q.Problem, o.Status = invalid, failure, invalid
 		}
-		return storage.PutJSON(req.Storage, o.place(), o)
+		return storage.PutJSON(req.Storage, o.storageKey(), o)
 	})
 }

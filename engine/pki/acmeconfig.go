@@ -14,9 +14,9 @@ import (
 
 // Which accounts need a binding to who made a key at new-eab.
 const (
-	bindingFree   = "not-required"
-	bindingNew    = "new-account-required"
-	bindingAlways = "always-required"
+	eabNotRequired        = "not-required"
+	eabNewAccountRequired = "new-account-required"
+	eabAlwaysRequired     = "always-required"
 )
 
 const (
@@ -46,7 +46,7 @@ func (c *config) acme() *acmeConfig {
 	if c.ACME != nil {
 		return c.ACME
 	}
-	return &acmeConfig{Issuers: []string{"*"}, Roles: []string{"*"}, Policy: policyVerbatim, EABPolicy: bindingFree}
+	return &acmeConfig{Issuers: []string{"*"}, Roles: []string{"*"}, Policy: policyVerbatim, EABPolicy: eabNotRequired}
 }
 
 // acmeInfo is how the server speaks ACME.
@@ -65,9 +65,9 @@ type acmeInfo struct {
 }
 
 func (h *acme) configRoutes() []engine.Route {
-	shown := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
+	responses := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
 	return []engine.Route{
-		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: shown, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
+		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: responses, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
 			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set path at config/cluster, and allow the ACME response headers on the mount."},
 			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates, in any directory. * allows all issuers."},
 			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
@@ -93,8 +93,8 @@ func (c *config) describeACME(req *engine.Request) *engine.Response {
 	a := c.acme()
 	resp := &engine.Response{Data: acmeInfo{a.Enabled, a.Issuers, a.Roles, a.RoleUsages, a.Policy, a.Resolver, a.EABPolicy, int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
 		append([]string{}, a.Profiles...), append([]string(nil), a.Permitted...), append([]string(nil), a.Excluded...)}}
-	if lacks := c.lacksForACME(req); a.Enabled && lacks != "" {
-		resp.Warnings = []string{lacks}
+	if missing := c.missingACMESetup(req); a.Enabled && missing != "" {
+		resp.Warnings = []string{missing}
 	}
 	if f, err := a.addressFilter(); a.Enabled && err == nil && f.allowsLoopbackByDefault() {
 		resp.Warnings = append(resp.Warnings, "ACME challenges may connect to this server's own loopback addresses. To prevent that, set "+
@@ -115,7 +115,7 @@ func writeACMEConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	c, err := configure(ctx, req.Storage, func(c *config) error {
 		a := *c.acme()
 		c.ACME = &a
-		return a.edit(ctx, req, c)
+		return a.applyRequest(ctx, req, c)
 	})
 	if err != nil {
 		return nil, err
@@ -123,19 +123,19 @@ func writeACMEConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	return c.describeACME(req), nil
 }
 
-// edit sets what req gives.
-func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) error {
+// applyRequest sets what req gives.
+func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *config) error {
 	d := req.Data
-	for name, at := range map[string]*bool{"enabled": &a.Enabled, "allow_role_ext_key_usage": &a.RoleUsages} {
+	for name, field := range map[string]*bool{"enabled": &a.Enabled, "allow_role_ext_key_usage": &a.RoleUsages} {
 		if d.Has(name) {
-			*at = d.Bool(name)
+			*field = d.Bool(name)
 		}
 	}
-	for name, at := range map[string]*[]string{"allowed_issuers": &a.Issuers, "allowed_roles": &a.Roles} {
+	for name, field := range map[string]*[]string{"allowed_issuers": &a.Issuers, "allowed_roles": &a.Roles} {
 		if !d.Has(name) {
 			continue
 		}
-		if *at = slices.Clone(d.Strings(name)); len(*at) == 0 {
+		if *field = slices.Clone(d.Strings(name)); len(*field) == 0 {
 			return engine.Invalidf("%s must not be empty: list at least one name, or use *", name)
 		}
 	}
@@ -144,14 +144,14 @@ func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) e
 			return engine.Invalidf("allowed_issuers: %v", noIssuer(name))
 		}
 	}
-	for name, at := range map[string]*string{"default_directory_policy": &a.Policy, "dns_resolver": &a.Resolver, "eab_policy": &a.EABPolicy} {
+	for name, field := range map[string]*string{"default_directory_policy": &a.Policy, "dns_resolver": &a.Resolver, "eab_policy": &a.EABPolicy} {
 		if d.Has(name) {
-			*at = d.String(name)
+			*field = d.String(name)
 		}
 	}
-	for name, at := range map[string]*[]string{"profiles": &a.Profiles, permittedRanges: &a.Permitted, excludedRanges: &a.Excluded} {
+	for name, field := range map[string]*[]string{"profiles": &a.Profiles, permittedRanges: &a.Permitted, excludedRanges: &a.Excluded} {
 		if d.Has(name) {
-			*at = slices.Clone(d.Strings(name))
+			*field = slices.Clone(d.Strings(name))
 		}
 	}
 	if _, err := a.addressFilter(); err != nil {
@@ -160,8 +160,8 @@ func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) e
 	if d.Has("max_ttl") {
 		a.MaxTTL = int64(d.Duration("max_ttl") / time.Second)
 	}
-	if !slices.Contains([]string{bindingFree, bindingNew, bindingAlways}, a.EABPolicy) {
-		return engine.Invalidf("unknown eab_policy %q: it must be %s, %s or %s", a.EABPolicy, bindingFree, bindingNew, bindingAlways)
+	if !slices.Contains([]string{eabNotRequired, eabNewAccountRequired, eabAlwaysRequired}, a.EABPolicy) {
+		return engine.Invalidf("unknown eab_policy %q: it must be %s, %s or %s", a.EABPolicy, eabNotRequired, eabNewAccountRequired, eabAlwaysRequired)
 	}
 	if a.Resolver != "" {
 		if _, err := resolverAddress(a.Resolver); err != nil {
@@ -192,7 +192,7 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 
 // checkRole refuses a role that directories could not issue by. field is the parameter that names it.
 func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, name string) error {
-	if !allowed(a.Roles, name) {
+	if !inAllowList(a.Roles, name) {
 		return engine.Invalidf("%s: the role %q is not in allowed_roles", field, name)
 	}
 	version, err := req.Storage.Version(ctx, rolePrefix+name)
@@ -202,16 +202,16 @@ func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, 
 	return err
 }
 
-// allowed says whether a list of names has one of names, or *.
-func allowed(list []string, names ...string) bool {
+// inAllowList says whether a list of names has one of names, or *.
+func inAllowList(list []string, names ...string) bool {
 	return slices.Contains(list, "*") || slices.ContainsFunc(names, func(name string) bool { return name != "" && slices.Contains(list, name) })
 }
 
 // resolverAddress is the address of a DNS server, with its port.
-func resolverAddress(text string) (string, error) {
-	host, port, err := net.SplitHostPort(text)
+func resolverAddress(server string) (string, error) {
+	host, port, err := net.SplitHostPort(server)
 	if err != nil {
-		host, port = strings.Trim(text, "[]"), "53"
+		host, port = strings.Trim(server, "[]"), "53"
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 || net.ParseIP(host) == nil && !isHost(host) {
 		return "", engine.Invalidf("dns_resolver must be a host with an optional port, such as 10.0.0.53 or 10.0.0.53:5353")
@@ -219,51 +219,51 @@ func resolverAddress(text string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// policy returns the role and the issuer that a directory issues with. profile is the role that the client chose, or "".
-func (h *acme) policy(ctx context.Context, v *visit, profile string) (*role, string, error) {
-	named := v.directory.issuer
-	if named != "" && v.config.issuer(named) == nil {
-		return nil, "", engine.Errorf(engine.NotFound, "ACME directory not found: the issuer %q does not exist", named)
+// roleAndIssuer returns the role and the issuer that a directory issues with. profile is the role that the client chose, or "".
+func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string) (*role, string, error) {
+	pathIssuer := v.directory.issuer
+	if pathIssuer != "" && v.config.issuer(pathIssuer) == nil {
+		return nil, "", engine.Errorf(engine.NotFound, "ACME directory not found: the issuer %q does not exist", pathIssuer)
 	}
 	r, err := h.directoryRole(ctx, v, profile)
 	if err != nil {
 		return nil, "", err
 	}
-	issuer := cmp.Or(named, r.Issuer, "default")
+	issuer := cmp.Or(pathIssuer, r.Issuer, "default")
 	e := v.config.issuer(issuer)
 	if !slices.ContainsFunc(v.config.acme().Issuers, func(allowed string) bool { return allowed == "*" || e != nil && v.config.issuer(allowed) == e }) {
-		return nil, "", troublef(unauthorized, "the issuer %q is not in allowed_issuers at config/acme", issuer)
+		return nil, "", problemf(unauthorized, "the issuer %q is not in allowed_issuers at config/acme", issuer)
 	}
 	return r, issuer, nil
 }
 
 // directoryRole returns the role that the directory, the profile or default_directory_policy names.
-func (h *acme) directoryRole(ctx context.Context, v *visit, profile string) (*role, error) {
+func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string) (*role, error) {
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {
 		if name != "" || !slices.Contains(a.Profiles, profile) {
-			return nil, troublef(invalidProfile, "this directory has no profile %q: see meta.profiles in the directory for the available profiles", profile)
+			return nil, problemf(invalidProfile, "this directory has no profile %q: see meta.profiles in the directory for the available profiles", profile)
 		}
 		name = profile
 	}
 	if name == "" {
 		switch a.Policy {
 		case policyForbid:
-			return nil, troublef(unauthorized, "directories without a role are disabled by default_directory_policy: use roles/ROLE/acme/directory")
+			return nil, problemf(unauthorized, "directories without a role are disabled by default_directory_policy: use roles/ROLE/acme/directory")
 		case policyVerbatim:
 			return &role{AnyName: true, Hostnames: true, Wildcards: true, IPs: true, KeyType: "any", Before: 30, Server: true, CNValidations: []string{"hostname"}, KeyUsage: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}}, nil
 		}
 		name = strings.TrimPrefix(a.Policy, policyRole)
 	}
-	if !allowed(a.Roles, name) {
-		return nil, troublef(unauthorized, "the role %q is not in allowed_roles at config/acme", name)
+	if !inAllowList(a.Roles, name) {
+		return nil, problemf(unauthorized, "the role %q is not in allowed_roles at config/acme", name)
 	}
 	r, err := h.issuing.role(ctx, v.Storage, name)
 	if err != nil {
-		return nil, as(unauthorized, err)
+		return nil, asProblem(unauthorized, err)
 	}
 	if r.NoStore {
-		return nil, troublef(serverInternal, "the role %q has no_store=true: set it to false, because ACME clients fetch their certificates after issuance", name)
+		return nil, problemf(serverInternal, "the role %q has no_store=true: set it to false, because ACME clients fetch their certificates after issuance", name)
 	}
 	return r.filled(engine.Caller{}), nil
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// orderedPrefix: acme/cert/<serial, hex> says whose order a certificate comes from.
-const orderedPrefix = "acme/cert/"
+// certOwnerPrefix: acme/cert/<serial, hex> says whose order a certificate comes from.
+const certOwnerPrefix = "acme/cert/"
 
-type ordered struct {
+type certOwner struct {
 	Account    string `json:"account"`
 	Replaced   bool   `json:"replaced,omitempty"`    // for earlier releases, which do not know ReplacedBy
 	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the account's latest order that replaces it
@@ -26,8 +26,8 @@ type ordered struct {
 // names are those that the client has proved, and nothing else that a certificate can say of its owner.
 func (o *acmeOrder) names(common string) *names {
 	n := &names{common: common}
-	for _, p := range o.Proofs {
-		if p.Kind == "ip" {
+	for _, p := range o.Authorizations {
+		if p.Type == "ip" {
 			ip := net.ParseIP(p.Value)
 			if v4 := ip.To4(); v4 != nil {
 				ip = v4
@@ -40,26 +40,26 @@ func (o *acmeOrder) names(common string) *names {
 	return n
 }
 
-// namesAsked checks that a signing request asks for the names of the order, all and no others; it returns the common name.
-func (o *acmeOrder) namesAsked(csr *x509.CertificateRequest) (string, error) {
-	asked, err := namesOf(csr)
+// checkCSRNames checks that a signing request asks for the names of the order, all and no others; it returns the common name.
+func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) {
+	requested, err := namesOf(csr)
 	if err != nil {
-		return "", as(badCSR, err)
+		return "", asProblem(badCSR, err)
 	}
-	if len(asked.emails)+len(asked.uris)+len(asked.other)+len(asked.userIDs) > 0 {
-		return "", troublef(badCSR, "the CSR may contain only DNS names and IP addresses, because ACME validates no other names")
+	if len(requested.emails)+len(requested.uris)+len(requested.other)+len(requested.userIDs) > 0 {
+		return "", problemf(badCSR, "the CSR may contain only DNS names and IP addresses, because ACME validates no other names")
 	}
 	var want, got []string
-	for _, p := range o.Proofs {
+	for _, p := range o.Authorizations {
 		want = append(want, p.name())
 	}
-	for _, name := range asked.dns {
+	for _, name := range requested.dns {
 		got = append(got, strings.ToLower(name))
 	}
-	for _, ip := range asked.ips {
+	for _, ip := range requested.ips {
 		got = append(got, ip.String())
 	}
-	common := strings.ToLower(asked.common)
+	common := strings.ToLower(requested.common)
 	if common != "" {
 		got = append(got, common)
 	}
@@ -68,7 +68,7 @@ func (o *acmeOrder) namesAsked(csr *x509.CertificateRequest) (string, error) {
 		*list = slices.Compact(*list)
 	}
 	if !slices.Equal(want, got) {
-		return "", troublef(badCSR, "the CSR must contain exactly the names in the order: %s", strings.Join(want, ", "))
+		return "", problemf(badCSR, "the CSR must contain exactly the names in the order: %s", strings.Join(want, ", "))
 	}
 	if len(common) > 64 || net.ParseIP(common) != nil {
 		common = "" // it stands among the alternative names, which count
@@ -76,56 +76,56 @@ func (o *acmeOrder) namesAsked(csr *x509.CertificateRequest) (string, error) {
 	return common, nil
 }
 
-func (h *acme) finalize(ctx context.Context, v *visit) (*engine.Response, error) {
-	o, err := v.order(ctx, v.Data.String("order_id"))
+func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
+	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {
 		return nil, err
 	}
 	var in struct {
 		CSR string `json:"csr"`
 	}
-	if err := v.read(&in); err != nil {
+	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
 	if state := o.state(); state != ready {
-		return nil, troublef(orderNotReady, "the order is %s: it can be finalized only once, after all its names are validated", state)
+		return nil, problemf(orderNotReady, "the order is %s: it can be finalized only once, after all its names are validated", state)
 	}
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.CSR, "="))
 	if err != nil || len(der) == 0 {
-		return nil, troublef(badCSR, "csr must be base64url-encoded DER")
+		return nil, problemf(badCSR, "csr must be base64url-encoded DER")
 	}
 	csr, err := parseCSR(pemText("CERTIFICATE REQUEST", der))
 	if err != nil {
-		return nil, as(badCSR, err)
+		return nil, asProblem(badCSR, err)
 	}
 	if isCA(csr) {
-		return nil, troublef(badCSR, "the CSR requests a CA certificate")
+		return nil, problemf(badCSR, "the CSR requests a CA certificate")
 	}
 	if samePublic(csr.PublicKey, v.key.Key) {
-		return nil, troublef(badCSR, "the certificate's key must differ from the account key")
+		return nil, problemf(badCSR, "the certificate's key must differ from the account key")
 	}
-	common, err := o.namesAsked(csr)
+	common, err := o.checkCSRNames(csr)
 	if err != nil {
 		return nil, err
 	}
 	cert, s, err := h.issue(ctx, v, o, o.names(common), csr)
 	if err != nil {
-		return nil, as(badCSR, err)
+		return nil, asProblem(badCSR, err)
 	}
 	o.Status, o.Serial, o.Issuer, o.Expires = valid, hex.EncodeToString(cert.SerialNumber.Bytes()), s.ID, cert.NotAfter.Unix()
-	v.Due.Add(o.Expires, o.due())
+	v.Due.Add(o.Expires, o.dueID())
 	if err := keep(v.Storage, cert, s.authority()); err != nil {
 		return nil, err
 	}
-	if err := storage.PutJSON(v.Storage, orderedPrefix+o.Serial, ordered{Account: o.account}); err != nil {
+	if err := storage.PutJSON(v.Storage, certOwnerPrefix+o.Serial, certOwner{Account: o.account}); err != nil {
 		return nil, err
 	}
-	return o.shown(v, http.StatusOK), storage.PutJSON(v.Storage, o.place(), o)
+	return o.response(v, http.StatusOK), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
 // issue signs a certificate for names that were proved, by the role and the issuer of the directory.
-func (h *acme) issue(ctx context.Context, v *visit, o *acmeOrder, n *names, csr *x509.CertificateRequest) (*x509.Certificate, *signer, error) {
-	r, from, err := h.policy(ctx, v, o.Profile)
+func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names, csr *x509.CertificateRequest) (*x509.Certificate, *signer, error) {
+	r, issuerRef, err := h.roleAndIssuer(ctx, v, o.Profile)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -133,12 +133,12 @@ func (h *acme) issue(ctx context.Context, v *visit, o *acmeOrder, n *names, csr 
 		return nil, nil, err
 	}
 	if n.common == "" {
-		r = r.withoutCommon() // clients leave it out, as RFC 9525 has it
+		r = r.withOptionalCommonName() // clients leave it out, as RFC 9525 has it
 	}
 	if err := r.check(n); err != nil {
 		return nil, nil, err
 	}
-	s, err := h.issuing.signers.signer(ctx, v.Storage, from, useIssuing)
+	s, err := h.issuing.signers.signer(ctx, v.Storage, issuerRef, useIssuing)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -173,30 +173,30 @@ func (h *acme) issue(ctx context.Context, v *visit, o *acmeOrder, n *names, csr 
 	return cert, s, err
 }
 
-// withoutCommon is the role for certificates that need no common name.
-func (r *role) withoutCommon() *role {
+// withOptionalCommonName is the role for certificates that need no common name.
+func (r *role) withOptionalCommonName() *role {
 	next := *r
 	next.RequireCN = false
 	return &next
 }
 
 // download shows the certificate and who signed it, but no root further up, which clients must know.
-func (h *acme) download(ctx context.Context, v *visit) (*engine.Response, error) {
-	o, err := v.order(ctx, v.Data.String("order_id"))
+func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
+	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {
 		return nil, err
 	}
 	if o.Status != valid {
-		return nil, troublef(orderNotReady, "the order has no certificate yet")
+		return nil, problemf(orderNotReady, "the order has no certificate yet")
 	}
 	cert, _, err := kept(ctx, v.Storage, o.Serial)
 	if err != nil {
 		return nil, err
 	}
 	if cert == nil {
-		return nil, noOrder()
+		return nil, orderNotFound()
 	}
-	text := pemText("CERTIFICATE", cert.Raw) + "\n"
+	bundle := pemText("CERTIFICATE", cert.Raw) + "\n"
 	if e := v.config.issuer(o.Issuer); e != nil {
 		i, err := h.issuing.signers.issuers.load(ctx, v.Storage, e)
 		if err != nil {
@@ -208,9 +208,9 @@ func (h *acme) download(ctx context.Context, v *visit) (*engine.Response, error)
 		}
 		for n, link := range chain {
 			if n == 0 || !link.isRoot() { // certbot wants its issuer with every certificate
-				text += link.pem + "\n"
+				bundle += link.pem + "\n"
 			}
 		}
 	}
-	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typePEM, Header: http.Header{}, Body: []byte(text)}}, nil
+	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typePEM, Header: http.Header{}, Body: []byte(bundle)}}, nil
 }

@@ -51,8 +51,8 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 	}); err != nil {
 		return err
 	}
-	for _, rebuilt := range []string{"acme/account-thumbprints/", "acme/validations/"} {
-		if err := from.Pass(rebuilt); err != nil {
+	for _, prefix := range []string{"acme/account-thumbprints/", "acme/validations/"} {
+		if err := from.Pass(prefix); err != nil {
 			return err
 		}
 	}
@@ -107,9 +107,9 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 		into.Lost("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The client must register again")
 		return nil
 	}
-	req.Storage.Put(accountKeyPrefix+k.print+"/"+a.Directory, []byte(id))
-	req.Due.Add(now.Add(accountIdle).Unix(), a.due())
-	return storage.PutJSON(req.Storage, a.place(), a)
+	req.Storage.Put(accountKeyPrefix+k.thumbprint+"/"+a.Directory, []byte(id))
+	req.Due.Add(now.Add(accountIdleTimeout).Unix(), a.dueID())
+	return storage.PutJSON(req.Storage, a.storageKey(), a)
 }
 
 // store keeps an order whose certificate is still valid, so that its account can download, replace and revoke that.
@@ -120,11 +120,11 @@ func (old *oldOrder) store(req *engine.Request, account, id string) error {
 		return nil
 	}
 	for _, i := range old.Identifiers {
-		o.Proofs = append(o.Proofs, &authorization{Kind: i.Type, Value: i.Value, Wildcard: i.Wildcard, Status: valid})
+		o.Authorizations = append(o.Authorizations, &authorization{Type: i.Type, Value: i.Value, Wildcard: i.Wildcard, Status: valid})
 	}
-	req.Due.Add(o.Expires, o.due())
-	if err := storage.PutJSON(req.Storage, orderedPrefix+o.Serial, ordered{Account: account}); err != nil {
+	req.Due.Add(o.Expires, o.dueID())
+	if err := storage.PutJSON(req.Storage, certOwnerPrefix+o.Serial, certOwner{Account: account}); err != nil {
 		return err
 	}
-	return storage.PutJSON(req.Storage, o.place(), o)
+	return storage.PutJSON(req.Storage, o.storageKey(), o)
 }

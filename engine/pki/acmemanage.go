@@ -57,10 +57,10 @@ func listAccounts(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Keys{Keys: ids}}, nil
 }
 
-// namedAccount loads the account in the request's path.
-func namedAccount(ctx context.Context, req *engine.Request) (*account, error) {
+// loadAccountFromPath loads the account in the request's path.
+func loadAccountFromPath(ctx context.Context, req *engine.Request) (*account, error) {
 	a := &account{id: req.Data.String("keyid")}
-	found, err := storage.GetJSON(ctx, req.Storage, a.place(), a)
+	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
 	if err == nil && !found {
 		err = engine.Errorf(engine.NotFound, "the ACME account %q does not exist: list the accounts at acme/mgmt/account/keyid", a.id)
 	}
@@ -68,7 +68,7 @@ func namedAccount(ctx context.Context, req *engine.Request) (*account, error) {
 }
 
 func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	a, err := namedAccount(ctx, req)
+	a, err := loadAccountFromPath(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -79,29 +79,29 @@ func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if a.Binding != "" {
 		info.Binding = &accountBinding{a.Binding, info.Directory, "hs"}
 	}
-	ids, err := req.Storage.List(ctx, orderPrefix+a.id+"/", "", ordersShown)
+	ids, err := req.Storage.List(ctx, orderPrefix+a.id+"/", "", maxListedOrders)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range ids {
 		o := &acmeOrder{account: a.id, id: id}
-		if _, err := storage.GetJSON(ctx, req.Storage, o.place(), o); err != nil {
+		if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil {
 			return nil, err
 		}
-		shown := orderInfo{ID: id, Status: o.state(), Identifiers: []string{}, Expires: rfc3339(o.Expires), Serial: colons(o.Serial)}
+		entry := orderInfo{ID: id, Status: o.state(), Identifiers: []string{}, Expires: rfc3339(o.Expires), Serial: colons(o.Serial)}
 		if o.Serial != "" {
-			shown.CertExpires = shown.Expires
+			entry.CertExpires = entry.Expires
 		}
-		for _, p := range o.Proofs {
-			shown.Identifiers = append(shown.Identifiers, p.name())
+		for _, p := range o.Authorizations {
+			entry.Identifiers = append(entry.Identifiers, p.name())
 		}
-		info.Orders = append(info.Orders, shown)
+		info.Orders = append(info.Orders, entry)
 	}
 	return &engine.Response{Data: info}, nil
 }
 
 func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	a, err := namedAccount(ctx, req)
+	a, err := loadAccountFromPath(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -117,5 +117,5 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	default:
 		a.Status, a.Revoked = valid, 0
 	}
-	return nil, storage.PutJSON(req.Storage, a.place(), a)
+	return nil, storage.PutJSON(req.Storage, a.storageKey(), a)
 }

@@ -13,7 +13,7 @@ func TestACMEFollowsRedirectsOnlyToTheChallenge(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
 	s.ports["8443"] = s.ports["443"]
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
 	for _, tc := range []struct {
 		name, origin, prefix, query string
 		followed                    bool
@@ -26,7 +26,7 @@ func TestACMEFollowsRedirectsOnlyToTheChallenge(t *testing.T) {
 	} {
 		order := must1(c.AuthorizeOrder(t.Context(), client.DomainIDs(tc.name)))
 		authz := must1(c.GetAuthorization(t.Context(), order.AuthzURLs[0]))
-		ch := authz.Challenges[slices.IndexFunc(authz.Challenges, func(ch *client.Challenge) bool { return ch.Type == byHTTP })]
+		ch := authz.Challenges[slices.IndexFunc(authz.Challenges, func(ch *client.Challenge) bool { return ch.Type == challengeHTTP })]
 		path, content := c.HTTP01ChallengePath(ch.Token), must1(c.HTTP01ChallengeResponse(ch.Token))
 		target := tc.origin + tc.prefix + path + tc.query
 		s.set(func() { s.files[path], s.files["/tls"+tc.prefix+path] = target, content })

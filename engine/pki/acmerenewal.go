@@ -25,18 +25,18 @@ type renewalShown struct {
 	} `json:"suggestedWindow"`
 }
 
-// certificateAt is the certificate that a client names by its issuer's key and its serial number.
-func certificateAt(ctx context.Context, v storage.View, id string) (*x509.Certificate, string, error) {
+// loadCertificateByID is the certificate that a client names by its issuer's key and its serial number.
+func loadCertificateByID(ctx context.Context, v storage.View, id string) (*x509.Certificate, string, error) {
 	issuer, number, _ := strings.Cut(id, ".")
 	key, err1 := base64.RawURLEncoding.DecodeString(issuer)
 	digits, err2 := base64.RawURLEncoding.DecodeString(number)
 	if err1 != nil || err2 != nil || len(digits) == 0 || len(id) > maxCertID {
-		return nil, "", troublef(malformed, "a certificate ID must be the issuer's key identifier and the serial number, each base64url-encoded, joined by a dot")
+		return nil, "", problemf(malformed, "a certificate ID must be the issuer's key identifier and the serial number, each base64url-encoded, joined by a dot")
 	}
 	serial := serialDigits(hex.EncodeToString(digits))
 	cert, authority, err := kept(ctx, v, serial)
 	if err == nil && (cert == nil || string(cert.AuthorityKeyId) != string(key)) {
-		t := troublef(malformed, "the certificate was not found")
+		t := problemf(malformed, "the certificate was not found")
 		t.Status = http.StatusNotFound
 		err = t
 	}
@@ -44,36 +44,36 @@ func certificateAt(ctx context.Context, v storage.View, id string) (*x509.Certif
 }
 
 func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	v, err := h.open(ctx, req)
+	v, err := h.resolveDirectory(ctx, req)
 	if err != nil {
-		return respondTrouble(err)
+		return problemResponse(err)
 	}
-	cert, authority, err := certificateAt(ctx, req.Storage, req.Data.String("cert_id"))
+	cert, authority, err := loadCertificateByID(ctx, req.Storage, req.Data.String("cert_id"))
 	if err != nil {
-		return respondTrouble(err)
+		return problemResponse(err)
 	}
-	stands, err := h.stands(ctx, v, cert, authority)
+	current, err := h.inGoodStanding(ctx, v, cert, authority)
 	if err != nil {
 		return nil, err
 	}
 	third := cert.NotAfter.Sub(cert.NotBefore) / 3
 	start := cert.NotAfter.Add(-third)
 	end := start.Add(third / 4)
-	if !stands { // at once
+	if !current { // at once
 		end = time.Now().Add(-time.Minute)
 		start = end.Add(-time.Hour)
 	}
 	var out renewalShown
 	out.Window.Start, out.Window.End = start.UTC().Format(time.RFC3339), end.UTC().Format(time.RFC3339)
-	resp := jsonAnswer(http.StatusOK, out)
-	if allowedHeader(req, "Retry-After") {
+	resp := jsonResponse(http.StatusOK, out)
+	if headerAllowed(req, "Retry-After") {
 		resp.Raw.Header.Set("Retry-After", "21600")
 	}
 	return resp, nil
 }
 
-// stands says whether a certificate need not be replaced before its time: it was not revoked, and its issuer still issues.
-func (h *acme) stands(ctx context.Context, v *visit, cert *x509.Certificate, authority string) (bool, error) {
+// inGoodStanding says whether a certificate need not be replaced before its time: it was not revoked, and its issuer still issues.
+func (h *acme) inGoodStanding(ctx context.Context, v *acmeRequest, cert *x509.Certificate, authority string) (bool, error) {
 	version, err := v.Storage.Version(ctx, revokedPrefix+hex.EncodeToString(cert.SerialNumber.Bytes()))
 	if err != nil || version != 0 {
 		return false, err
@@ -90,33 +90,33 @@ func (h *acme) stands(ctx context.Context, v *visit, cert *x509.Certificate, aut
 	return false, nil
 }
 
-// replace records that an order replaces a certificate. No other order may do so, unless this one becomes invalid: RFC 9773, 5.
-func (v *visit) replace(ctx context.Context, o *acmeOrder) error {
-	cert, _, err := certificateAt(ctx, v.Storage, o.Replaces)
+// recordReplacement records that an order replaces a certificate. No other order may do so, unless this one becomes invalid: RFC 9773, 5.
+func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error {
+	cert, _, err := loadCertificateByID(ctx, v.Storage, o.Replaces)
 	if err != nil {
 		return err
 	}
-	place := orderedPrefix + hex.EncodeToString(cert.SerialNumber.Bytes())
-	var of ordered
-	if _, err := storage.GetJSON(ctx, v.Storage, place, &of); err != nil {
+	key := certOwnerPrefix + hex.EncodeToString(cert.SerialNumber.Bytes())
+	var owner certOwner
+	if _, err := storage.GetJSON(ctx, v.Storage, key, &owner); err != nil {
 		return err
 	}
-	if of.Account != v.account.id {
-		return troublef(unauthorized, "the certificate to replace was ordered by another account")
+	if owner.Account != v.account.id {
+		return problemf(unauthorized, "the certificate to replace was ordered by another account")
 	}
-	if of.ReplacedBy != "" {
-		previous := &acmeOrder{account: of.Account, id: of.ReplacedBy}
-		found, err := storage.GetJSON(ctx, v.Storage, previous.place(), previous)
+	if owner.ReplacedBy != "" {
+		previous := &acmeOrder{account: owner.Account, id: owner.ReplacedBy}
+		found, err := storage.GetJSON(ctx, v.Storage, previous.storageKey(), previous)
 		if err != nil {
 			return err
 		}
 		if found && previous.state() != invalid {
-			return troublef(alreadyReplaced, "another order has already replaced the certificate")
+			return problemf(alreadyReplaced, "another order has already replaced the certificate")
 		}
 	}
-	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Proofs, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
-		return troublef(malformed, "the certificate to replace shares no names with the order")
+	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
+		return problemf(malformed, "the certificate to replace shares no names with the order")
 	}
-	of.Replaced, of.ReplacedBy = true, o.id
-	return storage.PutJSON(v.Storage, place, of)
+	owner.Replaced, owner.ReplacedBy = true, o.id
+	return storage.PutJSON(v.Storage, key, owner)
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// provedPrefix: acme/proved/<account>/<type>:<name> is the ID of the order in which the account last proved the name.
+// validatedPrefix: acme/proved/<account>/<type>:<name> is the ID of the order in which the account last proved the name.
 // With this index, a revocation reads one order for each name, however many orders the account has.
-const provedPrefix = "acme/proved/"
+const validatedPrefix = "acme/proved/"
 
-func provedKey(account string, id identifier) string {
-	return provedPrefix + account + "/" + id.Type + ":" + id.Value
+func validatedKey(account string, id identifier) string {
+	return validatedPrefix + account + "/" + id.Type + ":" + id.Value
 }
 
-// unindexProofs deletes the index entries that point to the order.
-func (o *acmeOrder) unindexProofs(ctx context.Context, v storage.View) error {
-	for _, p := range o.Proofs {
-		if p.At == 0 {
+// unindexAuthorizations deletes the index entries that point to the order.
+func (o *acmeOrder) unindexAuthorizations(ctx context.Context, v storage.View) error {
+	for _, p := range o.Authorizations {
+		if p.ValidatedAt == 0 {
 			continue
 		}
-		key := provedKey(o.account, p.identifier())
+		key := validatedKey(o.account, p.identifier())
 		e, err := v.Get(ctx, key)
 		if err != nil {
 			return err
@@ -76,29 +76,29 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 	return ids, complete && len(ids) > 0
 }
 
-// hasProved reports whether the account holds a valid authorization for every identifier of a certificate.
+// isAuthorizedFor reports whether the account holds a valid authorization for every identifier of a certificate.
 // A proof counts for orderLife only, since a name may change hands while the order's certificate is still valid.
-func (v *visit) hasProved(ctx context.Context, cert *x509.Certificate) (bool, error) {
+func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificate) (bool, error) {
 	ids, complete := identifiersOf(cert)
 	if v.account == nil || !complete {
 		return false, nil
 	}
 	orders := map[string]*acmeOrder{}
 	for _, id := range ids {
-		e, err := v.Storage.Get(ctx, provedKey(v.account.id, id))
+		e, err := v.Storage.Get(ctx, validatedKey(v.account.id, id))
 		if err != nil || !e.Exists() {
 			return false, err
 		}
 		o := orders[string(e.Value)]
 		if o == nil {
 			o = &acmeOrder{account: v.account.id, id: string(e.Value)}
-			if _, err := storage.GetJSON(ctx, v.Storage, o.place(), o); err != nil {
+			if _, err := storage.GetJSON(ctx, v.Storage, o.storageKey(), o); err != nil {
 				return false, err
 			}
 			orders[o.id] = o
 		}
-		if !slices.ContainsFunc(o.Proofs, func(p *authorization) bool {
-			return p.identifier() == id && p.Status == valid && time.Since(time.Unix(p.At, 0)) < orderLife
+		if !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool {
+			return p.identifier() == id && p.Status == valid && time.Since(time.Unix(p.ValidatedAt, 0)) < orderTTL
 		}) {
 			return false, nil
 		}
@@ -107,24 +107,24 @@ func (v *visit) hasProved(ctx context.Context, cert *x509.Certificate) (bool, er
 }
 
 // revokeCert revokes a certificate for the account that ordered it or has proved its names, or for who has its key: RFC 8555, 7.6.
-func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, error) {
+func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	var in struct {
 		Certificate string `json:"certificate"`
 		Reason      int    `json:"reason"`
 	}
-	if err := v.read(&in); err != nil {
+	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
 	if in.Reason < 0 || in.Reason > 10 || in.Reason == 7 {
-		return nil, troublef(badReason, "the reason must be a code from RFC 5280, section 5.3.1")
+		return nil, problemf(badReason, "the reason must be a code from RFC 5280, section 5.3.1")
 	}
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.Certificate, "="))
 	if err != nil {
-		return nil, troublef(malformed, "certificate must be base64url-encoded DER")
+		return nil, problemf(malformed, "certificate must be base64url-encoded DER")
 	}
 	given, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, troublef(malformed, "the certificate could not be parsed")
+		return nil, problemf(malformed, "the certificate could not be parsed")
 	}
 	serial := hex.EncodeToString(given.SerialNumber.Bytes())
 	cert, authority, err := kept(ctx, v.Storage, serial)
@@ -132,22 +132,22 @@ func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, erro
 		return nil, err
 	}
 	if cert == nil || !cert.Equal(given) {
-		return nil, troublef(unauthorized, "the certificate was not issued by this mount")
+		return nil, problemf(unauthorized, "the certificate was not issued by this mount")
 	}
-	var of ordered
-	if _, err := storage.GetJSON(ctx, v.Storage, orderedPrefix+serial, &of); err != nil {
+	var owner certOwner
+	if _, err := storage.GetJSON(ctx, v.Storage, certOwnerPrefix+serial, &owner); err != nil {
 		return nil, err
 	}
 	switch {
 	case v.account == nil && samePublic(v.key.Key, cert.PublicKey):
-	case v.account != nil && of.Account == v.account.id:
+	case v.account != nil && owner.Account == v.account.id:
 	default:
-		proved, err := v.hasProved(ctx, cert)
+		authorized, err := v.isAuthorizedFor(ctx, cert)
 		if err != nil {
 			return nil, err
 		}
-		if !proved {
-			return nil, troublef(unauthorized, "revocation requires the certificate's private key, the account that ordered it, or an account that validated all its names in the last 24 hours; "+
+		if !authorized {
+			return nil, problemf(unauthorized, "revocation requires the certificate's private key, the account that ordered it, or an account that validated all its names in the last 24 hours; "+
 				"ACME cannot validate e-mail addresses, URIs or the identity of a CA")
 		}
 	}
@@ -156,7 +156,7 @@ func (h *acme) revokeCert(ctx context.Context, v *visit) (*engine.Response, erro
 		return nil, err
 	}
 	if version != 0 {
-		return nil, troublef(alreadyRevoked, "the certificate is already revoked")
+		return nil, problemf(alreadyRevoked, "the certificate is already revoked")
 	}
 	resp := &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/json"}}
 	if !cert.NotAfter.After(time.Now()) {

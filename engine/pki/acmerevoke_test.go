@@ -37,16 +37,16 @@ func editStored[T any](t *testing.T, m *enginetest.Mounted, key string, edit fun
 func TestACMERevocationNeedsEveryIdentifier(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
-	s.proved(t, c, byHTTP, append(client.DomainIDs("a.test"), client.IPIDs("127.0.0.1")...)...)
-	s.proved(t, c, byDNS, client.DomainIDs("b.test", "*.c.test")...)
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
+	s.validatedOrder(t, c, challengeHTTP, append(client.DomainIDs("a.test"), client.IPIDs("127.0.0.1")...)...)
+	s.validatedOrder(t, c, challengeDNS, client.DomainIDs("b.test", "*.c.test")...)
 	must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("pending.test")))
-	if err := c.RevokeAuthorization(t.Context(), s.proved(t, c, byDNS, client.DomainIDs("deactivated.test")...).AuthzURLs[0]); err != nil {
+	if err := c.RevokeAuthorization(t.Context(), s.validatedOrder(t, c, challengeDNS, client.DomainIDs("deactivated.test")...).AuthzURLs[0]); err != nil {
 		t.Fatal(err)
 	}
-	old := s.proved(t, c, byDNS, client.DomainIDs("old.test")...)
-	editStored(t, m, orderPrefix+path.Base(string(c.KID))+"/"+path.Base(old.URI), func(o *acmeOrder) { o.Proofs[0].At -= int64(orderLife / time.Second) })
-	s.proved(t, registered(t, c.DirectoryURL), byDNS, client.DomainIDs("foreign.test")...)
+	old := s.validatedOrder(t, c, challengeDNS, client.DomainIDs("old.test")...)
+	editStored(t, m, orderPrefix+path.Base(string(c.KID))+"/"+path.Base(old.URI), func(o *acmeOrder) { o.Authorizations[0].ValidatedAt -= int64(orderTTL / time.Second) })
+	s.validatedOrder(t, registerClient(t, c.DirectoryURL), challengeDNS, client.DomainIDs("foreign.test")...)
 
 	must(t, m, "PUT roles/any", with("allow_any_name", true, "enforce_hostnames", false, "require_cn", false, "key_type", "ec", "organization", "Example",
 		"allowed_uri_sans", "*", "allowed_other_sans", "*", "allowed_user_ids", "*", "allowed_serial_numbers", "*"))
@@ -84,13 +84,13 @@ func TestACMERevocationNeedsEveryIdentifier(t *testing.T) {
 		issued := cert(t, must(t, m, "PUT "+tc.path, tc.body))
 		err := c.RevokeCert(t.Context(), nil, issued.Raw, client.CRLReasonUnspecified)
 		revoked := must(t, m, "GET cert/"+serialText(issued.SerialNumber), "")["revocation_time"] != 0.0
-		if revoked != tc.revokes || !tc.revokes && !isTrouble(err, unauthorized) {
+		if revoked != tc.revokes || !tc.revokes && !isProblem(err, unauthorized) {
 			t.Errorf("%s: revoked is %v: %v", what, revoked, err)
 		}
 	}
 
-	m.Expire(time.Now().Add(orderLife + time.Minute))
-	for key := range viewOf(m).Keys(t.Context(), provedPrefix, "") {
+	m.Expire(time.Now().Add(orderTTL + time.Minute))
+	for key := range viewOf(m).Keys(t.Context(), validatedPrefix, "") {
 		t.Errorf("%s outlives its order", key)
 	}
 }
@@ -111,15 +111,15 @@ func (s countingStore) Get(ctx context.Context, key string) (storage.Entry, erro
 func TestACMERevocationCostIsBounded(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
-	c := registered(t, overHTTP(t, m, newSite(t))+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, newSite(t))+"/acme/directory")
 	must(t, m, "PUT roles/any", with("allow_any_name", true, "key_type", "ec"))
 	issued := cert(t, must(t, m, "PUT issue/any", with("common_name", "a.test")))
 	for n := range 20 {
 		must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("a.test", strings.Repeat("b", n+1)+".test")))
 	}
 	read := 0
-	v := &visit{Request: &engine.Request{Storage: storage.Begin(countingStore{m.Store, &read}).View("mount/test/")}, account: &account{id: path.Base(string(c.KID))}}
-	if proved, err := v.hasProved(t.Context(), issued); proved || err != nil || read > 500 {
+	v := &acmeRequest{Request: &engine.Request{Storage: storage.Begin(countingStore{m.Store, &read}).View("mount/test/")}, account: &account{id: path.Base(string(c.KID))}}
+	if proved, err := v.isAuthorizedFor(t.Context(), issued); proved || err != nil || read > 500 {
 		t.Errorf("proved is %v, after reading %d bytes: %v", proved, read, err)
 	}
 }

@@ -14,121 +14,121 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// maxSigned bounds a signed request, in bytes: a signing request for a hundred names has a tenth.
-const maxSigned = 64 << 10
+// maxJWSSize bounds a signed request, in bytes: a signing request for a hundred names has a tenth.
+const maxJWSSize = 64 << 10
 
-// handler answers a client whose signature is right. An error is answered, and nothing is written then.
-type handler func(ctx context.Context, v *visit) (*engine.Response, error)
+// signedHandler answers a client whose signature is right. An error is answered, and nothing is written then.
+type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
 // accountKey is the public key of an account, and its name.
 type accountKey struct {
 	*jose.JSONWebKey
-	print string // SHA-256 by RFC 7638, base64url
+	thumbprint string // SHA-256 by RFC 7638, base64url
 }
 
-// algorithms are those of the signatures that are taken.
-func algorithms() []jose.SignatureAlgorithm {
+// accountAlgorithms are those of the signatures that are taken.
+func accountAlgorithms() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{jose.ES256, jose.ES384, jose.ES512, jose.RS256, jose.EdDSA}
 }
 
 // newAccountKey checks a key that a client brings.
 func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	if k == nil || !k.Valid() || !k.IsPublic() || kindOf(k.Key).name == "" {
-		return nil, troublef(badPublicKey, "the header must have a jwk with an RSA, ECDSA (P-256 to P-521) or Ed25519 public key")
+		return nil, problemf(badPublicKey, "the header must have a jwk with an RSA, ECDSA (P-256 to P-521) or Ed25519 public key")
 	}
 	if err := (&role{KeyType: "any"}).checkKey(k.Key); err != nil {
-		return nil, as(badPublicKey, err)
+		return nil, asProblem(badPublicKey, err)
 	}
 	sum, err := k.Thumbprint(crypto.SHA256)
 	if err != nil {
-		return nil, troublef(badPublicKey, "the jwk in the header is invalid")
+		return nil, problemf(badPublicKey, "the jwk in the header is invalid")
 	}
 	return &accountKey{&jose.JSONWebKey{Key: k.Key}, base64.RawURLEncoding.EncodeToString(sum)}, nil
 }
 
-// signedText is a JWS with its one protected header.
-type signedText struct {
+// parsedJWS is a JWS with its one protected header.
+type parsedJWS struct {
 	*jose.JSONWebSignature
 	header jose.Header
 	url    string
 }
 
-// parseSigned reads a JWS of the flattened form, whose whole header is protected: RFC 8555, 6.2.
-func parseSigned(text string, by []jose.SignatureAlgorithm) (*signedText, error) {
-	if len(text) > maxSigned {
-		return nil, tooLarge()
+// parseJWS reads a JWS of the flattened form, whose whole header is protected: RFC 8555, 6.2.
+func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, error) {
+	if len(text) > maxJWSSize {
+		return nil, requestTooLarge()
 	}
-	jws, err := jose.ParseSignedJSON(text, by)
-	if wrong := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &wrong) {
-		t := troublef(badAlgorithm, "the request is signed with an unsupported algorithm")
-		for _, a := range by {
+	jws, err := jose.ParseSignedJSON(text, algorithms)
+	if unexpected := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &unexpected) {
+		t := problemf(badAlgorithm, "the request is signed with an unsupported algorithm")
+		for _, a := range algorithms {
 			t.Algorithms = append(t.Algorithms, string(a))
 		}
 		return nil, t
 	}
 	if err != nil || len(jws.Signatures) != 1 {
-		return nil, troublef(malformed, "the request must be a JWS in flattened JSON serialization, with one signature")
+		return nil, problemf(malformed, "the request must be a JWS in flattened JSON serialization, with one signature")
 	}
 	s := jws.Signatures[0]
 	if s.Unprotected.KeyID != "" || s.Unprotected.JSONWebKey != nil || s.Unprotected.Algorithm != "" || s.Unprotected.Nonce != "" || len(s.Unprotected.ExtraHeaders) > 0 {
-		return nil, troublef(malformed, "the JWS must not have an unprotected header")
+		return nil, problemf(malformed, "the JWS must not have an unprotected header")
 	}
 	url, _ := s.Protected.ExtraHeaders["url"].(string)
-	return &signedText{jws, s.Protected, url}, nil
+	return &parsedJWS{jws, s.Protected, url}, nil
 }
 
-func tooLarge() error {
-	return troublef(malformed, "the request exceeds the limit of %d bytes", maxSigned)
+func requestTooLarge() error {
+	return problemf(malformed, "the request exceeds the limit of %d bytes", maxJWSSize)
 }
 
-// signed checks who sends a request, that it is for this URL, and that it is not a replay. route is the route's path below the directory.
-func (h *acme) signed(route string, handle handler) engine.Handler {
+// requireSignature checks who sends a request, that it is for this URL, and that it is not a replay. route is the route's path below the directory.
+func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-		v, err := h.open(ctx, req)
+		v, err := h.resolveDirectory(ctx, req)
 		if err != nil {
-			return respondTrouble(err)
+			return problemResponse(err)
 		}
 		var resp *engine.Response
-		if err = h.identify(ctx, v, route); err == nil {
+		if err = h.authenticate(ctx, v, route); err == nil {
 			resp, err = handle(ctx, v)
 		}
 		if err != nil {
-			if resp, err = respondTrouble(err); err != nil {
+			if resp, err = problemResponse(err); err != nil {
 				return nil, err
 			}
 		}
-		return h.finish(v, resp), nil
+		return h.addACMEHeaders(v, resp), nil
 	}
 }
 
-// identify finds whose key has signed the request.
-func (h *acme) identify(ctx context.Context, v *visit, route string) error {
-	if kind, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";"); kind != "application/jose+json" {
-		t := troublef(malformed, "the request needs Content-Type application/jose+json")
+// authenticate finds whose key has signed the request.
+func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) error {
+	if mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";"); mediaType != "application/jose+json" {
+		t := problemf(malformed, "the request needs Content-Type application/jose+json")
 		t.Status = http.StatusUnsupportedMediaType
 		return t
 	}
 	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
-	if len(protected)+len(payload)+len(signature) > maxSigned { // before encoding, which can multiply the size by six
-		return tooLarge()
+	if len(protected)+len(payload)+len(signature) > maxJWSSize { // before encoding, which can multiply the size by six
+		return requestTooLarge()
 	}
 	text, _ := json.Marshal(map[string]string{"protected": protected, "payload": payload, "signature": signature}) // strings always encode
-	jws, err := parseSigned(string(text), algorithms())
+	jws, err := parseJWS(string(text), accountAlgorithms())
 	if err != nil {
 		return err
 	}
-	newcomer, revokes := route == "new-account", route == "revoke-cert"
+	isNewAccount, isRevocation := route == "new-account", route == "revoke-cert"
 	switch {
 	case jws.url != v.config.Path+"/"+v.Path:
-		return troublef(unauthorized, "the url in the protected header does not match the request URL %s", v.config.Path+"/"+v.Path)
+		return problemf(unauthorized, "the url in the protected header does not match the request URL %s", v.config.Path+"/"+v.Path)
 	case (jws.header.KeyID == "") == (jws.header.JSONWebKey == nil):
-		return troublef(malformed, "the header must have exactly one of kid and jwk")
-	case jws.header.JSONWebKey != nil && !newcomer && !revokes:
-		return troublef(malformed, "the header needs the kid of an account")
-	case jws.header.KeyID != "" && newcomer:
-		return troublef(malformed, "the header needs the jwk of the new account")
+		return problemf(malformed, "the header must have exactly one of kid and jwk")
+	case jws.header.JSONWebKey != nil && !isNewAccount && !isRevocation:
+		return problemf(malformed, "the header needs the kid of an account")
+	case jws.header.KeyID != "" && isNewAccount:
+		return problemf(malformed, "the header needs the jwk of the new account")
 	case jws.header.KeyID != "":
-		if v.account, err = v.accountAt(ctx, jws.header.KeyID); err == nil {
+		if v.account, err = v.loadAccountByURL(ctx, jws.header.KeyID); err == nil {
 			v.key, err = v.account.key()
 		}
 	default:
@@ -138,12 +138,12 @@ func (h *acme) identify(ctx context.Context, v *visit, route string) error {
 		return err
 	}
 	if v.payload, err = jws.Verify(v.key.JSONWebKey); err != nil {
-		return troublef(malformed, "the request's signature is invalid")
+		return problemf(malformed, "the request's signature is invalid")
 	}
 	// Once a request: it may run again after a conflict.
 	if _, err := engine.Once(v.Request, "nonce", func() (bool, error) {
-		if !h.nonces.take(jws.header.Nonce) {
-			return false, troublef(badNonce, "the nonce is unknown or has already been used: retry with the nonce from this response")
+		if !h.nonces.redeem(jws.header.Nonce) {
+			return false, problemf(badNonce, "the nonce is unknown or has already been used: retry with the nonce from this response")
 		}
 		return true, nil
 	}); err != nil {
@@ -152,7 +152,7 @@ func (h *acme) identify(ctx context.Context, v *visit, route string) error {
 	if v.account == nil {
 		return nil
 	}
-	if err := v.account.usable(v); err != nil {
+	if err := v.account.checkUsable(v); err != nil {
 		return err
 	}
 	return v.account.recordUse(v.Storage)

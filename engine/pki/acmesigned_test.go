@@ -15,15 +15,15 @@ import (
 	client "golang.org/x/crypto/acme"
 )
 
-// once is a nonce for one signature.
-type once string
+// fixedNonce is a nonce for one signature.
+type fixedNonce string
 
-func (n once) Nonce() (string, error) { return string(n), nil }
+func (n fixedNonce) Nonce() (string, error) { return string(n), nil }
 
-// signedBy is a JWS as ACME clients send it.
-func signedBy(t *testing.T, k crypto.Signer, alg jose.SignatureAlgorithm, url, kid, nonce, payload string) string {
+// signJWS is a JWS as ACME clients send it.
+func signJWS(t *testing.T, k crypto.Signer, alg jose.SignatureAlgorithm, url, kid, nonce, payload string) string {
 	t.Helper()
-	o := &jose.SignerOptions{NonceSource: once(nonce), EmbedJWK: kid == ""}
+	o := &jose.SignerOptions{NonceSource: fixedNonce(nonce), EmbedJWK: kid == ""}
 	o = o.WithHeader("url", url)
 	var key any = jose.JSONWebKey{Key: k, KeyID: kid}
 	if alg == jose.HS256 {
@@ -40,26 +40,26 @@ func signedBy(t *testing.T, k crypto.Signer, alg jose.SignatureAlgorithm, url, k
 func TestACMERefusesForgedRequests(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
-	at := overHTTP(t, m, newSite(t))
+	at := serveACME(t, m, newSite(t))
 	nonce := func() string {
 		resp := must1(http.Head(at + "/acme/new-nonce"))
 		resp.Body.Close()
 		return resp.Header.Get("Replay-Nonce")
 	}
-	send := func(path, kind, body string) (problem trouble, next, where string) {
+	send := func(path, contentType, body string) (got problem, next, location string) {
 		t.Helper()
-		resp := must1(http.Post(at+path, kind, strings.NewReader(body)))
+		resp := must1(http.Post(at+path, contentType, strings.NewReader(body)))
 		defer resp.Body.Close()
 		text := must1(io.ReadAll(resp.Body))
 		if resp.StatusCode >= 400 && resp.Header.Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s: %s, %s", path, resp.Status, text)
 		}
-		_ = json.Unmarshal(text, &problem) // of a success nothing counts
-		return problem, resp.Header.Get("Replay-Nonce"), resp.Header.Get("Location")
+		_ = json.Unmarshal(text, &got) // of a success nothing counts
+		return got, resp.Header.Get("Replay-Nonce"), resp.Header.Get("Location")
 	}
 	const josejson, here = "application/jose+json", "/acme/new-account"
 	k, used := newKey(), nonce()
-	good := signedBy(t, k, jose.ES256, at+here, "", used, "{}")
+	good := signJWS(t, k, jose.ES256, at+here, "", used, "{}")
 	_, _, kid := send(here, josejson, good)
 	if !strings.HasPrefix(kid, at+"/acme/account/") {
 		t.Fatalf("the account is at %q", kid)
@@ -67,20 +67,20 @@ func TestACMERefusesForgedRequests(t *testing.T) {
 	order := at + "/acme/new-order"
 	for what, tc := range map[string]struct{ path, kind, body, want string }{
 		"again":                 {here, josejson, good, badNonce},
-		"a made-up nonce":       {here, josejson, signedBy(t, k, jose.ES256, at+here, "", "AAAA", "{}"), badNonce},
-		"another URL":           {here, josejson, signedBy(t, k, jose.ES256, order, "", nonce(), "{}"), unauthorized},
-		"another host":          {here, josejson, signedBy(t, k, jose.ES256, "https://example.com/v1/pki"+here, "", nonce(), "{}"), unauthorized},
-		"a shared key":          {here, josejson, signedBy(t, k, jose.HS256, at+here, "", nonce(), "{}"), badAlgorithm},
-		"an order with a jwk":   {"/acme/new-order", josejson, signedBy(t, k, jose.ES256, order, "", nonce(), "{}"), malformed},
-		"an account with a kid": {here, josejson, signedBy(t, k, jose.ES256, at+here, kid, nonce(), "{}"), malformed},
-		"another's account":     {"/acme/new-order", josejson, signedBy(t, newKey(), jose.ES256, order, kid, nonce(), "{}"), malformed},
-		"no account":            {"/acme/new-order", josejson, signedBy(t, k, jose.ES256, order, kid[:len(kid)-1]+"x", nonce(), "{}"), accountMissing},
-		"no names":              {"/acme/new-order", josejson, signedBy(t, k, jose.ES256, order, kid, nonce(), "{}"), malformed},
-		"a payload of a list":   {"/acme/new-order", josejson, signedBy(t, k, jose.ES256, order, kid, nonce(), "[]"), malformed},
-		"a name with a slash":   {"/acme/new-order", josejson, signedBy(t, k, jose.ES256, order, kid, nonce(), `{"identifiers":[{"type":"dns","value":"a.test/x"}]}`), rejected},
-		"a name of a kind":      {"/acme/new-order", josejson, signedBy(t, k, jose.ES256, order, kid, nonce(), `{"identifiers":[{"type":"email","value":"a@a.test"}]}`), unsupportedIdent},
-		"an ID like a route":    {"/acme/order/new-account", josejson, signedBy(t, k, jose.ES256, at+"/acme/order/new-account", "", nonce(), ""), malformed},
-		"a kid like a route":    {"/acme/account/revoke-cert", josejson, signedBy(t, k, jose.ES256, at+"/acme/account/revoke-cert", "", nonce(), ""), malformed},
+		"a made-up nonce":       {here, josejson, signJWS(t, k, jose.ES256, at+here, "", "AAAA", "{}"), badNonce},
+		"another URL":           {here, josejson, signJWS(t, k, jose.ES256, order, "", nonce(), "{}"), unauthorized},
+		"another host":          {here, josejson, signJWS(t, k, jose.ES256, "https://example.com/v1/pki"+here, "", nonce(), "{}"), unauthorized},
+		"a shared key":          {here, josejson, signJWS(t, k, jose.HS256, at+here, "", nonce(), "{}"), badAlgorithm},
+		"an order with a jwk":   {"/acme/new-order", josejson, signJWS(t, k, jose.ES256, order, "", nonce(), "{}"), malformed},
+		"an account with a kid": {here, josejson, signJWS(t, k, jose.ES256, at+here, kid, nonce(), "{}"), malformed},
+		"another's account":     {"/acme/new-order", josejson, signJWS(t, newKey(), jose.ES256, order, kid, nonce(), "{}"), malformed},
+		"no account":            {"/acme/new-order", josejson, signJWS(t, k, jose.ES256, order, kid[:len(kid)-1]+"x", nonce(), "{}"), accountMissing},
+		"no names":              {"/acme/new-order", josejson, signJWS(t, k, jose.ES256, order, kid, nonce(), "{}"), malformed},
+		"a payload of a list":   {"/acme/new-order", josejson, signJWS(t, k, jose.ES256, order, kid, nonce(), "[]"), malformed},
+		"a name with a slash":   {"/acme/new-order", josejson, signJWS(t, k, jose.ES256, order, kid, nonce(), `{"identifiers":[{"type":"dns","value":"a.test/x"}]}`), rejectedIdentifier},
+		"a name of a kind":      {"/acme/new-order", josejson, signJWS(t, k, jose.ES256, order, kid, nonce(), `{"identifiers":[{"type":"email","value":"a@a.test"}]}`), unsupportedIdent},
+		"an ID like a route":    {"/acme/order/new-account", josejson, signJWS(t, k, jose.ES256, at+"/acme/order/new-account", "", nonce(), ""), malformed},
+		"a kid like a route":    {"/acme/account/revoke-cert", josejson, signJWS(t, k, jose.ES256, at+"/acme/account/revoke-cert", "", nonce(), ""), malformed},
 		"JSON":                  {here, "application/json", good, malformed},
 		"no JWS":                {here, josejson, "{}", badAlgorithm},
 	} {
@@ -90,7 +90,7 @@ func TestACMERefusesForgedRequests(t *testing.T) {
 		}
 	}
 	var parts map[string]string
-	if err := json.Unmarshal([]byte(signedBy(t, k, jose.ES256, order, kid, nonce(), `{"identifiers":[{"type":"dns","value":"a.test"}]}`)), &parts); err != nil {
+	if err := json.Unmarshal([]byte(signJWS(t, k, jose.ES256, order, kid, nonce(), `{"identifiers":[{"type":"dns","value":"a.test"}]}`)), &parts); err != nil {
 		t.Fatal(err)
 	}
 	parts["payload"] = base64.RawURLEncoding.EncodeToString([]byte(`{"identifiers":[{"type":"dns","value":"b.test"}]}`))
@@ -106,7 +106,7 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 	if _, err := call(m, "GET acme/directory", ""); err == nil || !strings.Contains(err.Error(), "enabled=true at config/acme") {
 		t.Errorf("while it is off: %v", err)
 	}
-	lacks := func(want string) {
+	wantMissing := func(want string) {
 		t.Helper()
 		resp := must1(call(m, "GET acme/directory", ""))
 		shown := must1(call(m, "GET config/acme", ""))
@@ -115,9 +115,9 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 		}
 	}
 	must(t, m, "PUT config/acme", with("enabled", true, permittedRanges, "127.0.0.1"))
-	lacks("config/cluster")
+	wantMissing("config/cluster")
 	must(t, m, "PUT config/cluster", with("path", "https://a.test/v1/pki"))
-	lacks("vault secrets tune -allowed-response-headers=Replay-Nonce")
+	wantMissing("vault secrets tune -allowed-response-headers=Replay-Nonce")
 	m.Mount.ResponseHeaders = []string{"Replay-Nonce", "Link", "Location"}
 	must(t, m, "PUT roles/web", with("allow_any_name", true, "no_store", true))
 	for path, want := range map[string]string{"acme": "newOrder", "roles/none/acme": "unknown role: none", "roles/web/acme": "has no_store=true"} {
@@ -141,9 +141,9 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 func TestACMERenewalInfo(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	at := overHTTP(t, m, s)
-	c := registered(t, at+"/acme/directory")
-	o := s.proved(t, c, "http-01", client.DomainIDs("a.test")...)
+	at := serveACME(t, m, s)
+	c := registerClient(t, at+"/acme/directory")
+	o := s.validatedOrder(t, c, "http-01", client.DomainIDs("a.test")...)
 	der, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "a.test"), false)
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func TestACMERenewalInfo(t *testing.T) {
 	replace := func(name string) *http.Response {
 		head := must1(http.Head(at + "/acme/new-nonce"))
 		head.Body.Close()
-		body := signedBy(t, k, jose.ES256, at+"/acme/new-order", kid, head.Header.Get("Replay-Nonce"), `{"identifiers":[{"type":"dns","value":"`+name+`"}],"replaces":"`+id+`"}`)
+		body := signJWS(t, k, jose.ES256, at+"/acme/new-order", kid, head.Header.Get("Replay-Nonce"), `{"identifiers":[{"type":"dns","value":"`+name+`"}],"replaces":"`+id+`"}`)
 		resp := must1(http.Post(at+"/acme/new-order", "application/jose+json", strings.NewReader(body)))
 		resp.Body.Close()
 		return resp
@@ -201,14 +201,14 @@ func TestACMEExpires(t *testing.T) {
 		}
 		return n
 	}
-	c := registered(t, overHTTP(t, m, newSite(t))+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, newSite(t))+"/acme/directory")
 	if _, err := c.AuthorizeOrder(t.Context(), client.DomainIDs("a.test")); err != nil {
 		t.Fatal(err)
 	}
 	for _, tc := range []struct {
 		after time.Duration
 		want  int
-	}{{orderLife - time.Minute, 3}, {orderLife + time.Minute, 2}, {accountIdle + time.Minute, 0}} {
+	}{{orderTTL - time.Minute, 3}, {orderTTL + time.Minute, 2}, {accountIdleTimeout + time.Minute, 0}} {
 		m.Expire(time.Now().Add(tc.after))
 		if n := count(); n != tc.want {
 			t.Errorf("%d records after %s, want %d", n, tc.after, tc.want)
@@ -219,17 +219,17 @@ func TestACMEExpires(t *testing.T) {
 // Used nonces are refused for good, however many there are.
 func TestNonces(t *testing.T) {
 	t.Parallel()
-	n := newNonces()
+	n := newNonceSource()
 	first, second := n.next(), n.next()
-	if !n.take(first) || n.take(first) {
+	if !n.redeem(first) || n.redeem(first) {
 		t.Error("a nonce counts other than once")
 	}
-	for range usedKept + 1 {
-		if !n.take(n.next()) {
+	for range maxUsedNonces + 1 {
+		if !n.redeem(n.next()) {
 			t.Fatal("a new nonce does not count")
 		}
 	}
-	if n.take(first) || n.take(second) || len(n.used) > usedKept || n.take(newNonces().next()) {
+	if n.redeem(first) || n.redeem(second) || len(n.used) > maxUsedNonces || n.redeem(newNonceSource().next()) {
 		t.Errorf("an old nonce counts; %d are remembered", len(n.used))
 	}
 }
@@ -240,9 +240,9 @@ func FuzzSigned(f *testing.F) {
 	f.Add(`{"signatures":[{"protected":"eyJhbGciOiJFUzI1NiJ9","signature":"AAAA"},{}],"payload":"e30"}`)
 	f.Add(`{"protected":"bnVsbA","payload":"e30","signature":"","header":{"alg":"none"}}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		jws, err := parseSigned(text, algorithms())
+		jws, err := parseJWS(text, accountAlgorithms())
 		if err != nil {
-			if resp, err := respondTrouble(err); err != nil || !bytes.Contains(resp.Raw.Body, []byte("urn:ietf:params:acme:error:")) {
+			if resp, err := problemResponse(err); err != nil || !bytes.Contains(resp.Raw.Body, []byte("urn:ietf:params:acme:error:")) {
 				t.Errorf("%q: %v", text, err)
 			}
 			return

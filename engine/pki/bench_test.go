@@ -35,7 +35,7 @@ func BenchmarkOCSP(b *testing.B) {
 			question := base64.StdEncoding.EncodeToString(must1(ocsp.CreateRequest(ca, ca, nil)))
 			h, view := m.Engine.(*backend).responder, viewOf(m)
 			for b.Loop() {
-				if der, err := h.answer(b.Context(), view, question); err != nil || len(der) < 100 {
+				if der, err := h.buildResponse(b.Context(), view, question); err != nil || len(der) < 100 {
 					b.Fatal(len(der), err)
 				}
 			}
@@ -46,10 +46,10 @@ func BenchmarkOCSP(b *testing.B) {
 // What a certificate costs by ACME: order, proof and signing, with the client's part, over HTTP.
 func BenchmarkACMEOrder(b *testing.B) {
 	s, m := newSite(b), withRoot(b)
-	c := registered(b, overHTTP(b, m, s)+"/acme/directory")
+	c := registerClient(b, serveACME(b, m, s)+"/acme/directory")
 	csr := csrFor(newKey(), "", "a.test")
 	for b.Loop() {
-		o := s.proved(b, c, "http-01", client.DomainIDs("a.test")...)
+		o := s.validatedOrder(b, c, "http-01", client.DomainIDs("a.test")...)
 		if _, _, err := c.CreateOrderCert(b.Context(), o.FinalizeURL, csr, true); err != nil {
 			b.Fatal(err)
 		}

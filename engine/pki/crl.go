@@ -127,7 +127,7 @@ func (c *crlConfig) describe() map[string]any {
 	if entries == 0 {
 		entries = crlEntries
 	}
-	data := map[string]any{"expiry": short(c.lives()), "disable": c.Disable, "ocsp_disable": c.OCSPDisable, "ocsp_expiry": short(c.ocspLives()), "auto_rebuild": c.AutoRebuild,
+	data := map[string]any{"expiry": short(c.lives()), "disable": c.Disable, "ocsp_disable": c.OCSPDisable, "ocsp_expiry": short(c.ocspValidity()), "auto_rebuild": c.AutoRebuild,
 		"auto_rebuild_grace_period": short(orDefault(c.Grace, crlGrace)), "enable_delta": c.Delta, "delta_rebuild_interval": short(orDefault(c.DeltaEvery, deltaEvery)), "cross_cluster_revocation": false,
 		"unified_crl": false, "unified_crl_on_existing_paths": false, "max_crl_entries": entries}
 	for name, text := range c.Written {

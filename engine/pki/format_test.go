@@ -73,7 +73,7 @@ func TestFormatOfACME(t *testing.T) {
 	if err := json.Unmarshal([]byte(block), &vector); err != nil || len(vector) != 6 {
 		t.Fatalf("%d records, %v", len(vector), err)
 	}
-	kinds := map[string]any{configPlace: &config{}, crlPrefix: &listState{}, accountPrefix: &account{}, orderPrefix: &acmeOrder{}, orderedPrefix: &ordered{}, bindingPrefix: &binding{}}
+	kinds := map[string]any{configPlace: &config{}, crlPrefix: &listState{}, accountPrefix: &account{}, orderPrefix: &acmeOrder{}, certOwnerPrefix: &certOwner{}, bindingPrefix: &binding{}}
 	for place, want := range vector {
 		for prefix, record := range kinds {
 			if !strings.HasPrefix(place, prefix) {

@@ -16,11 +16,11 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 )
 
-// status is what the responder says of a certificate, checked by the key of its issuer.
-func status(t *testing.T, m *enginetest.Mounted, cert, ca *x509.Certificate, by crypto.Hash) (*ocsp.Response, error) {
+// queryOCSP is what the responder says of a certificate, checked by the key of its issuer.
+func queryOCSP(t *testing.T, m *enginetest.Mounted, cert, ca *x509.Certificate, hash crypto.Hash) (*ocsp.Response, error) {
 	t.Helper()
-	question := must1(ocsp.CreateRequest(cert, ca, &ocsp.RequestOptions{Hash: by}))
-	resp, err := call(m, "PUT ocsp", with("request", base64.StdEncoding.EncodeToString(question)))
+	request := must1(ocsp.CreateRequest(cert, ca, &ocsp.RequestOptions{Hash: hash}))
+	resp, err := call(m, "PUT ocsp", with("request", base64.StdEncoding.EncodeToString(request)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,28 +35,28 @@ func TestOCSP(t *testing.T) {
 		must(t, m, "PUT roles/web", with("allow_any_name", true, "key_type", "ec", "ttl", "1h"))
 		leaf := cert(t, must(t, m, "PUT issue/web", with("common_name", "a.test")))
 		for _, by := range []crypto.Hash{crypto.SHA1, crypto.SHA256, crypto.SHA512} {
-			got, err := status(t, m, leaf, ca, by)
+			got, err := queryOCSP(t, m, leaf, ca, by)
 			if err != nil || got.Status != ocsp.Good || got.NextUpdate.Sub(got.ThisUpdate) != 12*time.Hour {
 				t.Errorf("%s, %v: %+v, %v", kind, by, got, err)
 			}
 		}
 		gone := must(t, m, "PUT revoke", with("serial_number", serialText(leaf.SerialNumber)))
 		must(t, m, "PUT config/crl", with("ocsp_expiry", 0))
-		got, err := status(t, m, leaf, ca, crypto.SHA1)
+		got, err := queryOCSP(t, m, leaf, ca, crypto.SHA1)
 		if err != nil || got.Status != ocsp.Revoked || float64(got.RevokedAt.Unix()) != gone["revocation_time"] || !got.NextUpdate.IsZero() {
 			t.Errorf("%s, revoked: %+v, %v", kind, got, err)
 		}
 		other := cert(t, must(t, withRoot(t), "GET cert/ca", ""))
-		if _, err := status(t, m, leaf, other, crypto.SHA1); fmt.Sprint(err) != "ocsp: error from server: unauthorized" {
+		if _, err := queryOCSP(t, m, leaf, other, crypto.SHA1); fmt.Sprint(err) != "ocsp: error from server: unauthorized" {
 			t.Errorf("of an issuer that is not here: %v", err)
 		}
 		must(t, m, "PATCH issuer/default", with("usage", "issuing-certificates"))
-		if _, err := status(t, m, leaf, ca, crypto.SHA1); fmt.Sprint(err) != "ocsp: error from server: unauthorized" {
+		if _, err := queryOCSP(t, m, leaf, ca, crypto.SHA1); fmt.Sprint(err) != "ocsp: error from server: unauthorized" {
 			t.Errorf("without the usage: %v", err)
 		}
 		must(t, m, "PATCH issuer/default", with("usage", "ocsp-signing"))
 		must(t, m, "PUT config/crl", with("ocsp_disable", true))
-		if _, err := status(t, m, leaf, ca, crypto.SHA1); fmt.Sprint(err) != "ocsp: error from server: unauthorized" {
+		if _, err := queryOCSP(t, m, leaf, ca, crypto.SHA1); fmt.Sprint(err) != "ocsp: error from server: unauthorized" {
 			t.Errorf("while it is off: %v", err)
 		}
 	}
@@ -70,8 +70,8 @@ func FuzzOCSP(f *testing.F) {
 	f.Add([]byte{0x30, 0x00})
 	f.Add(bytes.Repeat([]byte{0x30, 0x80}, 5000))
 	h, view := m.Engine.(*backend).responder, viewOf(m)
-	f.Fuzz(func(t *testing.T, question []byte) {
-		got, err := h.answer(t.Context(), view, base64.URLEncoding.EncodeToString(question))
+	f.Fuzz(func(t *testing.T, request []byte) {
+		got, err := h.buildResponse(t.Context(), view, base64.URLEncoding.EncodeToString(request))
 		if err != nil {
 			t.Fatal(err)
 		}

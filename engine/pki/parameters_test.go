@@ -40,8 +40,8 @@ func TestRoleNotAfterIsALimit(t *testing.T) {
 func TestACMESignsWithAllowedIssuersOnly(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
-	o := s.proved(t, c, byHTTP, client.DomainIDs("a.test")...)
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
+	o := s.validatedOrder(t, c, challengeHTTP, client.DomainIDs("a.test")...)
 	must(t, m, "PUT root/generate/internal", with("common_name", "Public", "issuer_name", "public", "key_type", "ec"))
 	for _, issuer := range []string{"default", "root", "public"} {
 		must(t, m, "PUT roles/"+issuer, with("allow_any_name", true, "issuer_ref", issuer))
@@ -56,7 +56,7 @@ func TestACMESignsWithAllowedIssuersOnly(t *testing.T) {
 			t.Errorf("%sacme/directory: %d %s", prefix, got.Status, got.Body)
 		}
 	}
-	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "a.test"), false); !isTrouble(err, unauthorized) {
+	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "a.test"), false); !isProblem(err, unauthorized) {
 		t.Errorf("an earlier order: %v", err)
 	}
 }

@@ -24,7 +24,7 @@ import (
 
 // backend is one mounted engine.
 type backend struct {
-	importing
+	importer
 	config      *configHandlers
 	keys        *keyHandlers
 	issuers     *issuerHandlers
@@ -49,7 +49,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 	lists := &revocationLists{configs: configs, issuers: issuers, keys: keys}
 	issuing := &issuing{signers, storage.NewCache[*role](256)}
 	return &backend{
-		importing:   importing{issuers},
+		importer:    importer{issuers},
 		config:      &configHandlers{configs},
 		keys:        &keyHandlers{configs, keys, lists},
 		issuers:     &issuerHandlers{configs, issuers, keys, lists},
@@ -57,7 +57,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 		authorities: &authorityHandlers{keys, issuers, lists, signers},
 		publishing:  &publishing{configs, issuers, lists},
 		revoking:    &revoking{configs, issuers},
-		acme:        &acme{configs: configs, issuing: issuing, nonces: newNonces(), prover: newProver()},
+		acme:        &acme{configs: configs, issuing: issuing, nonces: newNonceSource(), validator: newValidator()},
 		tidying:     &tidying{configs, issuers, lists, env.Logger},
 		responder:   &responder{configs: configs, issuers: issuers, keys: keys},
 		signing:     &listSigning{issuers, lists},

@@ -98,7 +98,7 @@ func BenchmarkRevocations(b *testing.B) {
 		leaf := *i.cert
 		leaf.SerialNumber = serials[next%certificates]
 		question := base64.StdEncoding.EncodeToString(must1(ocsp.CreateRequest(&leaf, i.cert, nil)))
-		if der, err := e.responder.answer(b.Context(), viewOf(m), question); err != nil || len(der) < 100 {
+		if der, err := e.responder.buildResponse(b.Context(), viewOf(m), question); err != nil || len(der) < 100 {
 			b.Error(len(der), err)
 		}
 	}

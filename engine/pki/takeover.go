@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importing takes over what another server has stored.
-type importing struct{ issuers *issuerStore }
+// importer takes over what another server has stored.
+type importer struct{ issuers *issuerStore }
 
 // oldIssuer is an issuer as the old server stores it.
 type oldIssuer struct {
@@ -36,17 +36,17 @@ type oldIssuer struct {
 }
 
 // Import implements takeover.Importer.
-func (m importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m importer) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	// These are prefixes of Vault's bookkeeping, and of what this server builds again.
-	for _, rebuilt := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
-		if err := from.Pass(rebuilt); err != nil {
+	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
+		if err := from.Pass(prefix); err != nil {
 			return err
 		}
 	}
 	if err := checkMigrated(from); err != nil {
 		return err
 	}
-	authorities, err := m.importIssuers(ctx, from, into)
+	cas, err := m.importIssuers(ctx, from, into)
 	if err != nil {
 		return err
 	}
@@ -55,21 +55,21 @@ func (m importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 			return err
 		}
 	}
-	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", oldAutoTidy); err != nil {
+	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", convertAutoTidy); err != nil {
 		return err
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if !r.Blank("allow_token_displayname") {
 			into.Lost("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that it allowed: use allowed_domains_template")
 		}
-		return into.Write(ctx, "roles/"+name, oldRole(r.Drop("allow_token_displayname")))
+		return into.Write(ctx, "roles/"+name, convertRole(r.Drop("allow_token_displayname")))
 	}); err != nil {
 		return err
 	}
 	if err := importACME(ctx, from, into); err != nil {
 		return err
 	}
-	return authorities.importCertificates(ctx, from, into)
+	return cas.importCertificates(ctx, from, into)
 }
 
 // checkMigrated withholds a mount whose CA is only in the form of Vault before 1.11. Later versions keep that record beside the issuer.
@@ -89,8 +89,8 @@ func checkMigrated(from takeover.Foreign) error {
 	return from.Pass("config/ca_bundle")
 }
 
-// oldAutoTidy converts the settings of auto-tidy. It drops those that only tune Vault's start and its metrics.
-func oldAutoTidy(r takeover.Record) takeover.Record {
+// convertAutoTidy converts the settings of auto-tidy. It drops those that only tune Vault's start and its metrics.
+func convertAutoTidy(r takeover.Record) takeover.Record {
 	if r.Blank("tidy_cert_store") && r.Blank("tidy_revoked_certs") && r.Blank("tidy_expired_issuers") {
 		r.Set("enabled", false) // the rest needs no tidying here
 	}
@@ -102,8 +102,8 @@ func oldAutoTidy(r takeover.Record) takeover.Record {
 	return r.Drop("min_startup_backoff_duration", "max_startup_backoff_duration", "maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics")
 }
 
-// oldRole brings a role into the words of the API.
-func oldRole(r takeover.Record) takeover.Record {
+// convertRole brings a role into the words of the API.
+func convertRole(r takeover.Record) takeover.Record {
 	for _, bound := range []string{"not_before_bound", "not_after_bound"} {
 		if r.Text(bound) == "permit" { // no bound
 			r.Drop(bound)
@@ -124,21 +124,21 @@ func oldRole(r takeover.Record) takeover.Record {
 		"ou_list", "ou", "organization_list", "organization", "ttl_duration", "ttl", "max_ttl_duration", "max_ttl")
 }
 
-// authority is what certificates are told apart by, and its certificate.
-type authority struct {
+// importedCA is what certificates are told apart by, and its certificate.
+type importedCA struct {
 	name   string
 	cert   *x509.Certificate
 	issuer string   // ID
 	chain  []string // as the old server showed it, PEM; nil for a manual one
 }
 
-type authorities []authority
+type importedCAs []importedCA
 
 // issuersOf returns the IDs of the issuers that have these certificates.
-func (all authorities) issuersOf(chain []string) (ids []string) {
+func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	for _, text := range chain {
 		block, _ := pem.Decode([]byte(text))
-		if n := slices.IndexFunc(all, func(a authority) bool { return block != nil && slices.Equal(a.cert.Raw, block.Bytes) }); n >= 0 {
+		if n := slices.IndexFunc(all, func(a importedCA) bool { return block != nil && slices.Equal(a.cert.Raw, block.Bytes) }); n >= 0 {
 			ids = append(ids, all[n].issuer)
 		}
 	}
@@ -175,7 +175,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into tak
 }
 
 // importIssuers imports keys, issuers and which of them are the defaults.
-func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all authorities, err error) {
+func (m importer) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
@@ -192,7 +192,7 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 		if json.Unmarshal(value, &old) != nil {
 			return nil, takeover.Malformed("the stored issuer at %s", key)
 		}
-		e, r, err := old.record(c)
+		e, r, err := old.convert(c)
 		if err != nil {
 			into.Lost("issuer/"+old.ID, err.Error())
 			continue
@@ -200,7 +200,7 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 		if len(old.ManualChain) > 0 {
 			old.Chain = nil
 		}
-		c.Issuers, all = append(c.Issuers, e), append(all, authority{r.authority(), r.cert, e.ID, old.Chain})
+		c.Issuers, all = append(c.Issuers, e), append(all, importedCA{r.authority(), r.cert, e.ID, old.Chain})
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return storage.PutJSON(req.Storage, issuerPrefix+e.ID, r)
 		}); err != nil {
@@ -221,8 +221,8 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 	})
 }
 
-// record is the issuer as it is stored here.
-func (old *oldIssuer) record(c *config) (issuerEntry, *issuerRecord, error) {
+// convert is the issuer as it is stored here.
+func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	block, _ := pem.Decode([]byte(old.Certificate))
 	if block == nil {
 		return issuerEntry{}, nil, engine.Invalidf("its certificate is not in PEM format")
@@ -275,8 +275,8 @@ func (c *config) importDefaults(from takeover.Foreign) error {
 // unknownAuthority is that of certificates whose issuer is not here.
 var unknownAuthority = strings.Repeat("00", authoritySize)
 
-// of is the authority whose signature cert bears.
-func (all authorities) of(cert *x509.Certificate) string {
+// authorityOf is the authority whose signature cert bears.
+func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 	for _, a := range all {
 		if string(a.cert.RawSubject) == string(cert.RawIssuer) && cert.CheckSignatureFrom(a.cert) == nil {
 			return a.name
@@ -286,7 +286,7 @@ func (all authorities) of(cert *x509.Certificate) string {
 }
 
 // importCertificates takes over the certificates that were issued, and which of them are revoked.
-func (all authorities) importCertificates(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (all importedCAs) importCertificates(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	for key, err := range from.Keys("certs/") {
 		if err != nil {
 			return err
@@ -300,11 +300,13 @@ func (all authorities) importCertificates(ctx context.Context, from takeover.For
 			into.Lost("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
 			continue
 		}
-		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error { return keep(req.Storage, cert, all.of(cert)) }); err != nil {
+		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+			return keep(req.Storage, cert, all.authorityOf(cert))
+		}); err != nil {
 			return err
 		}
 	}
-	last, err := all.listNumbers(ctx, from, into)
+	last, err := all.importCRLNumbers(ctx, from, into)
 	if err != nil {
 		return err
 	}
@@ -321,7 +323,7 @@ func (all authorities) importCertificates(ctx context.Context, from takeover.For
 
 // importRevocation puts a revoked certificate on the CRL, also one that this server cannot parse or verify, such as one signed with SHA-1.
 // If that is impossible, it withholds the mount: its next CRL would make the certificate valid again.
-func (all authorities) importRevocation(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, list int64) error {
+func (all importedCAs) importRevocation(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
@@ -335,11 +337,11 @@ func (all authorities) importRevocation(ctx context.Context, from takeover.Forei
 	if json.Unmarshal(value, &old) != nil || digits == "" {
 		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate", path.Base(key))
 	}
-	v := revocation{At: old.At, Authority: unknownAuthority, From: list, NotAfter: math.MaxUint32}
+	v := revocation{At: old.At, Authority: unknownAuthority, From: crlNumber, NotAfter: math.MaxUint32}
 	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
-		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.of(cert), cert.NotAfter.Unix()
+		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.authorityOf(cert), cert.NotAfter.Unix()
 	}
-	if n := slices.IndexFunc(all, func(a authority) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
+	if n := slices.IndexFunc(all, func(a importedCA) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
 		v.Authority = all[n].name
 	}
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -348,8 +350,8 @@ func (all authorities) importRevocation(ctx context.Context, from takeover.Forei
 	})
 }
 
-// listNumbers has the lists of all authorities go on behind the highest number that one had: clients take no lower one.
-func (all authorities) listNumbers(ctx context.Context, from takeover.Foreign, into takeover.Target) (last int64, err error) {
+// importCRLNumbers has the lists of all authorities go on behind the highest number that one had: clients take no lower one.
+func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Foreign, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {
 		return 0, err
@@ -390,7 +392,7 @@ func (all authorities) listNumbers(ctx context.Context, from takeover.Foreign, i
 }
 
 // Lent implements takeover.Lender.
-func (importing) Lent(internal takeover.Record) ([]byte, error) {
+func (importer) Lent(internal takeover.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
 		return nil, engine.Invalidf("the lease does not identify its certificate")

@@ -19,17 +19,17 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", func(r takeover.Record) takeover.Record { return r }); err != nil {
 		return err
 	}
-	for at, err := range from.Keys("policy/") {
+	for key, err := range from.Keys("policy/") {
 		if err != nil {
 			return err
 		}
-		name := strings.TrimPrefix(at, "policy/")
-		in, err := readKey(from, name)
+		name := strings.TrimPrefix(key, "policy/")
+		in, err := readOldKey(from, name)
 		if err != nil {
 			return err
 		}
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-			err := in.take(ctx, req, name)
+			err := in.storeImported(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
 				into.Lost("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
 				return nil
@@ -59,19 +59,19 @@ func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	return err
 }
 
-// readKey reads the two records of a key.
-func readKey(from takeover.Foreign, name string) (*backup, error) {
+// readOldKey reads the two records of a key.
+func readOldKey(from takeover.Foreign, name string) (*backup, error) {
 	in := new(backup)
 	for _, part := range []struct {
-		at  string
+		key string
 		out any
 	}{{"policy/" + name, &in.Policy}, {"archive/" + name, &in.Archive}} {
-		value, err := from.Get(part.at)
+		value, err := from.Get(part.key)
 		if err != nil {
 			return nil, err
 		}
 		if value != nil && json.Unmarshal(value, part.out) != nil {
-			return nil, takeover.Malformed("the stored key at %s", part.at)
+			return nil, takeover.Malformed("the stored key at %s", part.key)
 		}
 		clear(value)
 	}
@@ -84,8 +84,8 @@ const oldWrappingKey = "import/wrapping-key"
 // openBaoXChaCha is OpenBao's number of a type of keys; HMAC keys have it in Vault, and a size.
 const openBaoXChaCha = 11
 
-// take stores the key.
-func (in *backup) take(ctx context.Context, req *engine.Request, name string) error {
+// storeImported stores the key.
+func (in *backup) storeImported(ctx context.Context, req *engine.Request, name string) error {
 	if in.Policy.Kind == openBaoXChaCha && in.Policy.Size == 0 {
 		return engine.Invalidf("this server does not support the key type xchacha20-poly1305")
 	}

@@ -21,16 +21,16 @@ func (s *clientSite) connect(ctx context.Context, to netip.AddrPort) (net.Conn, 
 	if !ok {
 		return nil, errors.New("the site has no such port")
 	}
-	return newProver().connect(ctx, netip.MustParseAddrPort("127.0.0.1:"+port))
+	return newValidator().connect(ctx, netip.MustParseAddrPort("127.0.0.1:"+port))
 }
 
 // attempt orders id and meets its challenge of that type. If redirect names a host, http-01 redirects there.
-func (s *clientSite) attempt(t *testing.T, c *client.Client, id client.AuthzID, way, redirect string) error {
+func (s *clientSite) attempt(t *testing.T, c *client.Client, id client.AuthzID, challengeType, redirect string) error {
 	t.Helper()
 	o := must1(c.AuthorizeOrder(t.Context(), []client.AuthzID{id}))
 	z := must1(c.GetAuthorization(t.Context(), o.AuthzURLs[0]))
-	ch := z.Challenges[slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == way })]
-	s.meet(t, c, id.Value, ch)
+	ch := z.Challenges[slices.IndexFunc(z.Challenges, func(ch *client.Challenge) bool { return ch.Type == challengeType })]
+	s.fulfill(t, c, id.Value, ch)
 	if path := c.HTTP01ChallengePath(ch.Token); redirect != "" {
 		s.set(func() { s.files[path], s.files["/tls"+path] = "https://"+redirect+path, s.files[path] })
 	}
@@ -43,31 +43,31 @@ func (s *clientSite) attempt(t *testing.T, c *client.Client, id client.AuthzID, 
 func TestACMEChallengesStayInPermittedRanges(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
 	name, ip := client.DomainIDs("a.test")[0], client.IPIDs("127.0.0.2")[0]
 	for _, tc := range []struct {
-		permitted, excluded string
-		id                  client.AuthzID
-		way, redirect       string
-		valid               bool
-		dialed              string
+		permitted, excluded     string
+		id                      client.AuthzID
+		challengeType, redirect string
+		valid                   bool
+		dialed                  string
 	}{
-		{"", "", name, byHTTP, "127.0.0.2", true, "[127.0.0.1 127.0.0.2]"},
-		{"127.0.0.0/8", "127.0.0.2", name, byTLS, "", true, "[127.0.0.1]"},
-		{"127.0.0.2", "", name, byHTTP, "", false, "[]"},
-		{"127.0.0.2", "", name, byTLS, "", false, "[]"},
-		{"127.0.0.2", "", name, byDNS, "", true, "[]"},
-		{"127.0.0.2", "", ip, byHTTP, "", true, "[127.0.0.2]"},
-		{"127.0.0.0/8", "127.0.0.2/31", ip, byHTTP, "", false, "[]"},
-		{"127.0.0.1", "", name, byHTTP, "127.0.0.2", false, "[127.0.0.1]"},
-		{"", "127.0.0.2", name, byHTTP, "[::ffff:127.0.0.2]", false, "[127.0.0.1]"},
-		{"", "127.0.0.1", ip, byHTTP, "b.test", false, "[127.0.0.2]"},
-		{"", "127.0.0.1,::1", ip, byHTTP, "localhost", false, "[127.0.0.2]"},
-		{"", "::1", ip, byHTTP, "[::1%25lo]", false, "[127.0.0.2]"},
+		{"", "", name, challengeHTTP, "127.0.0.2", true, "[127.0.0.1 127.0.0.2]"},
+		{"127.0.0.0/8", "127.0.0.2", name, challengeTLS, "", true, "[127.0.0.1]"},
+		{"127.0.0.2", "", name, challengeHTTP, "", false, "[]"},
+		{"127.0.0.2", "", name, challengeTLS, "", false, "[]"},
+		{"127.0.0.2", "", name, challengeDNS, "", true, "[]"},
+		{"127.0.0.2", "", ip, challengeHTTP, "", true, "[127.0.0.2]"},
+		{"127.0.0.0/8", "127.0.0.2/31", ip, challengeHTTP, "", false, "[]"},
+		{"127.0.0.1", "", name, challengeHTTP, "127.0.0.2", false, "[127.0.0.1]"},
+		{"", "127.0.0.2", name, challengeHTTP, "[::ffff:127.0.0.2]", false, "[127.0.0.1]"},
+		{"", "127.0.0.1", ip, challengeHTTP, "b.test", false, "[127.0.0.2]"},
+		{"", "127.0.0.1,::1", ip, challengeHTTP, "localhost", false, "[127.0.0.2]"},
+		{"", "::1", ip, challengeHTTP, "[::1%25lo]", false, "[127.0.0.2]"},
 	} {
 		must(t, m, "PUT config/acme", with(permittedRanges, tc.permitted, excludedRanges, tc.excluded))
 		s.set(func() { s.dialed = nil })
-		err := s.attempt(t, c, tc.id, tc.way, tc.redirect)
+		err := s.attempt(t, c, tc.id, tc.challengeType, tc.redirect)
 		if (err == nil) != tc.valid || err != nil && !strings.Contains(err.Error(), permittedRanges) {
 			t.Errorf("%+v: %v", tc, err)
 		}
@@ -121,18 +121,18 @@ func TestAddressFilter(t *testing.T) {
 // watchedResolver reports the names that the prover looks up, and repeats each address.
 type watchedResolver struct {
 	resolver
-	asked   func(name string)
-	repeats int
+	onLookup func(name string)
+	repeats  int
 }
 
 func (r watchedResolver) LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error) {
-	r.asked(host)
+	r.onLookup(host)
 	found, err := r.resolver.LookupNetIP(ctx, network, host)
 	return slices.Repeat(found, r.repeats), err
 }
 
 func (r watchedResolver) LookupTXT(ctx context.Context, name string) ([]string, error) {
-	r.asked(name)
+	r.onLookup(name)
 	return r.resolver.LookupTXT(ctx, name)
 }
 
@@ -140,12 +140,12 @@ func (r watchedResolver) LookupTXT(ctx context.Context, name string) ([]string, 
 func TestACMELooksUpAbsoluteNames(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
-	c := registered(t, overHTTP(t, m, s)+"/acme/directory")
+	c := registerClient(t, serveACME(t, m, s)+"/acme/directory")
 	var asked []string
-	m.Engine.(*backend).acme.prover.resolver = func(server string) resolver {
-		return watchedResolver{dnsClient(server), func(name string) { s.set(func() { asked = append(asked, name) }) }, 1}
+	m.Engine.(*backend).acme.validator.resolver = func(server string) resolver {
+		return watchedResolver{newResolver(server), func(name string) { s.set(func() { asked = append(asked, name) }) }, 1}
 	}
-	for _, tc := range [][3]string{{"a.test", byHTTP}, {"b", byTLS}, {"c.test", byDNS}, {"d.test", byHTTP, "e.test"}, {"f.test", byHTTP, "g.test."}, {"localhost", byHTTP}} {
+	for _, tc := range [][3]string{{"a.test", challengeHTTP}, {"b", challengeTLS}, {"c.test", challengeDNS}, {"d.test", challengeHTTP, "e.test"}, {"f.test", challengeHTTP, "g.test."}, {"localhost", challengeHTTP}} {
 		if err := s.attempt(t, c, client.DomainIDs(tc[0])[0], tc[1], tc[2]); err != nil {
 			t.Errorf("%v: %v", tc, err)
 		}
@@ -161,7 +161,7 @@ func TestACMELooksUpAbsoluteNames(t *testing.T) {
 func TestACMETriesFewAddresses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	target := site{name: "a.test", resolver: watchedResolver{dnsClient(s.dns), func(string) {}, 100}, connect: s.connect}
+	target := challengeHost{name: "a.test", resolver: watchedResolver{newResolver(s.dns), func(string) {}, 100}, connect: s.connect}
 	if _, err := target.dial(t.Context(), "tcp", "a.test:1"); err == nil || len(s.dialed) != maxAddresses {
 		t.Errorf("%d attempts: %v", len(s.dialed), err)
 	}

@@ -1,0 +1,234 @@
+package pki
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/asn1"
+	"encoding/base64"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	validationTimeout = 5 * time.Second // of one look at a proof
+	maxChallengeBody  = 1 << 10         // bytes of an answer that are read
+	maxRedirects      = 5
+	maxAddresses      = 4 // of one name, that are tried
+	challengePath     = "/.well-known/acme-challenge/"
+	alpnProtocol      = "acme-tls/1" // RFC 8737
+)
+
+// validator checks whether a client controls a name. Anybody can trigger a check, so it connects only where ACME needs it: to ports 80 and 443,
+// for one path, and at addresses that addressFilter allows. It reveals only whether the check succeeded.
+type validator struct {
+	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
+	resolver func(server string) resolver
+}
+
+// resolver is the part of net.Resolver that challenges use.
+type resolver interface {
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+	LookupTXT(ctx context.Context, name string) ([]string, error)
+}
+
+func newValidator() validator {
+	return validator{resolver: newResolver, connect: func(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
+		return (&net.Dialer{Timeout: validationTimeout / 3}).DialContext(ctx, "tcp", to.String())
+	}}
+}
+
+// validate checks the proof of p, for which the client must show want. It returns nil if the proof is valid.
+func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
+	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
+	defer cancel()
+	filter, err := settings.addressFilter()
+	if err != nil {
+		return problemf(serverInternal, "config/acme has an invalid IP range")
+	}
+	s := challengeHost{p.Value, v.resolver(settings.Resolver), filter, v.connect}
+	switch p.ChallengeType {
+	case challengeHTTP:
+		return s.validateHTTP(ctx, p.Token, keyAuth)
+	case challengeTLS:
+		return s.validateTLS(ctx, keyAuth)
+	}
+	return s.validateDNS(ctx, keyAuth)
+}
+
+// newResolver asks one server, or those of the system.
+func newResolver(server string) resolver {
+	if server == "" {
+		return net.DefaultResolver
+	}
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		address, err := resolverAddress(server)
+		if err != nil {
+			return nil, err
+		}
+		return (&net.Dialer{}).DialContext(ctx, network, address)
+	}}
+}
+
+// challengeHost is what a name stands for.
+type challengeHost struct {
+	name     string
+	resolver resolver
+	filter   addressFilter
+	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
+}
+
+var errNoAllowedAddress = errors.New("the name has no allowed address")
+
+// lookup returns the addresses of a host.
+func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{ip}, nil
+	}
+	if host == "localhost" { // RFC 6761, 6.3; with a final dot, Go would not find it in /etc/hosts
+		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
+	}
+	// Without the final dot, the resolver tries its search domains: the owner of bank.com.corp.test could prove bank.com.
+	return s.resolver.LookupNetIP(ctx, "ip", strings.TrimSuffix(host, ".")+".")
+}
+
+// dial opens every connection of a challenge, also after a redirect. It connects to the very address that it has
+// checked, so a second DNS response cannot get around the filter.
+func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, error) {
+	host, portString, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	port, err := strconv.ParseUint(portString, 10, 16)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.lookup(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	found = slices.DeleteFunc(found, func(ip netip.Addr) bool { return !s.filter.allows(ip) })
+	err = errNoAllowedAddress
+	for _, ip := range found[:min(len(found), maxAddresses)] {
+		var c net.Conn
+		if c, err = s.connect(ctx, netip.AddrPortFrom(ip.Unmap(), uint16(port))); err == nil {
+			return c, nil
+		}
+	}
+	return nil, err
+}
+
+// connectionProblem is why a host gave no answer, without what would tell a stranger about it.
+func (s *challengeHost) connectionProblem(err error, port string) *problem {
+	if e, ok := errors.AsType[*net.DNSError](err); ok && !e.IsTimeout {
+		return problemf(dnsProblem, "the DNS lookup of %s failed", s.name)
+	}
+	if errors.Is(err, errNoAllowedAddress) {
+		return problemf(connectionFailed, "%s does not resolve to an address that this server may connect to: ask the server's operator about %s and %s in config/acme", s.name, permittedRanges, excludedRanges)
+	}
+	return problemf(connectionFailed, "%s did not return a valid challenge response on port %s", s.name, port)
+}
+
+// validateHTTP fetches the proof: RFC 8555, 8.3.
+func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string) *problem {
+	client := &http.Client{
+		// The certificate of a site that leads to HTTPS is often the one that is to be renewed. What is fetched proves itself.
+		Transport: &http.Transport{DialContext: s.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}},
+		CheckRedirect: func(req *http.Request, via []*http.Request) error {
+			if len(via) > maxRedirects || !redirectAllowed(req.URL, token) {
+				return errors.New("the redirect is not allowed")
+			}
+			return nil
+		},
+	}
+	host := s.name
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
+	}
+	challengeURL := url.URL{Scheme: "http", Host: host, Path: challengePath + token}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, challengeURL.String(), nil)
+	if err != nil {
+		return problemf(serverInternal, "failed to build the challenge URL")
+	}
+	req.Header.Set("User-Agent", "Strongroom ACME")
+	resp, err := client.Do(req)
+	if err != nil {
+		return s.connectionProblem(err, "80")
+	}
+	defer resp.Body.Close()
+	got, err := io.ReadAll(io.LimitReader(resp.Body, maxChallengeBody))
+	if err != nil || resp.StatusCode != http.StatusOK {
+		return s.connectionProblem(err, "80")
+	}
+	if !hmac.Equal([]byte(strings.TrimRight(string(got), " \t\r\n")), []byte(keyAuth)) {
+		return problemf(incorrectResponse, "the response from http://%s%s is not the key authorization for this challenge", host, challengePath+token)
+	}
+	return nil
+}
+
+// redirectAllowed says whether a redirect leads to the path of the proof, at the usual port of its scheme.
+func redirectAllowed(u *url.URL, token string) bool {
+	port, known := map[string]string{"http": "80", "https": "443"}[u.Scheme]
+	return known && (u.Port() == "" || u.Port() == port) && u.Path == challengePath+token && u.RawQuery == "" && u.User == nil
+}
+
+// validateDNS looks for the proof in a TXT record: RFC 8555, 8.4.
+func (s *challengeHost) validateDNS(ctx context.Context, keyAuth string) *problem {
+	name := "_acme-challenge." + strings.TrimSuffix(s.name, ".")
+	found, err := s.resolver.LookupTXT(ctx, name+".")
+	if err != nil {
+		return problemf(dnsProblem, "no TXT record was found at %s", name)
+	}
+	sum := sha256.Sum256([]byte(keyAuth))
+	for _, text := range found {
+		if hmac.Equal([]byte(text), []byte(base64.RawURLEncoding.EncodeToString(sum[:]))) {
+			return nil
+		}
+	}
+	return problemf(incorrectResponse, "no TXT record at %s matches this challenge", name)
+}
+
+// validateTLS looks for the proof in the certificate of a TLS server: RFC 8737.
+func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *problem {
+	raw, err := s.dial(ctx, "tcp", net.JoinHostPort(s.name, "443"))
+	if err != nil {
+		return s.connectionProblem(err, "443")
+	}
+	defer raw.Close()
+	// Nobody has signed the certificate: what it says of the key authorization is all that counts.
+	c := tls.Client(raw, &tls.Config{ServerName: s.name, NextProtos: []string{alpnProtocol}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
+	if err := c.HandshakeContext(ctx); err != nil {
+		return problemf(tlsProblem, "%s did not complete a %s handshake on port 443", s.name, alpnProtocol)
+	}
+	state := c.ConnectionState()
+	if state.NegotiatedProtocol != alpnProtocol || len(state.PeerCertificates) == 0 || !isChallengeCertificate(state.PeerCertificates[0], s.name, keyAuth) {
+		return problemf(incorrectResponse, "the certificate of %s on port 443 does not match this challenge", s.name)
+	}
+	return nil
+}
+
+// isChallengeCertificate says whether a certificate is for that name alone, and holds the proof.
+func isChallengeCertificate(cert *x509.Certificate, name, keyAuth string) bool {
+	if len(cert.DNSNames) != 1 || !strings.EqualFold(cert.DNSNames[0], name) || len(cert.IPAddresses)+len(cert.EmailAddresses)+len(cert.URIs) > 0 {
+		return false
+	}
+	sum := sha256.Sum256([]byte(keyAuth))
+	for _, e := range cert.Extensions {
+		var got []byte
+		if e.Critical && e.Id.Equal(asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}) {
+			rest, err := asn1.Unmarshal(e.Value, &got)
+			return err == nil && len(rest) == 0 && hmac.Equal(got, sum[:])
+		}
+	}
+	return false
+}
