@@ -10,22 +10,22 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importer imports what another server has stored.
+// importer imports the database engine's data that Vault or OpenBao has stored.
 type importer struct {
-	plugins engine.DatabasePlugins // nil: the server runs none
+	plugins engine.DatabasePlugins // nil if plugins are disabled
 }
 
-// credentialTypes are the kinds of credentials by the numbers that they are stored as.
+// credentialTypes lists the credential types, indexed by the number that the old server stores.
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
-// Import implements takeover.Importer. It connects to no database.
+// Import implements takeover.Importer. It does not connect to any database.
 func (i importer) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	refused := map[string]*connection{} // their plugins and allowed roles
+	refused := map[string]*connection{} // the connections that were not imported, with only their plugin and allowed roles
 	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := i.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
-			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // otherwise it allows none
+			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // on error, no roles are allowed
 		}
 		return err
 	}); err != nil {
@@ -67,7 +67,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		importRedis(r)
 	}
 	var seconds json.Number
-	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // as the client sent it, so not in nanoseconds
+	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // stored as the client sent it, so a number is in seconds, not nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
 	var stored bool
@@ -115,7 +115,7 @@ func convertCredentialType(r takeover.Record) takeover.Record {
 // Lent implements takeover.Lender.
 func (importer) Lent(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
-	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers kept none
+	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these
 	if l.Connection == "" || l.Name == "" {
 		return nil, errors.New("the lease does not identify its database user and connection")
 	}

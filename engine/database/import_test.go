@@ -22,7 +22,8 @@ func oldStaticWAL(role, password, last string) string {
 	return fmt.Sprintf(`{"type":"staticRotationKey","data":{"new_password":%q,"role_name":%[2]q,"username":%[2]q,"last_vault_rotation":%q},"created_at":1}`, password, role, last)
 }
 
-// Vault has changed the passwords of admin and pending, and stopped before it stored them. The rotation of overdue was missed.
+// Vault changed the passwords of the users "admin" and "pending", but stopped before it stored them. It missed the rotation of
+// "overdue".
 func TestImportFinishesRotations(t *testing.T) {
 	pg := pgtest.New(t)
 	pg.Query(t, `CREATE ROLE admin LOGIN SUPERUSER PASSWORD 'new'; CREATE ROLE pending LOGIN PASSWORD 'new'; CREATE ROLE done LOGIN PASSWORD 'old'; CREATE ROLE overdue LOGIN PASSWORD 'old'`)
@@ -78,7 +79,7 @@ func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	}
 }
 
-// A static role outlives its refused connection only if that allowed it.
+// If a connection is not imported, its static role is kept only if the connection allowed that role.
 func TestImportWithoutConnection(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const last, period = "2020-01-01T00:00:00Z", `"rotation_period":60000000000`

@@ -16,7 +16,7 @@ import (
 // oldStatic is a static role as the old server stores it. Durations are nanoseconds.
 type oldStatic struct {
 	name   string
-	plugin string // of its connection, if that was refused
+	plugin string // the plugin of its connection, if the connection was not imported
 	takeover.Record
 
 	account struct {
@@ -31,8 +31,8 @@ type oldStatic struct {
 	}
 }
 
-// importStaticRoles imports the static roles. One whose connection was refused keeps its password,
-// if that connection allowed it and can be written again here.
+// importStaticRoles imports the static roles. If a role's connection was not imported, the role still keeps its password,
+// provided that the connection allowed the role and can be recreated on this server.
 func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
@@ -60,7 +60,7 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 	}); err != nil {
 		return err
 	}
-	// Only one role may manage a user here. The one that rotated last has the valid password.
+	// This server allows only one role per user. The role that rotated last has the valid password.
 	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -70,7 +70,8 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 	return nil
 }
 
-// store keeps the role's present password, and the time of its next rotation. One that is overdue happens when the mount is served.
+// store imports the role with its current password and the time of its next rotation. An overdue rotation runs when the mount
+// starts serving.
 func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	a := old.account
 	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
@@ -82,7 +83,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	var statements struct {
 		Rotation []string `json:"rotation"`
 	}
-	_ = json.Unmarshal(old.Record["statements"], &statements) // null has none
+	_ = json.Unmarshal(old.Record["statements"], &statements) // the value may be null
 	plugin := old.plugin
 	if c, err := loadConnection(ctx, req.Storage, s.Connection); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	var config struct {
 		Policy string `json:"password_policy"`
 	}
-	_ = json.Unmarshal(old.Record["credential_config"], &config) // null has none
+	_ = json.Unmarshal(old.Record["credential_config"], &config) // the value may be null
 	s.PasswordPolicy = config.Policy
 	err := s.keep(ctx, req)
 	if _, ok := errors.AsType[*engine.Error](err); ok {
@@ -112,7 +113,8 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	return s.save(req, s.Planned)
 }
 
-// duplicateReason explains why a second static role for one username is not imported. In MySQL, it may manage another account.
+// duplicateReason explains why a second static role for the same username is not imported. In MySQL, that role may manage a
+// different account.
 func duplicateReason(plugin string) string {
 	if paramsOf(plugin) == (mysqlParams{}) {
 		return "not imported, because another static role on its connection has the same username. If this role rotates an account for a different host, " +
@@ -135,7 +137,7 @@ type oldRotation struct {
 	OldPassword string `json:"OldPassword"`
 }
 
-// importRotations resumes the rotations that were in flight, the latest of each role or connection. Finished ones are passed over.
+// importRotations resumes the latest in-flight rotation of each role or connection. It skips rotations that have finished.
 func importRotations(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	var all []*oldRotation
 	if err := takeover.Each(ctx, from, "wal/", func(id string, r takeover.Record) error {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// importedKey holds the clusterID of the imported config. Vault's leases do not name their cluster.
+	// importedKey stores the clusterID of the imported config, because Vault's leases do not identify their cluster.
 	importedKey = "imported-cluster"
 	// Vault puts this label on all objects that it creates.
 	vaultLabel      = "app.kubernetes.io/created-by"
@@ -51,7 +51,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	})
 }
 
-// recordImportedCluster stores which cluster the imported leases belong to, and reports a config that cannot reach it from here.
+// recordImportedCluster stores which cluster the imported leases belong to. It reports a config that this server cannot use.
 func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
 	var unusable error
 	var inPod bool

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// A snapshot does not say in which cluster Vault's pod ran.
+// A snapshot does not record which cluster Vault's pod ran in.
 func TestImportNotesAConfigForThePodsCluster(t *testing.T) {
 	env := map[string]string{"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "1"}
 	pod := kube.Pod{CAFile: "/dev/null", Getenv: func(name string) string { return env[name] }}

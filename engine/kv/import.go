@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// compactData is data without space between tokens, or why it cannot be stored.
+// compactData removes insignificant whitespace from a JSON object. It returns an error if the data cannot be stored.
 func compactData(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	if err := json.Compact(&out, data); err != nil || out.Len() == 0 || out.Bytes()[0] != '{' {
@@ -27,12 +27,12 @@ func compactData(data []byte) ([]byte, error) {
 	return out.Bytes(), checkData(out.Bytes())
 }
 
-// Import implements takeover.Importer: each record is a secret's data, at its path.
+// Import implements takeover.Importer. Each record contains a secret's data, and its key is the secret's path.
 func (plain) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	return importPlain(ctx, from, into, func(string) bool { return false })
 }
 
-// importPlain imports the version 1 values at all keys that it does not skip.
+// importPlain imports the version 1 secrets, except those for which skip returns true.
 func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Target, skip func(key string) bool) error {
 	for path, err := range from.Keys("") {
 		if err != nil {
@@ -63,9 +63,8 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	return nil
 }
 
-// Import implements takeover.Importer. A secret's metadata is one record, whose name
-// is encrypted but which says the path itself. Each version's data is another, under
-// a hash of path and version.
+// Import implements takeover.Importer. A secret's metadata is one record, which has an encrypted key but contains the secret's
+// path. Each version's data is a separate record, stored under a hash of the path and version.
 func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	prefix := from.Backend() + "/"
 	salt, err := from.Get(prefix + "salt")
@@ -104,10 +103,11 @@ func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeove
 			return err
 		}
 	}
-	return from.Pass(prefix + "versions/") // data that no metadata names was unreadable in Vault too
+	return from.Pass(prefix + "versions/") // data without metadata was unreadable in Vault too
 }
 
-// importUnconverted imports the secrets that an unfinished upgrade to version 2 has not reached. Converted ones overwrite them later.
+// importUnconverted imports the secrets that an unfinished upgrade to version 2 has not converted. If a secret also has a
+// converted copy, that copy overwrites it later.
 func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover.Target, prefix string) error {
 	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
@@ -148,7 +148,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return storage.PutJSON(req.Storage, configKey, c) })
 }
 
-// oldSecret is a secret as the other server has it.
+// oldSecret is a secret as the old server stores it.
 type oldSecret struct {
 	record
 	path       string
@@ -156,10 +156,10 @@ type oldSecret struct {
 	authors    authors
 	upgraded   bool                  // oldest_version is 1
 	lastAuthor []byte                // last_updated_by
-	versionKey func(n uint64) string // where the data of version n is
+	versionKey func(n uint64) string // returns the storage key of version n's data
 }
 
-// parseOldSecret reads a secret's metadata.
+// parseOldSecret parses a secret's metadata record.
 func parseOldSecret(b []byte) (*oldSecret, error) {
 	s, custom := &oldSecret{versions: map[uint64]version{}}, map[string]string{}
 	err := takeover.Message(b, func(f takeover.Field) (err error) {
@@ -191,7 +191,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 			var name, value string
 			name, value, err = f.Pair()
 			custom[name] = value
-		case 11: // OpenBao has a number here
+		case 11: // OpenBao stores a number in this field
 			s.lastAuthor, err = readAuthor(f.Bytes)
 		}
 		return err
@@ -202,7 +202,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 	return s, err
 }
 
-// readAuthor converts an attribution to JSON. It returns nil for an empty one.
+// readAuthor converts an attribution record to JSON. It returns nil if the record is empty.
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
@@ -251,7 +251,7 @@ func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	return n, v, err
 }
 
-// store brings the secret with the data of its versions into the mount.
+// store writes the secret and the data of its versions to the mount.
 func (s *oldSecret) store(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	if err := checkPath(s.path); err != nil {
 		into.Lost("data/"+s.path, err.Error())
@@ -300,7 +300,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Foreign, into takeo
 	})
 }
 
-// allAuthors are the entries to store, once the history is complete.
+// allAuthors returns the author entries to store. The history must be complete before it is called.
 func (s *oldSecret) allAuthors() authors {
 	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
 	if s.upgraded {
@@ -312,7 +312,7 @@ func (s *oldSecret) allAuthors() authors {
 	return s.authors.prune(&s.record)
 }
 
-// loadVersionData is the data of version n.
+// loadVersionData returns the data of version n, or nil if that version is destroyed.
 func (s *oldSecret) loadVersionData(from takeover.Foreign, n uint64, v *version) (data []byte, err error) {
 	value, err := from.Get(s.versionKey(n))
 	if err != nil || v.destroyed {
@@ -329,13 +329,13 @@ func (s *oldSecret) loadVersionData(from takeover.Foreign, n uint64, v *version)
 	}); err != nil {
 		return nil, err
 	}
-	if strings.TrimSpace(string(data)) == "null" { // as older versions of Vault store no data
+	if strings.TrimSpace(string(data)) == "null" { // older versions of Vault store empty data as null
 		data = []byte("{}")
 	}
 	return compactData(data)
 }
 
-// skipVersions notes that the versions of the secret are known.
+// skipVersions marks the secret's version records as handled, so that they are not also reported as lost.
 func (s *oldSecret) skipVersions(from takeover.Foreign) error {
 	for n := range s.versions {
 		if err := from.Pass(s.versionKey(n)); err != nil {

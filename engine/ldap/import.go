@@ -62,7 +62,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.Blank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
-	if old.ignoresCertificates() { // refusing it would lose a bindpass that nobody else knows
+	if old.ignoresCertificates() { // rejecting the config would lose the only copy of bindpass
 		r.Set("starttls", true)
 		into.Alert(configKey, "imported with starttls=true, because it has a certificate and an ldap:// URL: check that the directory supports StartTLS")
 	}
@@ -73,8 +73,8 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	return err
 }
 
-// serverURLs removes the DN and the query from each URL of a list. Vault accepts and ignores them.
-// A part without a host is the rest of a DN.
+// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores them. A part without
+// a host is the remainder of a DN that contains commas.
 func serverURLs(list string) string {
 	var servers []string
 	for part := range strings.SplitSeq(list, ",") {
@@ -115,7 +115,7 @@ func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	}); err != nil {
 		return err
 	}
-	// Of two roles for one entry, the one that rotated last has the valid password.
+	// If two roles manage the same entry, the role that rotated last has the valid password.
 	slices.SortStableFunc(all, func(a, b *vaultRole) int { return b.Last.Compare(a.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -125,7 +125,7 @@ func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	return nil
 }
 
-// store keeps the role's passwords and the time of its next rotation.
+// store imports the role with its passwords and the time of its next rotation.
 func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	r := &role{name: old.name, Username: old.Username, DN: old.DN, Period: int64(old.Period / time.Second),
 		Password: old.Password, LastPassword: old.LastPassword, Skipped: old.Password == "", Planned: old.Next.Unix()}

@@ -11,20 +11,20 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// acme issues certificates to whoever proves to control the names in them: RFC 8555.
-// Clients prove who they are by signatures, not by tokens.
+// acme issues certificates to clients that prove control of the names in them (RFC 8555). Clients authenticate with signatures,
+// not with tokens.
 type acme struct {
 	configs   *configStore
 	issuing   *issuing
 	nonces    *nonceSource
-	validator validator // looks whether a client controls a name
+	validator validator // checks whether a client controls a name
 }
 
-// directory is one of the places at which clients begin. Accounts belong to one.
+// directory is an ACME directory, the entry point for clients. Each account belongs to one directory.
 type directory struct {
-	path   string // below the mount: "acme", "roles/web/acme"
-	issuer string // "": the role says
-	role   string // "": the settings say
+	path   string // relative to the mount, such as "acme" or "roles/web/acme"
+	issuer string // if empty, the role selects the issuer
+	role   string // if empty, config/acme selects the role
 }
 
 // directoryOf returns the directory of a request. It uses the route's parameters, since a role or an issuer may have any name, even "acme".
@@ -39,22 +39,22 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// acmeRequest is one request of a client, once its signature has been checked.
+// acmeRequest is a request from an ACME client. authenticate sets key, account and payload when it verifies the signature.
 type acmeRequest struct {
 	*engine.Request
 	config    *config
 	directory directory
-	key       *accountKey // that signed
-	account   *account    // whose key it is; nil for those that have none yet
-	payload   []byte      // "": the client only reads
+	key       *accountKey // the key that signed the request
+	account   *account    // the key's account; nil if the request has a jwk instead of a kid
+	payload   []byte      // empty if the client only reads (POST-as-GET)
 }
 
-// url is where the client finds path of its directory.
+// url returns the absolute URL of path in the request's directory.
 func (v *acmeRequest) url(path string) string {
 	return v.config.Path + "/" + v.directory.path + "/" + path
 }
 
-// decodePayload takes the payload into out.
+// decodePayload decodes the JSON payload into out. An empty payload leaves out unchanged.
 func (v *acmeRequest) decodePayload(out any) error {
 	if len(v.payload) == 0 {
 		return nil
@@ -65,7 +65,7 @@ func (v *acmeRequest) decodePayload(out any) error {
 	return nil
 }
 
-// routes are the same below each kind of directory.
+// routes returns the ACME routes. Every type of directory has the same set of routes.
 func (h *acme) routes() []engine.Route {
 	all := append(h.configRoutes(), accountRoutes()...)
 	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}
@@ -103,7 +103,7 @@ func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engi
 	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Generate an external account binding (EAB) key for a new ACME account.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
 }
 
-// directoryShown is what a client sees first: RFC 8555, 7.1.1.
+// directoryShown is the directory object (RFC 8555, 7.1.1).
 type directoryShown struct {
 	NewNonce    string        `json:"newNonce"`
 	NewAccount  string        `json:"newAccount"`
@@ -116,7 +116,7 @@ type directoryShown struct {
 
 type directoryMeta struct {
 	EABRequired bool              `json:"externalAccountRequired"`
-	Profiles    map[string]string `json:"profiles,omitempty"` // descriptions by name: draft-ietf-acme-profiles
+	Profiles    map[string]string `json:"profiles,omitempty"` // maps profile names to descriptions (draft-ietf-acme-profiles)
 }
 
 func (h *acme) showDirectory(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -143,7 +143,7 @@ func (h *acme) newNonce(ctx context.Context, req *engine.Request) (*engine.Respo
 	return h.addACMEHeaders(v, &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/octet-stream"}}), nil
 }
 
-// resolveDirectory refuses requests of directories that are not served, or could not be.
+// resolveDirectory loads the settings for the request's directory. It fails if that directory is disabled or misconfigured.
 func (h *acme) resolveDirectory(ctx context.Context, req *engine.Request) (*acmeRequest, error) {
 	c, err := h.configs.settings(ctx, req.Storage)
 	if err != nil {
@@ -160,7 +160,7 @@ func (h *acme) resolveDirectory(ctx context.Context, req *engine.Request) (*acme
 	return v, err
 }
 
-// missingACMESetup says what an operator has yet to set up before ACME works; "" if nothing.
+// missingACMESetup describes what an operator must still configure before ACME works. It returns "" if the setup is complete.
 func (c *config) missingACMESetup(req *engine.Request) string {
 	if c.Path == "" {
 		return "ACME needs the URL of this mount: write https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + " to the path field of config/cluster"
@@ -173,12 +173,12 @@ func (c *config) missingACMESetup(req *engine.Request) string {
 	return ""
 }
 
-// headerAllowed says whether the mount may send a header.
+// headerAllowed reports whether the mount may send the named response header.
 func headerAllowed(req *engine.Request, name string) bool {
 	return slices.ContainsFunc(req.Mount.ResponseHeaders, func(allowed string) bool { return strings.EqualFold(allowed, name) })
 }
 
-// addACMEHeaders gives an answer a nonce, and the other headers that clients want.
+// addACMEHeaders adds a new nonce and the directory link to resp, and removes the headers that the mount does not allow.
 func (h *acme) addACMEHeaders(v *acmeRequest, resp *engine.Response) *engine.Response {
 	if resp.Raw.Header == nil {
 		resp.Raw.Header = http.Header{}
@@ -193,13 +193,13 @@ func (h *acme) addACMEHeaders(v *acmeRequest, resp *engine.Response) *engine.Res
 	return resp
 }
 
-// jsonResponse is a bare JSON body.
+// jsonResponse returns a response whose body is plain JSON, without the API's usual envelope.
 func jsonResponse(status int, body any) *engine.Response {
-	encoded, _ := json.Marshal(body) // only our own types come here
+	encoded, _ := json.Marshal(body) // callers pass only our own types, which always encode
 	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: http.Header{}, Body: encoded}}
 }
 
-// withLocation is resp with the URL of what it shows.
+// withLocation sets the Location header of resp, and returns resp.
 func withLocation(resp *engine.Response, url string) *engine.Response {
 	resp.Raw.Header.Set("Location", url)
 	return resp

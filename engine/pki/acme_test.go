@@ -38,13 +38,13 @@ type clientSite struct {
 	files  map[string]string
 	cert   *tls.Certificate
 	dns    string            // address
-	ports  map[string]string // that stand in for 80 and 443
-	dialed []netip.Addr      // where the prover wanted to connect
+	ports  map[string]string // the ports that replace 80 and 443
+	dialed []netip.Addr      // the addresses that the validator tried to connect to
 }
 
 func (s *clientSite) set(do func()) { s.mu.Lock(); defer s.mu.Unlock(); do() }
 
-// newSite starts the servers; all names lead to them.
+// newSite starts the servers. All names resolve to them.
 func newSite(t testing.TB) *clientSite {
 	t.Helper()
 	s := &clientSite{txt: map[string]string{}, files: map[string]string{}, ports: map[string]string{}}
@@ -68,7 +68,7 @@ func newSite(t testing.TB) *clientSite {
 	t.Cleanup(web.Close)
 	_, s.ports["80"], _ = net.SplitHostPort(web.Listener.Addr().String())
 	secure := httptest.NewTLSServer(nil)
-	secure.Close() // its certificate is all that is needed
+	secure.Close() // only its certificate is needed
 	ln := must1(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{NextProtos: []string{client.ALPNProto}, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -94,7 +94,7 @@ func newSite(t testing.TB) *clientSite {
 	return s
 }
 
-// serveTLSConn shows its certificate to who wants that alone, and answers others with what is below /tls.
+// serveTLSConn only completes the handshake for a tls-alpn-01 client. It serves other clients the files below /tls.
 func serveTLSConn(c *tls.Conn, h http.Handler) {
 	defer c.Close()
 	if c.Handshake() != nil || c.ConnectionState().NegotiatedProtocol == client.ALPNProto {
@@ -108,7 +108,7 @@ func serveTLSConn(c *tls.Conn, h http.Handler) {
 	}
 }
 
-// serveDNS answers 127.0.0.1 for every name but those below nowhere.test, and the TXT records of s.
+// serveDNS resolves every name to 127.0.0.1, except names that end in nowhere.test. It also serves the TXT records of s.
 func (s *clientSite) serveDNS(pc net.PacketConn) {
 	buf := make([]byte, 1500)
 	for {
@@ -141,7 +141,7 @@ func (s *clientSite) serveDNS(pc net.PacketConn) {
 	}
 }
 
-// mountHandler serves m over HTTP, and does its scheduled work at once.
+// mountHandler serves m over HTTP, and runs its scheduled work immediately.
 func mountHandler(t testing.TB, m *enginetest.Mounted) http.Handler {
 	var mu sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -172,7 +172,7 @@ func mountHandler(t testing.TB, m *enginetest.Mounted) http.Handler {
 	})
 }
 
-// serveACME enables ACME with the names of s, and returns the URL of the mount.
+// serveACME serves m over HTTP and enables ACME, with challenges directed to s. It returns the URL of the mount.
 func serveACME(t testing.TB, m *enginetest.Mounted, s *clientSite) string {
 	t.Helper()
 	server := httptest.NewServer(mountHandler(t, m))
@@ -186,7 +186,7 @@ func serveACME(t testing.TB, m *enginetest.Mounted, s *clientSite) string {
 
 func newKey() crypto.Signer { return must1(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
-// registerClient is a client with an account at a directory.
+// registerClient returns a client with a new account in the given directory.
 func registerClient(t testing.TB, at string) *client.Client {
 	t.Helper()
 	c := &client.Client{Key: newKey(), DirectoryURL: at}
@@ -196,7 +196,7 @@ func registerClient(t testing.TB, at string) *client.Client {
 	return c
 }
 
-// fulfill does what a challenge wants, at s.
+// fulfill publishes the response to a challenge on s.
 func (s *clientSite) fulfill(t testing.TB, c *client.Client, name string, ch *client.Challenge) {
 	t.Helper()
 	switch ch.Type {
@@ -245,7 +245,7 @@ func csrFor(k crypto.Signer, common string, dns ...string) []byte {
 	return must1(x509.CreateCertificateRequest(rand.Reader, named(common, dns...), k))
 }
 
-// Go's own client gets certificates by each challenge, from each kind of directory, and revokes them.
+// Go's ACME client can get and revoke certificates with each challenge type and each type of directory.
 func TestACME(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -291,7 +291,7 @@ func TestACME(t *testing.T) {
 		}
 		by := crypto.Signer(nil)
 		if tc.challengeType == "http-01" {
-			by = k // of the certificate
+			by = k // the certificate's key
 		}
 		if err := registerClient(t, at+"/acme/directory").RevokeCert(t.Context(), nil, der[0], client.CRLReasonUnspecified); !isProblem(err, unauthorized) {
 			t.Errorf("%s: revoked by a stranger: %v", tc.directory, err)
@@ -305,7 +305,7 @@ func TestACME(t *testing.T) {
 	}
 }
 
-// Clients choose how long their certificates live among the profiles that the directory lists.
+// A client selects its certificate's lifetime by choosing a profile that the directory lists.
 func TestACMEProfiles(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -329,7 +329,8 @@ func TestACMEProfiles(t *testing.T) {
 	if life := time.Until(must1(x509.ParseCertificate(der[0])).NotAfter); life < 23*time.Hour || life > 25*time.Hour {
 		t.Errorf("the certificate lives for %v", life)
 	}
-	// A profile that is withdrawn before the order ends, one that is a role and no profile, and a directory whose role is fixed.
+	// Check a profile that is removed before the order is finalized, a role that is not a profile, and a directory with a fixed
+	// role.
 	o = s.validateOrder(t, c, "http-01", must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("b.example.com"), client.WithOrderIssuanceProfile("shortlived"))))
 	must(t, m, "PUT config/acme", with("profiles", "other"))
 	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "b.example.com"), false); !isProblem(err, invalidProfile) {
@@ -344,13 +345,13 @@ func TestACMEProfiles(t *testing.T) {
 	refused(t, m, "PUT config/acme", with("profiles", "none"), "profiles: unknown role: none")
 }
 
-// isProblem says whether a client was told of a trouble of that type.
+// isProblem reports whether err is an ACME problem of the given type.
 func isProblem(err error, kind string) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && e.ProblemType == "urn:ietf:params:acme:error:"+kind
 }
 
-// Lesson: a certificate has the names that were proved, and nothing else that its request asks for.
+// Lesson: a certificate contains only the validated names, whatever else its CSR requests.
 func TestLessonACMECertificatesHoldWhatWasProved(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -376,7 +377,7 @@ func TestLessonACMECertificatesHoldWhatWasProved(t *testing.T) {
 	}
 }
 
-// Many web servers lead everybody to HTTPS, with a certificate that is still to come.
+// Many web servers redirect every request to HTTPS, even before they have a valid certificate.
 func TestACMEFollowsToHTTPS(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -392,7 +393,7 @@ func TestACMEFollowsToHTTPS(t *testing.T) {
 	}
 }
 
-// Lesson: a client can have the server look at its proofs, but not at anything else, and is not told what the server saw.
+// Lesson: a client can make the server fetch only its challenge responses, and never learns what the server received.
 func TestLessonACMELooksAtProofsAlone(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -428,7 +429,7 @@ func TestLessonACMELooksAtProofsAlone(t *testing.T) {
 	}
 }
 
-// Accounts are found by their keys, get new ones, and end.
+// An account can be looked up by its key, change its key, and be deactivated.
 func TestACMEAccounts(t *testing.T) {
 	t.Parallel()
 	ctx, s, m := context.Background(), newSite(t), withRoot(t)

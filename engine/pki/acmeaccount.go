@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	// accountPrefix: acme/account/<id> is an account.
+	// accountPrefix is the storage prefix of accounts: acme/account/<id>.
 	accountPrefix = "acme/account/"
-	// accountKeyPrefix: acme/key/<thumbprint>/<directory> is the ID of the account with that key.
+	// accountKeyPrefix is the index of account keys: acme/key/<thumbprint>/<directory> stores the ID of the key's account.
 	accountKeyPrefix = "acme/key/"
 	// accountIdleTimeout is how long an account without orders is kept after its last request.
 	accountIdleTimeout = 90 * 24 * time.Hour
 	// recordUseInterval is how often an account's requests are recorded, so that polling does not write.
 	recordUseInterval = time.Hour
 	maxContacts       = 10
-	dueACME           = "acme/" // before account/<id> or order/<account>/<id>, in the due index
+	dueACME           = "acme/" // in the due index, followed by account/<id> or order/<account>/<id>
 )
 
-// States of accounts, orders and authorizations: RFC 8555, 7.1.6.
+// These are the states of accounts, orders and authorizations (RFC 8555, 7.1.6).
 const (
 	pending     = "pending"
 	ready       = "ready"
@@ -39,15 +39,15 @@ const (
 	revoked     = "revoked"
 )
 
-// account is who asks for certificates by ACME.
+// account is a stored ACME account.
 type account struct {
 	Status    string          `json:"status"`
 	Key       json.RawMessage `json:"key"` // JWK
 	Contact   []string        `json:"contact,omitempty"`
 	Directory string          `json:"directory"`
-	Binding   string          `json:"eab,omitempty"`     // ID of the key that bound it
+	Binding   string          `json:"eab,omitempty"`     // ID of the EAB key that it was registered with
 	Created   int64           `json:"created"`           // Unix, seconds
-	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0: an earlier release did not record it
+	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0 if stored by a release that did not record it
 	Revoked   int64           `json:"revoked,omitempty"` // when an operator revoked it
 
 	id string
@@ -68,7 +68,7 @@ func (a *account) key() (*accountKey, error) {
 	return newAccountKey(k)
 }
 
-// loadAccountByURL is the account whose URL is kid.
+// loadAccountByURL loads the account whose URL is kid. The account must belong to the request's directory.
 func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
 	a := &account{id: id}
@@ -82,7 +82,7 @@ func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*accoun
 	return a, err
 }
 
-// checkUsable refuses requests of accounts that may ask for nothing any more.
+// checkUsable returns an error if the account is not valid, or lacks a required external account binding.
 func (a *account) checkUsable(v *acmeRequest) error {
 	switch {
 	case a.Status != valid:
@@ -109,7 +109,7 @@ func (a *account) response(v *acmeRequest, status int) *engine.Response {
 	return withLocation(jsonResponse(status, accountResponse{a.Status, a.Contact, v.url("orders")}), v.url("account/"+a.id))
 }
 
-// checkContacts refuses what is no e-mail address.
+// checkContacts returns an error if there are too many contacts, or if a contact is not a mailto: address.
 func checkContacts(list []string) error {
 	if len(list) > maxContacts {
 		return problemf(invalidContact, "an account can have at most %d contacts", maxContacts)
@@ -170,7 +170,7 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	return a.response(v, http.StatusCreated), storage.PutJSON(v.Storage, a.storageKey(), a)
 }
 
-// updateAccount shows an account, changes its contacts, or ends it.
+// updateAccount reads an account, changes its contacts, or deactivates it.
 func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) {
 	if v.Data.String("kid") != v.account.id {
 		return nil, problemf(unauthorized, "the request was signed by a different account")
@@ -201,7 +201,7 @@ func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) 
 	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
-// changeKey gives an account the key that has signed the JWS in the payload: RFC 8555, 7.3.5.
+// changeKey replaces the account's key with the key that signed the inner JWS in the payload (RFC 8555, 7.3.5).
 func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	inner, err := parseJWS(string(v.payload), accountAlgorithms())
 	if err != nil {
@@ -248,7 +248,7 @@ func expireAccount(ctx context.Context, req *engine.Request, at int64, id string
 		return err
 	}
 	now, idle := max(at, time.Now().Unix()), int64(accountIdleTimeout/time.Second)
-	if a.Used == 0 { // its last request may have been a minute ago
+	if a.Used == 0 { // the last request was not recorded, and may be recent
 		a.Used = now
 		if err := storage.PutJSON(req.Storage, a.storageKey(), a); err != nil {
 			return err

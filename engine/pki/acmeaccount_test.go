@@ -68,7 +68,7 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 	})
 }
 
-// Only an order that is not invalid blocks another renewal of the same certificate: RFC 9773, 5.
+// An order blocks another renewal of the same certificate only while it is not invalid (RFC 9773, 5).
 func TestACMERenewalCanBeRetried(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -142,7 +142,7 @@ func TestACMEDirectoriesOfAnyName(t *testing.T) {
 	}
 }
 
-// Verifying a signature costs the square of the key's size, so an oversized key is refused before that.
+// The cost of verifying a signature is quadratic in the key size, so an oversized key is rejected first.
 func TestACMERefusesHugeKeysBeforeVerifying(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

@@ -14,7 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// bindingPrefix: acme/eab/<id> is a key that binds one new account to who made it: RFC 8555, 7.3.4.
+// bindingPrefix is the storage prefix of external account binding (EAB) keys: acme/eab/<id>. Each key lets one new account
+// register (RFC 8555, 7.3.4).
 const bindingPrefix = "acme/eab/"
 
 type binding struct {
@@ -41,7 +42,7 @@ func (b *binding) listEntry() bindingListed {
 
 func newBinding(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	b := &binding{Key: make([]byte, 32), Directory: directoryOf(req).path, Created: time.Now().Unix()}
-	rand.Read(b.Key) // never fails: crypto/rand
+	rand.Read(b.Key) // crypto/rand never fails
 	id := uuid.NewString()
 	return &engine.Response{Data: bindingMade{id, base64.RawURLEncoding.EncodeToString(b.Key), b.listEntry()}}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
 }
@@ -65,7 +66,8 @@ func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Named[bindingListed]{Keys: ids, Info: info}}, nil
 }
 
-// consumeBinding checks the binding that a new account brings, and uses its key up. It returns the key's ID.
+// consumeBinding verifies the external account binding of a new account, and deletes the single-use EAB key. It returns the key's
+// ID.
 func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessage) (string, error) {
 	jws, err := parseJWS(string(encoded), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
 	if err != nil {

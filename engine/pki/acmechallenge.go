@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// The ways to prove that one controls a name.
+// These are the challenge types, with which a client proves that it controls a name.
 const (
 	challengeHTTP = "http-01"
 	challengeDNS  = "dns-01"
@@ -20,11 +20,11 @@ const (
 )
 
 const (
-	maxValidationAttempts  = 3 // at one proof, for what is slow to spread
-	validationRetrySeconds = 3 // seconds later
+	maxValidationAttempts  = 3 // per challenge, because DNS records and files can be slow to propagate
+	validationRetrySeconds = 3 // delay between attempts
 )
 
-// authorizationResponse is an authorization as the client sees it: RFC 8555, 7.1.4.
+// authorizationResponse is an authorization as the client sees it (RFC 8555, 7.1.4).
 type authorizationResponse struct {
 	Identifier identifier          `json:"identifier"`
 	Status     string              `json:"status"`
@@ -42,7 +42,7 @@ type challengeResponse struct {
 	Problem   *problem `json:"error,omitempty"`
 }
 
-// challengeTypes are how a name can be proved.
+// challengeTypes returns the challenge types that can validate the authorization's name.
 func (p *authorization) challengeTypes() []string {
 	switch {
 	case p.Type == "ip":
@@ -53,7 +53,7 @@ func (p *authorization) challengeTypes() []string {
 	return []string{challengeHTTP, challengeDNS, challengeTLS}
 }
 
-// describeChallenge shows one way to prove p, whose ID is id.
+// describeChallenge returns one challenge of p as the client sees it. id is the ID of p.
 func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType string) challengeResponse {
 	c := challengeResponse{Type: challengeType, URL: v.url("challenge/" + id + "/" + challengeType), Token: p.Token, Status: pending}
 	if p.ChallengeType == challengeType {
@@ -65,7 +65,7 @@ func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType stri
 	return c
 }
 
-// loadAuthorization finds an loadAuthorization by its ID: that of the order and a number.
+// loadAuthorization loads the authorization in the request's path, and its order. The ID has the form <order ID>.<index>.
 func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *authorization, error) {
 	id, number, _ := strings.Cut(v.Data.String("auth_id"), ".")
 	o, err := v.loadOrder(ctx, id)
@@ -112,7 +112,8 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 	return jsonResponse(http.StatusOK, out), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// handleChallenge shows a handleChallenge, or has the server look whether the client has met it.
+// handleChallenge returns a challenge. If the request has a payload and the challenge is pending, it also schedules the
+// validation.
 func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, p, err := v.loadAuthorization(ctx)
 	if err != nil {
@@ -135,7 +136,7 @@ func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Res
 	return resp, storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// Work looks at the proof that id names, and notes what came of it. Implements engine.Worker.
+// Work validates the challenge that id identifies, and stores the result. It implements engine.Worker.
 func (b *backend) Work(ctx context.Context, committer engine.Committer, at int64, id string) error {
 	return b.acme.validateChallenge(ctx, committer, at, id)
 }
@@ -143,7 +144,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, at int64
 func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer, at int64, id string) error {
 	accountID, rest, _ := strings.Cut(id, "/")
 	orderID, number, _ := strings.Cut(rest, ".")
-	n, _ := strconv.Atoi(number) // we have written it
+	n, _ := strconv.Atoi(number) // handleChallenge has already parsed this number
 	var p authorization
 	var settings *acmeConfig
 	var thumbprint string
@@ -151,7 +152,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 		o := &acmeOrder{account: accountID, id: orderID}
 		_, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o)
 		if err != nil || n >= len(o.Authorizations) || o.Authorizations[n].Status != processing {
-			return nil, err // it has expired, or somebody has done it
+			return nil, err // the order has expired, or the challenge is no longer being processed
 		}
 		return o, nil
 	}
@@ -180,7 +181,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 	}
 	failure := h.validator.validate(ctx, settings, &p, p.Token+"."+thumbprint)
 	if ctx.Err() != nil && failure != nil {
-		return ctx.Err() // this node stops: the next one looks
+		return ctx.Err() // this node is stopping, so the next active node will validate
 	}
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		o, err := load(ctx, req)
@@ -191,9 +192,9 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 		case failure == nil:
 			q.Status, q.ValidatedAt = valid, time.Now().Unix()
 			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
-		case q.FailedAttempts+1 < maxValidationAttempts: // behind the others, so that names that do not answer hold up nobody
+		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay others
 			q.FailedAttempts++
-			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // at another time than this item
+			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the time must differ from that of the current item
 		default:
 			q.Status, q.Problem, o.Status = invalid, failure, invalid
 		}

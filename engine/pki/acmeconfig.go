@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Which accounts need a binding to who made a key at new-eab.
+// These are the values of eab_policy, which decides which accounts need an external account binding with a key from new-eab.
 const (
 	eabNotRequired        = "not-required"
 	eabNewAccountRequired = "new-account-required"
@@ -35,13 +35,13 @@ type acmeConfig struct {
 	Policy     string   `json:"default_directory_policy"`
 	Resolver   string   `json:"dns_resolver,omitempty"`
 	EABPolicy  string   `json:"eab_policy"`
-	MaxTTL     int64    `json:"max_ttl,omitempty"`  // seconds; 0: the usual limit
+	MaxTTL     int64    `json:"max_ttl,omitempty"`  // in seconds; 0 means acmeTTL
 	Profiles   []string `json:"profiles,omitempty"` // roles
 	Permitted  []string `json:"challenge_permitted_ip_ranges,omitempty"`
 	Excluded   []string `json:"challenge_excluded_ip_ranges,omitempty"`
 }
 
-// acme are the settings, or their defaults.
+// acme returns the ACME settings, or the defaults if none are stored.
 func (c *config) acme() *acmeConfig {
 	if c.ACME != nil {
 		return c.ACME
@@ -49,7 +49,7 @@ func (c *config) acme() *acmeConfig {
 	return &acmeConfig{Issuers: []string{"*"}, Roles: []string{"*"}, Policy: policyVerbatim, EABPolicy: eabNotRequired}
 }
 
-// acmeInfo is how the server speaks ACME.
+// acmeInfo is the response of config/acme.
 type acmeInfo struct {
 	Enabled    bool     `json:"enabled"`
 	Issuers    []string `json:"allowed_issuers"`
@@ -88,7 +88,7 @@ func (h *acme) configRoutes() []engine.Route {
 	}
 }
 
-// describe is the answer that shows the settings, and says what is missing for them to work.
+// describeACME returns the ACME settings as a response, with warnings about incomplete or risky settings.
 func (c *config) describeACME(req *engine.Request) *engine.Response {
 	a := c.acme()
 	resp := &engine.Response{Data: acmeInfo{a.Enabled, a.Issuers, a.Roles, a.RoleUsages, a.Policy, a.Resolver, a.EABPolicy, int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
@@ -123,7 +123,7 @@ func writeACMEConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	return c.describeACME(req), nil
 }
 
-// applyRequest sets what req gives.
+// applyRequest sets the fields that req contains, and validates the result.
 func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *config) error {
 	d := req.Data
 	for name, field := range map[string]*bool{"enabled": &a.Enabled, "allow_role_ext_key_usage": &a.RoleUsages} {
@@ -171,7 +171,7 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 	return a.checkPolicy(ctx, req)
 }
 
-// checkPolicy refuses a policy and profiles for directories without a role that could not be followed.
+// checkPolicy validates default_directory_policy and profiles, which apply to directories without a role.
 func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error {
 	for _, name := range a.Profiles {
 		if err := a.checkRole(ctx, req, "profiles", name); err != nil {
@@ -190,7 +190,7 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 	return a.checkRole(ctx, req, "default_directory_policy", name)
 }
 
-// checkRole refuses a role that directories could not issue by. field is the parameter that names it.
+// checkRole returns an error if the role is not in allowed_roles or does not exist. field is the parameter that names the role.
 func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, name string) error {
 	if !inAllowList(a.Roles, name) {
 		return engine.Invalidf("%s: the role %q is not in allowed_roles", field, name)
@@ -202,12 +202,12 @@ func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, 
 	return err
 }
 
-// inAllowList says whether a list of names has one of names, or *.
+// inAllowList reports whether list contains * or any of names.
 func inAllowList(list []string, names ...string) bool {
 	return slices.Contains(list, "*") || slices.ContainsFunc(names, func(name string) bool { return name != "" && slices.Contains(list, name) })
 }
 
-// resolverAddress is the address of a DNS server, with its port.
+// resolverAddress returns the address of a DNS server as host:port. The default port is 53.
 func resolverAddress(server string) (string, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {

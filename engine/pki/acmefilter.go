@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// The parameters of config/acme that limit where challenges connect.
+// These parameters of config/acme limit the addresses that challenges connect to.
 const (
 	permittedRanges = "challenge_permitted_ip_ranges"
 	excludedRanges  = "challenge_excluded_ip_ranges"
@@ -15,7 +15,7 @@ const (
 
 // addressFilter decides which addresses a challenge may connect to.
 type addressFilter struct {
-	permitted []netip.Prefix // empty: all
+	permitted []netip.Prefix // if empty, all addresses are permitted
 	excluded  []netip.Prefix
 }
 
@@ -37,7 +37,7 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 		if err != nil {
 			return nil, engine.Invalidf("%s: %q is not an IP address or a CIDR range, such as 192.0.2.0/24", parameter, s)
 		}
-		if p.Addr().Is4In6() && p.Bits() >= 96 { // allows compares IPv4 addresses in their own form
+		if p.Addr().Is4In6() && p.Bits() >= 96 { // the allows method compares unmapped IPv4 addresses
 			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
 		}
 		ranges = append(ranges, p)
@@ -45,8 +45,8 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 	return ranges, nil
 }
 
-// allows reports whether a challenge may connect to ip. No setting allows link-local addresses, where clouds serve
-// credentials, or an address with a zone, which no range would match.
+// allows reports whether a challenge may connect to ip. It always rejects link-local addresses, where clouds serve credentials.
+// It also rejects addresses with a zone, because no range would match them.
 func (f addressFilter) allows(ip netip.Addr) bool {
 	if ip.Zone() != "" {
 		return false
@@ -58,8 +58,8 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }
 
-// allowsLoopbackByDefault reports whether challenges may reach loopback although nobody permitted that. Earlier releases allow it,
-// and clients on the server's host rely on it, so config/acme only warns.
+// allowsLoopbackByDefault reports whether challenges can reach loopback without an explicit permitted range. Earlier releases
+// allow this, and clients on the server's host rely on it, so config/acme only warns.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
 }

@@ -14,16 +14,18 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// certOwnerPrefix: acme/cert/<serial, hex> says whose order a certificate comes from.
+// certOwnerPrefix is the storage prefix of certOwner records: acme/cert/<serial in hex> identifies the account that ordered a
+// certificate.
 const certOwnerPrefix = "acme/cert/"
 
 type certOwner struct {
 	Account    string `json:"account"`
-	Replaced   bool   `json:"replaced,omitempty"`    // for earlier releases, which do not know ReplacedBy
+	Replaced   bool   `json:"replaced,omitempty"`    // set for earlier releases, which do not read ReplacedBy
 	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the account's latest order that replaces it
 }
 
-// names are those that the client has proved, and nothing else that a certificate can say of its owner.
+// names returns the names for the order's certificate. They include only the order's identifiers, and no other information about
+// the owner.
 func (o *acmeOrder) names(common string) *names {
 	n := &names{common: common}
 	for _, p := range o.Authorizations {
@@ -40,7 +42,7 @@ func (o *acmeOrder) names(common string) *names {
 	return n
 }
 
-// checkCSRNames checks that a signing request asks for the names of the order, all and no others; it returns the common name.
+// checkCSRNames checks that a CSR contains exactly the names in the order. It returns the common name for the certificate.
 func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) {
 	requested, err := namesOf(csr)
 	if err != nil {
@@ -71,7 +73,7 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 		return "", problemf(badCSR, "the CSR must contain exactly the names in the order: %s", strings.Join(want, ", "))
 	}
 	if len(common) > 64 || net.ParseIP(common) != nil {
-		common = "" // it stands among the alternative names, which count
+		common = "" // the name is still in the SANs, which is what clients check
 	}
 	return common, nil
 }
@@ -123,7 +125,7 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	return o.response(v, http.StatusOK), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// issue signs a certificate for names that were proved, by the role and the issuer of the directory.
+// issue signs a certificate for validated names, using the directory's role and issuer.
 func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names, csr *x509.CertificateRequest) (*x509.Certificate, *signer, error) {
 	r, issuerRef, err := h.roleAndIssuer(ctx, v, o.Profile)
 	if err != nil {
@@ -133,7 +135,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 		return nil, nil, err
 	}
 	if n.common == "" {
-		r = r.withOptionalCommonName() // clients leave it out, as RFC 9525 has it
+		r = r.withOptionalCommonName() // clients omit the common name, in line with RFC 9525
 	}
 	if err := r.check(n); err != nil {
 		return nil, nil, err
@@ -164,7 +166,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	}
 	behavior := s.Outlive
 	if behavior == outliveErr {
-		behavior = outliveTruncate // a client has no say in how long its certificate lives
+		behavior = outliveTruncate // an ACME client cannot choose a shorter lifetime
 	}
 	if _, err := l.within(t, s.cert, behavior); err != nil {
 		return nil, nil, err
@@ -173,14 +175,15 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	return cert, s, err
 }
 
-// withOptionalCommonName is the role for certificates that need no common name.
+// withOptionalCommonName returns a copy of the role that does not require a common name.
 func (r *role) withOptionalCommonName() *role {
 	next := *r
 	next.RequireCN = false
 	return &next
 }
 
-// download shows the certificate and who signed it, but no root further up, which clients must know.
+// download returns the certificate and its chain. A root is included only if it is the direct issuer, because clients must
+// already trust it.
 func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {
@@ -207,7 +210,7 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 			return nil, err
 		}
 		for n, link := range chain {
-			if n == 0 || !link.isRoot() { // certbot wants its issuer with every certificate
+			if n == 0 || !link.isRoot() { // certbot requires the issuer with every certificate
 				bundle += link.pem + "\n"
 			}
 		}

@@ -43,11 +43,11 @@ type oldOrder struct {
 	} `json:"identifiers"`
 }
 
-// importACME imports the settings, EAB keys, accounts and completed orders. It runs after roles and issuers, which the settings name.
-// If the settings are refused, ACME stays disabled.
+// importACME imports the settings, EAB keys, accounts and completed orders. It must run after roles and issuers are imported,
+// because the settings refer to them. If the settings are rejected, ACME stays disabled.
 func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", func(r takeover.Record) takeover.Record {
-		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // the = is in Vault's record
+		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // Vault's record really has this trailing =
 	}); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error { return old.store(req, into, parts[2]) })
 		case len(parts) == 5 && parts[1] == "accounts" && parts[3] == "orders":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error { return old.store(req, parts[2], parts[4]) })
-		case len(parts) == 5 && parts[1] == "accounts": // authorizations, which clients repeat, and an index of the orders
+		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients validate again
 			err = from.Pass(key)
 		}
 		if err != nil {
@@ -79,7 +79,7 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 	return nil
 }
 
-// importRecord decodes the JSON at key and has store write it. A record that does not decode is left for the report.
+// importRecord decodes the JSON at key and passes it to store. A record that cannot be decoded is reported as lost.
 func importRecord[T any](ctx context.Context, from takeover.Foreign, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -92,7 +92,7 @@ func importRecord[T any](ctx context.Context, from takeover.Foreign, into takeov
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return store(req, old) })
 }
 
-// store keeps the account's ID, since clients remember its URL.
+// store imports the account under its original ID, because clients remember the account URL.
 func (old *oldAccount) store(req *engine.Request, into takeover.Target, id string) error {
 	now := time.Now()
 	a := &account{
@@ -112,8 +112,8 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 	return storage.PutJSON(req.Storage, a.storageKey(), a)
 }
 
-// store keeps an order whose certificate is still valid, so that its account can download, replace and revoke that.
-// An order in flight is dropped: its client starts a new one.
+// store imports an order whose certificate is still valid, so that the account can download, replace and revoke the certificate.
+// An order in flight is dropped, and its client starts a new one.
 func (old *oldOrder) store(req *engine.Request, account, id string) error {
 	o := &acmeOrder{Status: valid, Serial: serialDigits(old.Serial), Issuer: old.Issuer, Expires: old.Expires.Unix(), account: account, id: id}
 	if o.Serial == "" || old.Expires.Before(time.Now()) {

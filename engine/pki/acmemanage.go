@@ -35,7 +35,7 @@ type orderInfo struct {
 	CertExpires string   `json:"cert_expiry" help:"Expiry of the certificate in RFC 3339 format. Empty until the certificate is issued."`
 }
 
-// accountRoutes let an operator see and revoke ACME accounts.
+// accountRoutes returns the routes with which an operator reads and revokes ACME accounts.
 func accountRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "acme/mgmt/account/keyid", Help: "List the IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},

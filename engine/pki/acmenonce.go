@@ -11,26 +11,26 @@ import (
 )
 
 const (
-	nonceMACSize  = 16      // bytes of the MAC in a nonce
-	maxUsedNonces = 1 << 16 // used nonces that are remembered one by one
+	nonceMACSize  = 16      // size of a nonce's MAC in bytes
+	maxUsedNonces = 1 << 16 // how many used nonces are remembered individually
 	nonceSize     = 8 + nonceMACSize
 )
 
-// nonceSource makes sure that no signed request counts twice (RFC 8555, 6.5). A nonce is a number with a MAC, so that
-// handing one out costs no memory. The active node makes and takes them all; a new one refuses those of the last,
-// and clients try again with what the refusal brings. Safe for concurrent use.
+// nonceSource prevents replays of signed requests (RFC 8555, 6.5). A nonce is a counter value with a MAC, so issuing one costs no
+// memory. The active node issues and redeems all nonces. A new active node rejects the nonces of the previous one, and clients
+// retry with the nonce from the error response. It is safe for concurrent use.
 type nonceSource struct {
 	key []byte
 
 	mu     sync.Mutex
 	last   uint64
-	oldest uint64 // numbers below it are refused
+	oldest uint64 // nonces with a lower number are rejected
 	used   map[uint64]struct{}
 }
 
 func newNonceSource() *nonceSource {
 	key := make([]byte, 32)
-	rand.Read(key) // never fails: crypto/rand
+	rand.Read(key) // crypto/rand never fails
 	return &nonceSource{key: key, used: map[uint64]struct{}{}}
 }
 
@@ -40,7 +40,7 @@ func (n *nonceSource) sign(number []byte) []byte {
 	return mac.Sum(nil)[:nonceMACSize]
 }
 
-// next is a new nonce.
+// next returns a new nonce.
 func (n *nonceSource) next() string {
 	n.mu.Lock()
 	n.last++
@@ -49,7 +49,7 @@ func (n *nonceSource) next() string {
 	return base64.RawURLEncoding.EncodeToString(append(number, n.sign(number)...))
 }
 
-// redeem says whether a nonce is one of ours that nobody has used, and uses it.
+// redeem reports whether n issued the nonce and it is still unused. If so, it marks the nonce as used.
 func (n *nonceSource) redeem(nonce string) bool {
 	raw, err := base64.RawURLEncoding.DecodeString(nonce)
 	if err != nil || len(raw) != nonceSize || !hmac.Equal(raw[8:], n.sign(raw[:8])) {
@@ -68,7 +68,7 @@ func (n *nonceSource) redeem(nonce string) bool {
 	return true
 }
 
-// evictOlderHalf drops the older half of the numbers, and refuses all up to there from now on.
+// evictOlderHalf forgets the older half of the used nonces. From then on, redeem rejects every nonce in that range, used or not.
 func (n *nonceSource) evictOlderHalf() {
 	all := make([]uint64, 0, len(n.used))
 	for number := range n.used {

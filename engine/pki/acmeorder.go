@@ -18,46 +18,46 @@ import (
 )
 
 const (
-	// orderPrefix: acme/order/<account>/<id> is an order with its authorizations.
+	// orderPrefix is the storage prefix of orders: acme/order/<account>/<id> stores an order with its authorizations.
 	orderPrefix     = "acme/order/"
-	orderTTL        = 24 * time.Hour // until the certificate is made
+	orderTTL        = 24 * time.Hour // how long a client has to finalize an order
 	maxIdentifiers  = 100
 	maxListedOrders = 1000
 )
 
-// acmeOrder is a certificate that a client asks for.
+// acmeOrder is a client's stored request for a certificate.
 type acmeOrder struct {
-	Status         string           `json:"status"` // pending, valid or invalid: whether it is ready, its authorizations say
+	Status         string           `json:"status"` // pending, valid or invalid; state derives ready from the authorizations
 	Authorizations []*authorization `json:"authorizations"`
 	Expires        int64            `json:"expires"`            // Unix, seconds
-	Serial         string           `json:"serial,omitempty"`   // of the certificate, hex
+	Serial         string           `json:"serial,omitempty"`   // the certificate's serial number in hex
 	Issuer         string           `json:"issuer,omitempty"`   // ID
-	Replaces       string           `json:"replaces,omitempty"` // RFC 9773, 5: as the client names the certificate
-	Profile        string           `json:"profile,omitempty"`  // that the client chose: a role
+	Replaces       string           `json:"replaces,omitempty"` // the certificate ID that the client sent (RFC 9773, 5)
+	Profile        string           `json:"profile,omitempty"`  // the role that the client chose
 
 	account, id string
 }
 
-// authorization is a name that the client has to prove that it controls.
+// authorization tracks the validation of one name in an order.
 type authorization struct {
 	Type           string   `json:"type"`  // dns or ip
-	Value          string   `json:"value"` // of a wildcard, what follows it
+	Value          string   `json:"value"` // for a wildcard, the name without "*."
 	Wildcard       bool     `json:"wildcard,omitempty"`
 	Status         string   `json:"status"`
 	Token          string   `json:"token"`
-	ChallengeType  string   `json:"tried,omitempty"` // type of the challenge that was chosen
-	FailedAttempts int      `json:"looks,omitempty"` // at the proof, without success
+	ChallengeType  string   `json:"tried,omitempty"` // the challenge that the client chose
+	FailedAttempts int      `json:"looks,omitempty"` // number of failed validation attempts
 	ValidatedAt    int64    `json:"validated,omitempty"`
 	Problem        *problem `json:"error,omitempty"`
 }
 
-// identifier is a name as clients write it.
+// identifier is a DNS name or an IP address in ACME's wire format.
 type identifier struct {
 	Type  string `json:"type"`
 	Value string `json:"value"`
 }
 
-// orderResponse is an order as the client sees it: RFC 8555, 7.1.3.
+// orderResponse is an order as the client sees it (RFC 8555, 7.1.3).
 type orderResponse struct {
 	Status         string       `json:"status"`
 	Expires        string       `json:"expires"`
@@ -73,7 +73,7 @@ type orderResponse struct {
 func (o *acmeOrder) storageKey() string { return orderPrefix + o.account + "/" + o.id }
 func (o *acmeOrder) dueID() string      { return dueACME + "order/" + o.account + "/" + o.id }
 
-// state is the order's status, which follows from what was proved.
+// state returns the order's status. For a pending order, it depends on the authorizations and the expiry time.
 func (o *acmeOrder) state() string {
 	if o.Status != pending {
 		return o.Status
@@ -118,7 +118,7 @@ func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
 	return withLocation(jsonResponse(status, out), v.url("order/"+o.id))
 }
 
-// parse is an identifier to prove, in its canonical form.
+// parse validates the identifier, and returns a pending authorization for its canonical form.
 func (i identifier) parse() (*authorization, error) {
 	p := &authorization{Type: i.Type, Value: strings.ToLower(i.Value), Status: pending}
 	switch i.Type {
@@ -137,7 +137,7 @@ func (i identifier) parse() (*authorization, error) {
 		return nil, problemf(unsupportedIdent, "an identifier's type must be dns or ip")
 	}
 	token := make([]byte, 32)
-	rand.Read(token) // never fails: crypto/rand
+	rand.Read(token) // crypto/rand never fails
 	p.Token = base64.RawURLEncoding.EncodeToString(token)
 	return p, nil
 }
@@ -233,7 +233,7 @@ func expireACME(ctx context.Context, req *engine.Request, at int64, id string) e
 	o := &acmeOrder{}
 	o.account, o.id, _ = strings.Cut(id, "/")
 	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil || o.Expires > at {
-		return err // it stands in the index for another time
+		return err // a later expiry has its own entry in the due index
 	}
 	req.Storage.Delete(o.storageKey())
 	if o.Serial != "" {

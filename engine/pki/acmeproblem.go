@@ -9,7 +9,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// The problem types of RFC 8555, 6.7, of RFC 9773 and of draft-ietf-acme-profiles, with the status that each is sent with.
+// These are the problem types from RFC 8555 (6.7), RFC 9773 and draft-ietf-acme-profiles. problemf selects the HTTP status for
+// each.
 const (
 	accountMissing     = "accountDoesNotExist"
 	alreadyReplaced    = "alreadyReplaced"
@@ -34,7 +35,7 @@ const (
 	unsupportedIdent   = "unsupportedIdentifier"
 )
 
-// problem is an error as ACME clients are told of it: RFC 7807.
+// problem is an error in the format that ACME clients expect (RFC 7807).
 type problem struct {
 	Type       string   `json:"type"`
 	Detail     string   `json:"detail"`
@@ -44,7 +45,7 @@ type problem struct {
 
 func (t *problem) Error() string { return t.Detail }
 
-// problemf is a trouble of one of the types above.
+// problemf returns a problem of the given type, with a formatted detail message.
 func problemf(problemType, format string, args ...any) *problem {
 	status := http.StatusBadRequest
 	switch problemType {
@@ -58,7 +59,7 @@ func problemf(problemType, format string, args ...any) *problem {
 	return &problem{Type: "urn:ietf:params:acme:error:" + problemType, Detail: fmt.Sprintf(format, args...), Status: status}
 }
 
-// asProblem is err in ACME's words: what the rest of the engine refuses is of the type kind.
+// asProblem converts an engine.Invalid error to a problem of the given type. It returns other errors unchanged.
 func asProblem(problemType string, err error) error {
 	if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid {
 		return problemf(problemType, "%s", e.Text)
@@ -66,12 +67,12 @@ func asProblem(problemType string, err error) error {
 	return err
 }
 
-// problemResponse answers a trouble. Other errors are not ACME's.
+// problemResponse converts a problem to a response. It returns any other error unchanged.
 func problemResponse(err error) (*engine.Response, error) {
 	t, ok := errors.AsType[*problem](err)
 	if !ok {
 		return nil, err
 	}
-	body, _ := json.Marshal(t) // it always encodes
+	body, _ := json.Marshal(t) // a problem always encodes
 	return &engine.Response{Raw: &engine.Raw{Status: t.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body}}, nil
 }

@@ -14,10 +14,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxCertID bounds the ID of a certificate, which an order stores. Base64 decoding skips line breaks, so a valid ID could have any length.
+// maxCertID limits the length of a certificate ID, because orders store it. Base64 decoding skips line breaks, so a valid ID
+// could otherwise have any length.
 const maxCertID = 512
 
-// renewalShown says when a client should renew a certificate: RFC 9773.
+// renewalShown tells a client when to renew a certificate (RFC 9773).
 type renewalShown struct {
 	Window struct {
 		Start string `json:"start"`
@@ -25,7 +26,8 @@ type renewalShown struct {
 	} `json:"suggestedWindow"`
 }
 
-// loadCertificateByID is the certificate that a client names by its issuer's key and its serial number.
+// loadCertificateByID returns a certificate and the identifier of its CA. id consists of the issuer's key identifier and the
+// serial number.
 func loadCertificateByID(ctx context.Context, v storage.View, id string) (*x509.Certificate, string, error) {
 	issuer, number, _ := strings.Cut(id, ".")
 	key, err1 := base64.RawURLEncoding.DecodeString(issuer)
@@ -59,7 +61,7 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 	third := cert.NotAfter.Sub(cert.NotBefore) / 3
 	start := cert.NotAfter.Add(-third)
 	end := start.Add(third / 4)
-	if !current { // at once
+	if !current { // a window in the past makes the client renew immediately
 		end = time.Now().Add(-time.Minute)
 		start = end.Add(-time.Hour)
 	}
@@ -72,7 +74,8 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 	return resp, nil
 }
 
-// inGoodStanding says whether a certificate need not be replaced before its time: it was not revoked, and its issuer still issues.
+// inGoodStanding reports whether a certificate needs no early renewal: it is not revoked, and its CA can still issue
+// certificates.
 func (h *acme) inGoodStanding(ctx context.Context, v *acmeRequest, cert *x509.Certificate, authority string) (bool, error) {
 	version, err := v.Storage.Version(ctx, revokedPrefix+hex.EncodeToString(cert.SerialNumber.Bytes()))
 	if err != nil || version != 0 {
@@ -90,7 +93,8 @@ func (h *acme) inGoodStanding(ctx context.Context, v *acmeRequest, cert *x509.Ce
 	return false, nil
 }
 
-// recordReplacement records that an order replaces a certificate. No other order may do so, unless this one becomes invalid: RFC 9773, 5.
+// recordReplacement records that o replaces a certificate. No other order may replace that certificate unless o becomes invalid
+// (RFC 9773, 5).
 func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error {
 	cert, _, err := loadCertificateByID(ctx, v.Storage, o.Replaces)
 	if err != nil {

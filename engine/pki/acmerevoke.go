@@ -15,8 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// validatedPrefix: acme/proved/<account>/<type>:<name> is the ID of the order in which the account last proved the name.
-// With this index, a revocation reads one order for each name, however many orders the account has.
+// validatedPrefix is the index of validated names: acme/proved/<account>/<type>:<name> stores the ID of the order in which the
+// account last validated the name. With this index, a revocation reads one order for each name, however many orders the account
+// has.
 const validatedPrefix = "acme/proved/"
 
 func validatedKey(account string, id identifier) string {
@@ -41,8 +42,8 @@ func (o *acmeOrder) unindexAuthorizations(ctx context.Context, v storage.View) e
 	return nil
 }
 
-// identifiersOf returns the DNS names and IP addresses of a certificate, including its common name.
-// complete is false if the certificate also identifies its holder in a way that ACME cannot prove.
+// identifiersOf returns the DNS names and IP addresses of a certificate, including its common name. complete is false if the
+// certificate also identifies its holder in a way that ACME cannot validate.
 func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 	others, unknown := othersOf(cert.Extensions)
 	complete = !cert.IsCA && !unknown && len(others)+len(cert.EmailAddresses)+len(cert.URIs) == 0
@@ -68,7 +69,7 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 			} else {
 				add(identifier{"dns", name})
 			}
-		case "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11", "2.5.4.17": // organization and address, which a role sets for all
+		case "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11", "2.5.4.17": // organization and address, which come from the role
 		default: // such as a serial number or a user ID
 			complete = false
 		}
@@ -76,8 +77,8 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 	return ids, complete && len(ids) > 0
 }
 
-// isAuthorizedFor reports whether the account holds a valid authorization for every identifier of a certificate.
-// A proof counts for orderLife only, since a name may change hands while the order's certificate is still valid.
+// isAuthorizedFor reports whether the account has a valid authorization for every identifier in a certificate. A validation is
+// accepted only for orderTTL, because a name can change owners while the order's certificate is still valid.
 func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificate) (bool, error) {
 	ids, complete := identifiersOf(cert)
 	if v.account == nil || !complete {
@@ -106,7 +107,8 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 	return true, nil
 }
 
-// revokeCert revokes a certificate for the account that ordered it or has proved its names, or for who has its key: RFC 8555, 7.6.
+// revokeCert revokes a certificate (RFC 8555, 7.6). The request must be signed with the certificate's key, by the account that
+// ordered it, or by an account that has validated all its names.
 func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	var in struct {
 		Certificate string `json:"certificate"`

@@ -33,7 +33,7 @@ func editStored[T any](t *testing.T, m *enginetest.Mounted, key string, edit fun
 	}
 }
 
-// An account may revoke a certificate that it did not order only if it has proved every identity in it: RFC 8555, 7.6.
+// An account may revoke a certificate that it did not order only if it has proved every identity in it (RFC 8555, 7.6).
 func TestACMERevocationNeedsEveryIdentifier(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

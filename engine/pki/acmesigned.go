@@ -14,24 +14,25 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// maxJWSSize bounds a signed request, in bytes: a signing request for a hundred names has a tenth.
+// maxJWSSize limits the size of a signed request in bytes. A CSR with a hundred names needs about a tenth of it.
 const maxJWSSize = 64 << 10
 
-// signedHandler answers a client whose signature is right. An error is answered, and nothing is written then.
+// signedHandler handles a request whose signature has been verified. If it returns an error, it must not have written anything,
+// because a problem is sent as a normal response.
 type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
-// accountKey is the public key of an account, and its name.
+// accountKey is the public key of an account, with its thumbprint.
 type accountKey struct {
 	*jose.JSONWebKey
-	thumbprint string // SHA-256 by RFC 7638, base64url
+	thumbprint string // SHA-256 thumbprint (RFC 7638), base64url-encoded
 }
 
-// accountAlgorithms are those of the signatures that are taken.
+// accountAlgorithms returns the signature algorithms that are accepted for account keys.
 func accountAlgorithms() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{jose.ES256, jose.ES384, jose.ES512, jose.RS256, jose.EdDSA}
 }
 
-// newAccountKey checks a key that a client brings.
+// newAccountKey validates a client's public key and computes its thumbprint.
 func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	if k == nil || !k.Valid() || !k.IsPublic() || kindOf(k.Key).name == "" {
 		return nil, problemf(badPublicKey, "the header must have a jwk with an RSA, ECDSA (P-256 to P-521) or Ed25519 public key")
@@ -46,14 +47,14 @@ func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	return &accountKey{&jose.JSONWebKey{Key: k.Key}, base64.RawURLEncoding.EncodeToString(sum)}, nil
 }
 
-// parsedJWS is a JWS with its one protected header.
+// parsedJWS is a JWS with its single protected header.
 type parsedJWS struct {
 	*jose.JSONWebSignature
 	header jose.Header
 	url    string
 }
 
-// parseJWS reads a JWS of the flattened form, whose whole header is protected: RFC 8555, 6.2.
+// parseJWS parses a JWS in flattened JSON serialization. The whole header must be protected (RFC 8555, 6.2).
 func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, error) {
 	if len(text) > maxJWSSize {
 		return nil, requestTooLarge()
@@ -81,7 +82,8 @@ func requestTooLarge() error {
 	return problemf(malformed, "the request exceeds the limit of %d bytes", maxJWSSize)
 }
 
-// requireSignature checks who sends a request, that it is for this URL, and that it is not a replay. route is the route's path below the directory.
+// requireSignature wraps handle so that it runs only for an authenticated request that is signed for this URL and is not a
+// replay. route is the route's path relative to the directory.
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)
@@ -101,7 +103,7 @@ func (h *acme) requireSignature(route string, handle signedHandler) engine.Handl
 	}
 }
 
-// authenticate finds whose key has signed the request.
+// authenticate verifies the request's JWS and nonce, and sets the key, account and payload of v.
 func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) error {
 	if mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";"); mediaType != "application/jose+json" {
 		t := problemf(malformed, "the request needs Content-Type application/jose+json")
@@ -109,7 +111,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		return t
 	}
 	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
-	if len(protected)+len(payload)+len(signature) > maxJWSSize { // before encoding, which can multiply the size by six
+	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check before JSON encoding, which can multiply the size by six
 		return requestTooLarge()
 	}
 	text, _ := json.Marshal(map[string]string{"protected": protected, "payload": payload, "signature": signature}) // strings always encode
@@ -140,7 +142,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 	if v.payload, err = jws.Verify(v.key.JSONWebKey); err != nil {
 		return problemf(malformed, "the request's signature is invalid")
 	}
-	// Once a request: it may run again after a conflict.
+	// Redeem the nonce only once, because the handler may run again after a storage conflict.
 	if _, err := engine.Once(v.Request, "nonce", func() (bool, error) {
 		if !h.nonces.redeem(jws.header.Nonce) {
 			return false, problemf(badNonce, "the nonce is unknown or has already been used: retry with the nonce from this response")

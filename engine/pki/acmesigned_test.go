@@ -15,12 +15,12 @@ import (
 	client "golang.org/x/crypto/acme"
 )
 
-// fixedNonce is a nonce for one signature.
+// fixedNonce is a nonce source that always returns the same nonce.
 type fixedNonce string
 
 func (n fixedNonce) Nonce() (string, error) { return string(n), nil }
 
-// signJWS is a JWS as ACME clients send it.
+// signJWS returns a JWS in the format that ACME clients send.
 func signJWS(t *testing.T, k crypto.Signer, alg jose.SignatureAlgorithm, url, kid, nonce, payload string) string {
 	t.Helper()
 	o := &jose.SignerOptions{NonceSource: fixedNonce(nonce), EmbedJWK: kid == ""}
@@ -36,7 +36,7 @@ func signJWS(t *testing.T, k crypto.Signer, alg jose.SignatureAlgorithm, url, ki
 	return must1(s.Sign([]byte(payload))).FullSerialize()
 }
 
-// Requests are taken once, for the URL that is signed, by algorithms that prove something.
+// A request is accepted only once, only for the URL that it was signed for, and only with an asymmetric algorithm.
 func TestACMERefusesForgedRequests(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
@@ -54,7 +54,7 @@ func TestACMERefusesForgedRequests(t *testing.T) {
 		if resp.StatusCode >= 400 && resp.Header.Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s: %s, %s", path, resp.Status, text)
 		}
-		_ = json.Unmarshal(text, &got) // of a success nothing counts
+		_ = json.Unmarshal(text, &got) // the body of a successful response is irrelevant
 		return got, resp.Header.Get("Replay-Nonce"), resp.Header.Get("Location")
 	}
 	const josejson, here = "application/jose+json", "/acme/new-account"
@@ -99,7 +99,7 @@ func TestACMERefusesForgedRequests(t *testing.T) {
 	}
 }
 
-// What is not set up yet says what to do.
+// If the setup is incomplete, the errors and warnings explain what to do.
 func TestACMESaysWhatItLacks(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)
@@ -137,7 +137,7 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 	refused(t, m, "PUT config/acme", with("default_directory_policy", "sign-verbatim-unsafe"), "unvalidated names")
 }
 
-// Clients are told when to renew: within the last third of a certificate's life, or at once where its issuer issues no more.
+// The renewal window is in the last third of a certificate's lifetime, or in the past if its issuer can no longer issue.
 func TestACMERenewalInfo(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -216,7 +216,7 @@ func TestACMEExpires(t *testing.T) {
 	}
 }
 
-// Used nonces are refused for good, however many there are.
+// Used nonces are always rejected, however many there are.
 func TestNonces(t *testing.T) {
 	t.Parallel()
 	n := newNonceSource()
@@ -234,7 +234,7 @@ func TestNonces(t *testing.T) {
 	}
 }
 
-// FuzzSigned: whatever is sent is read or refused in ACME's words.
+// FuzzSigned checks that any input is either parsed or rejected with an ACME problem.
 func FuzzSigned(f *testing.F) {
 	f.Add(`{"protected":"eyJhbGciOiJFUzI1NiJ9","payload":"","signature":"AAAA"}`)
 	f.Add(`{"signatures":[{"protected":"eyJhbGciOiJFUzI1NiJ9","signature":"AAAA"},{}],"payload":"e30"}`)

@@ -21,16 +21,16 @@ import (
 )
 
 const (
-	validationTimeout = 5 * time.Second // of one look at a proof
-	maxChallengeBody  = 1 << 10         // bytes of an answer that are read
+	validationTimeout = 5 * time.Second // for one validation attempt
+	maxChallengeBody  = 1 << 10         // how many bytes of an http-01 response are read
 	maxRedirects      = 5
-	maxAddresses      = 4 // of one name, that are tried
+	maxAddresses      = 4 // how many addresses of one name are tried
 	challengePath     = "/.well-known/acme-challenge/"
 	alpnProtocol      = "acme-tls/1" // RFC 8737
 )
 
-// validator checks whether a client controls a name. Anybody can trigger a check, so it connects only where ACME needs it: to ports 80 and 443,
-// for one path, and at addresses that addressFilter allows. It reveals only whether the check succeeded.
+// validator checks whether a client controls a name. Anyone can trigger a check, so it connects only where ACME requires: ports
+// 80 and 443, a single path, and addresses that addressFilter allows. It reveals only whether the check succeeded.
 type validator struct {
 	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
 	resolver func(server string) resolver
@@ -48,7 +48,7 @@ func newValidator() validator {
 	}}
 }
 
-// validate checks the proof of p, for which the client must show want. It returns nil if the proof is valid.
+// validate checks the chosen challenge of p against the expected key authorization. It returns nil if the challenge is fulfilled.
 func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
 	defer cancel()
@@ -66,7 +66,7 @@ func (v validator) validate(ctx context.Context, settings *acmeConfig, p *author
 	return s.validateDNS(ctx, keyAuth)
 }
 
-// newResolver asks one server, or those of the system.
+// newResolver returns a resolver that queries the given DNS server, or the system resolver if server is empty.
 func newResolver(server string) resolver {
 	if server == "" {
 		return net.DefaultResolver
@@ -80,7 +80,7 @@ func newResolver(server string) resolver {
 	}}
 }
 
-// challengeHost is what a name stands for.
+// challengeHost is the name that a challenge validates, together with the means to resolve it and connect to it.
 type challengeHost struct {
 	name     string
 	resolver resolver
@@ -98,12 +98,13 @@ func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, 
 	if host == "localhost" { // RFC 6761, 6.3; with a final dot, Go would not find it in /etc/hosts
 		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
 	}
-	// Without the final dot, the resolver tries its search domains: the owner of bank.com.corp.test could prove bank.com.
+	// Without the final dot, the resolver would try its search domains, and the owner of bank.com.corp.test could validate
+	// bank.com.
 	return s.resolver.LookupNetIP(ctx, "ip", strings.TrimSuffix(host, ".")+".")
 }
 
-// dial opens every connection of a challenge, also after a redirect. It connects to the very address that it has
-// checked, so a second DNS response cannot get around the filter.
+// dial opens every connection of a challenge, including those after a redirect. It connects to the exact address that it checked,
+// so a second DNS response cannot bypass the filter.
 func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	host, portString, err := net.SplitHostPort(address)
 	if err != nil {
@@ -128,7 +129,8 @@ func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, 
 	return nil, err
 }
 
-// connectionProblem is why a host gave no answer, without what would tell a stranger about it.
+// connectionProblem explains why the host could not be reached. It omits details that would reveal anything about the host to the
+// client.
 func (s *challengeHost) connectionProblem(err error, port string) *problem {
 	if e, ok := errors.AsType[*net.DNSError](err); ok && !e.IsTimeout {
 		return problemf(dnsProblem, "the DNS lookup of %s failed", s.name)
@@ -139,10 +141,11 @@ func (s *challengeHost) connectionProblem(err error, port string) *problem {
 	return problemf(connectionFailed, "%s did not return a valid challenge response on port %s", s.name, port)
 }
 
-// validateHTTP fetches the proof: RFC 8555, 8.3.
+// validateHTTP validates an http-01 challenge (RFC 8555, 8.3).
 func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string) *problem {
 	client := &http.Client{
-		// The certificate of a site that leads to HTTPS is often the one that is to be renewed. What is fetched proves itself.
+		// Certificates are not verified: a site that redirects to HTTPS often serves the certificate that needs renewal. The key
+		// authorization in the body is sufficient proof.
 		Transport: &http.Transport{DialContext: s.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}},
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if len(via) > maxRedirects || !redirectAllowed(req.URL, token) {
@@ -176,13 +179,13 @@ func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string)
 	return nil
 }
 
-// redirectAllowed says whether a redirect leads to the path of the proof, at the usual port of its scheme.
+// redirectAllowed reports whether a redirect points to the challenge's own path, on the default port of its scheme.
 func redirectAllowed(u *url.URL, token string) bool {
 	port, known := map[string]string{"http": "80", "https": "443"}[u.Scheme]
 	return known && (u.Port() == "" || u.Port() == port) && u.Path == challengePath+token && u.RawQuery == "" && u.User == nil
 }
 
-// validateDNS looks for the proof in a TXT record: RFC 8555, 8.4.
+// validateDNS validates a dns-01 challenge by looking up its TXT record (RFC 8555, 8.4).
 func (s *challengeHost) validateDNS(ctx context.Context, keyAuth string) *problem {
 	name := "_acme-challenge." + strings.TrimSuffix(s.name, ".")
 	found, err := s.resolver.LookupTXT(ctx, name+".")
@@ -198,14 +201,14 @@ func (s *challengeHost) validateDNS(ctx context.Context, keyAuth string) *proble
 	return problemf(incorrectResponse, "no TXT record at %s matches this challenge", name)
 }
 
-// validateTLS looks for the proof in the certificate of a TLS server: RFC 8737.
+// validateTLS validates a tls-alpn-01 challenge by checking the host's certificate (RFC 8737).
 func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *problem {
 	raw, err := s.dial(ctx, "tcp", net.JoinHostPort(s.name, "443"))
 	if err != nil {
 		return s.connectionProblem(err, "443")
 	}
 	defer raw.Close()
-	// Nobody has signed the certificate: what it says of the key authorization is all that counts.
+	// The certificate is self-signed, so its chain is not verified. Only the key authorization in it matters.
 	c := tls.Client(raw, &tls.Config{ServerName: s.name, NextProtos: []string{alpnProtocol}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
 	if err := c.HandshakeContext(ctx); err != nil {
 		return problemf(tlsProblem, "%s did not complete a %s handshake on port 443", s.name, alpnProtocol)
@@ -217,7 +220,7 @@ func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *proble
 	return nil
 }
 
-// isChallengeCertificate says whether a certificate is for that name alone, and holds the proof.
+// isChallengeCertificate reports whether cert is only for name, and contains the hash of the key authorization.
 func isChallengeCertificate(cert *x509.Certificate, name, keyAuth string) bool {
 	if len(cert.DNSNames) != 1 || !strings.EqualFold(cert.DNSNames[0], name) || len(cert.IPAddresses)+len(cert.EmailAddresses)+len(cert.URIs) > 0 {
 		return false

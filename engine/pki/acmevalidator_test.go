@@ -14,7 +14,7 @@ import (
 	client "golang.org/x/crypto/acme"
 )
 
-// connect records where the prover wants to connect, and leads it to the site's own listeners instead.
+// connect records the address that the validator dials, and connects to the site's own listeners instead.
 func (s *clientSite) connect(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	s.set(func() { s.dialed = append(s.dialed, to.Addr()) })
 	port, ok := s.ports[strconv.Itoa(int(to.Port()))]
@@ -24,7 +24,7 @@ func (s *clientSite) connect(ctx context.Context, to netip.AddrPort) (net.Conn, 
 	return newValidator().connect(ctx, netip.MustParseAddrPort("127.0.0.1:"+port))
 }
 
-// attempt orders id and meets its challenge of that type. If redirect names a host, http-01 redirects there.
+// attempt orders id and fulfills its challenge of the given type. If redirect is a host name, http-01 redirects to that host.
 func (s *clientSite) attempt(t *testing.T, c *client.Client, id client.AuthzID, challengeType, redirect string) error {
 	t.Helper()
 	o := must1(c.AuthorizeOrder(t.Context(), []client.AuthzID{id}))
@@ -118,7 +118,7 @@ func TestAddressFilter(t *testing.T) {
 	}
 }
 
-// watchedResolver reports the names that the prover looks up, and repeats each address.
+// watchedResolver reports the names that the validator looks up, and repeats each address.
 type watchedResolver struct {
 	resolver
 	onLookup func(name string)

@@ -23,12 +23,12 @@ import (
 
 const (
 	typeOCSP       = "application/ocsp-response"
-	maxOCSPRequest = 8 << 10 // bytes of a question
-	// maxCachedResponses is how many signed answers are kept: an RSA key takes most of a millisecond for each.
+	maxOCSPRequest = 8 << 10 // in bytes
+	// maxCachedResponses limits the cache of signed responses. Signing one with an RSA key takes almost a millisecond.
 	maxCachedResponses = 4096
 )
 
-// responder says of one certificate at a time whether it has been revoked: RFC 6960.
+// responder is the OCSP responder (RFC 6960). It reports the revocation status of one certificate per request.
 type responder struct {
 	configs *configStore
 	issuers *issuerStore
@@ -38,7 +38,8 @@ type responder struct {
 	cache map[ocspCacheKey]cachedResponse
 }
 
-// ocspCacheKey is what an answer was made of, with the revocation: when any of it changes, it is made anew.
+// ocspCacheKey contains the inputs of a response, except for the revocation record. If any input changes, a new response is
+// signed.
 type ocspCacheKey struct {
 	issuer, serial string
 	hash           crypto.Hash
@@ -48,11 +49,12 @@ type ocspCacheKey struct {
 type cachedResponse struct {
 	der     []byte
 	expires time.Time
-	revoked uint64 // version of the revocation
+	revoked uint64 // storage version of the revocation record
 }
 
-// cached is the answer that was made of k a short while ago; nil if there is none, or the certificate was revoked since. A version is had
-// sooner than a value, but only that of a key that somebody has asked for lately.
+// cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
+// since. It checks only the version of the revocation record, which is faster than reading the value if the key was read
+// recently.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
 	a := h.cache[k]
@@ -66,7 +68,7 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 	return a.der, nil
 }
 
-// addToCache keeps an answer, and drops any other if there are too many.
+// addToCache caches a response. If the cache is full, it evicts an arbitrary entry.
 func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -82,12 +84,12 @@ func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 	h.cache[k] = a
 }
 
-// routes are the ways to ask, without a token. The server has the body of a POST come as the parameter request.
+// routes returns the OCSP routes, which need no token. The server passes the body of a POST in the "request" parameter.
 func (h *responder) routes() (all []engine.Route) {
 	const help = "Check whether a certificate has been revoked, using OCSP (RFC 6960)."
 	request := engine.Field{Name: "request", Required: true, Help: "The OCSP request, as base64-encoded DER. A POST may instead send the DER as its body, with Content-Type application/ocsp-request."}
 	response := engine.Stream(typeOCSP)
-	for _, path := range []string{"ocsp", "unified-ocsp"} { // one cluster: both know of all revocations
+	for _, path := range []string{"ocsp", "unified-ocsp"} { // there is only one cluster, so both paths cover all revocations
 		all = append(all,
 			engine.Route{Path: path, Help: help, Public: true, Fields: []engine.Field{request}, Answers: engine.Answers{engine.Update: response}, Write: h.respond},
 			engine.Route{Path: path + "/{request...}", Help: help, Public: true, Fields: []engine.Field{request}, Answers: engine.Answers{engine.Read: response}, Read: h.respond})
@@ -95,7 +97,7 @@ func (h *responder) routes() (all []engine.Route) {
 	return all
 }
 
-// respond answers a question. What is wrong with it stands in the answer, as the RFC has it.
+// respond handles an OCSP request. An invalid request gets an OCSP error response, not an HTTP error, as the RFC specifies.
 func (h *responder) respond(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	der, err := h.buildResponse(ctx, req.Storage, req.Data.String("request"))
 	if err != nil {
@@ -104,7 +106,7 @@ func (h *responder) respond(ctx context.Context, req *engine.Request) (*engine.R
 	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typeOCSP, Body: der}}, nil
 }
 
-// parseOCSPRequest reads a question in base64, of either alphabet, with or without padding.
+// parseOCSPRequest parses a base64-encoded OCSP request. It accepts both base64 alphabets, with or without padding.
 func parseOCSPRequest(text string) (*ocsp.Request, bool) {
 	if len(text) > maxOCSPRequest*4/3 {
 		return nil, false
@@ -153,7 +155,7 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	return der, err
 }
 
-// sign has i say whether the certificate that is asked for was revoked, for as long as lives says.
+// sign returns a response, signed by i, with the status of the requested certificate. A validity of 0 omits NextUpdate.
 func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request *ocsp.Request, revoked storage.Entry, validity time.Duration) ([]byte, error) {
 	k, err := h.keys.key(ctx, v, i.Key)
 	if err != nil {
@@ -164,7 +166,7 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	if validity > 0 {
 		t.NextUpdate = now.Add(validity)
 	}
-	if i.isRoot() { // web servers have the certificates of other issuers, for their clients, and look for the signer's among them
+	if i.isRoot() { // web servers look for the signer in the chain that they serve, which has intermediates but not the root
 		t.Certificate = i.cert
 	}
 	var r revocation
@@ -179,11 +181,12 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	return ocsp.CreateResponse(i.cert, i.cert, t, k.Signer)
 }
 
-// findIssuer is an issuer that can answer for the authority that a question names by hashes; nil if there is none.
+// findIssuer returns an issuer that matches the name and key hashes in the request and can sign OCSP responses. It returns nil if
+// there is none.
 func (h *responder) findIssuer(ctx context.Context, v storage.View, c *config, request *ocsp.Request) (*issuer, error) {
 	for n := range c.Issuers {
 		e := &c.Issuers[n]
-		if e.Key == "" || c.key(e.Key) == nil || c.key(e.Key).Type == "ed25519" { // the library signs by RSA and ECDSA only
+		if e.Key == "" || c.key(e.Key) == nil || c.key(e.Key).Type == "ed25519" { // the ocsp package signs only with RSA and ECDSA
 			continue
 		}
 		i, err := h.issuers.load(ctx, v, e)
@@ -204,19 +207,19 @@ func digest(hash crypto.Hash, b []byte) string {
 	return string(h.Sum(nil))
 }
 
-// keyBits are the bits of a key without its algorithm.
+// keyBits returns the public key bits of a SubjectPublicKeyInfo, without the algorithm.
 func keyBits(info []byte) []byte {
 	var key struct {
 		Algorithm pkix.AlgorithmIdentifier
 		Bits      asn1.BitString
 	}
 	if _, err := asn1.Unmarshal(info, &key); err != nil {
-		return nil // of a parsed certificate, it cannot fail
+		return nil // unreachable, because info comes from a parsed certificate
 	}
 	return key.Bits.RightAlign()
 }
 
-// ocspValidity is how long an answer is good for; 0: it does not say.
+// ocspValidity returns how long an OCSP response is valid. 0 means that responses have no expiry time.
 func (c *crlConfig) ocspValidity() time.Duration {
 	if c.OCSPExpiry != nil {
 		return time.Duration(*c.OCSPExpiry) * time.Second

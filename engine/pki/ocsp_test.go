@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 )
 
-// queryOCSP is what the responder says of a certificate, checked by the key of its issuer.
+// queryOCSP returns the responder's status for a certificate, verified with the issuer's key.
 func queryOCSP(t *testing.T, m *enginetest.Mounted, cert, ca *x509.Certificate, hash crypto.Hash) (*ocsp.Response, error) {
 	t.Helper()
 	request := must1(ocsp.CreateRequest(cert, ca, &ocsp.RequestOptions{Hash: hash}))
@@ -62,7 +62,7 @@ func TestOCSP(t *testing.T) {
 	}
 }
 
-// Whatever is sent is answered, and never makes the responder sign something else than a status.
+// Every input gets a response, and the responder never signs anything but a certificate status.
 func FuzzOCSP(f *testing.F) {
 	m := withRoot(f)
 	ca := cert(f, must(f, m, "GET cert/ca", ""))
@@ -81,7 +81,7 @@ func FuzzOCSP(f *testing.F) {
 	})
 }
 
-// A delta list tells of what was revoked since the last complete list, after a quarter of an hour at the most.
+// A delta CRL lists the revocations since the last complete CRL, within 15 minutes.
 func TestDeltaList(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -133,7 +133,7 @@ func TestDeltaList(t *testing.T) {
 	})
 }
 
-// Lists that others put together are signed, and several are combined to one.
+// An issuer can sign a CRL that the caller specifies, and can combine several CRLs into one.
 func TestSignRevocationList(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importer takes over what another server has stored.
+// importer imports the PKI data that Vault or OpenBao has stored.
 type importer struct{ issuers *issuerStore }
 
 // oldIssuer is an issuer as the old server stores it.
@@ -37,7 +37,7 @@ type oldIssuer struct {
 
 // Import implements takeover.Importer.
 func (m importer) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	// These are prefixes of Vault's bookkeeping, and of what this server builds again.
+	// Skip Vault's bookkeeping, and the data that this server rebuilds.
 	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
 		if err := from.Pass(prefix); err != nil {
 			return err
@@ -72,7 +72,8 @@ func (m importer) Import(ctx context.Context, from takeover.Foreign, into takeov
 	return cas.importCertificates(ctx, from, into)
 }
 
-// checkMigrated withholds a mount whose CA is only in the form of Vault before 1.11. Later versions keep that record beside the issuer.
+// checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later versions keep that
+// record after they migrate it to an issuer.
 func checkMigrated(from takeover.Foreign) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
@@ -89,20 +90,20 @@ func checkMigrated(from takeover.Foreign) error {
 	return from.Pass("config/ca_bundle")
 }
 
-// convertAutoTidy converts the settings of auto-tidy. It drops those that only tune Vault's start and its metrics.
+// convertAutoTidy converts the auto-tidy settings. It drops the settings that only affect Vault's startup and metrics.
 func convertAutoTidy(r takeover.Record) takeover.Record {
 	if r.Blank("tidy_cert_store") && r.Blank("tidy_revoked_certs") && r.Blank("tidy_expired_issuers") {
-		r.Set("enabled", false) // the rest needs no tidying here
+		r.Set("enabled", false) // the other tidy options have no effect on this server
 	}
 	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
-		if r.Blank(name) { // saved before Vault had it
+		if r.Blank(name) { // the record predates this setting
 			r.Drop(name)
 		}
 	}
 	return r.Drop("min_startup_backoff_duration", "max_startup_backoff_duration", "maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics")
 }
 
-// convertRole brings a role into the words of the API.
+// convertRole converts a stored role to the parameters of the API.
 func convertRole(r takeover.Record) takeover.Record {
 	for _, bound := range []string{"not_before_bound", "not_after_bound"} {
 		if r.Text(bound) == "permit" { // no bound
@@ -124,12 +125,12 @@ func convertRole(r takeover.Record) takeover.Record {
 		"ou_list", "ou", "organization_list", "organization", "ttl_duration", "ttl", "max_ttl_duration", "max_ttl")
 }
 
-// importedCA is what certificates are told apart by, and its certificate.
+// importedCA is an imported issuer. name is the CA's identifier, under which its certificates and revocations are stored.
 type importedCA struct {
 	name   string
 	cert   *x509.Certificate
 	issuer string   // ID
-	chain  []string // as the old server showed it, PEM; nil for a manual one
+	chain  []string // the PEM chain that the old server returned; nil if the chain is manual
 }
 
 type importedCAs []importedCA
@@ -174,7 +175,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into tak
 	})
 }
 
-// importIssuers imports keys, issuers and which of them are the defaults.
+// importIssuers imports the keys, the issuers, and the default key and issuer.
 func (m importer) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {
@@ -221,7 +222,7 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Foreign, into
 	})
 }
 
-// convert is the issuer as it is stored here.
+// convert returns the issuer in this server's storage format.
 func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	block, _ := pem.Decode([]byte(old.Certificate))
 	if block == nil {
@@ -272,10 +273,10 @@ func (c *config) importDefaults(from takeover.Foreign) error {
 	return nil
 }
 
-// unknownAuthority is that of certificates whose issuer is not here.
+// unknownAuthority is the CA identifier for certificates whose issuer is not in the mount.
 var unknownAuthority = strings.Repeat("00", authoritySize)
 
-// authorityOf is the authority whose signature cert bears.
+// authorityOf returns the identifier of the CA that signed cert, or unknownAuthority.
 func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 	for _, a := range all {
 		if string(a.cert.RawSubject) == string(cert.RawIssuer) && cert.CheckSignatureFrom(a.cert) == nil {
@@ -285,7 +286,7 @@ func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 	return unknownAuthority
 }
 
-// importCertificates takes over the certificates that were issued, and which of them are revoked.
+// importCertificates imports the issued certificates and their revocations.
 func (all importedCAs) importCertificates(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	for key, err := range from.Keys("certs/") {
 		if err != nil {
@@ -321,8 +322,8 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.For
 	return nil
 }
 
-// importRevocation puts a revoked certificate on the CRL, also one that this server cannot parse or verify, such as one signed with SHA-1.
-// If that is impossible, it withholds the mount: its next CRL would make the certificate valid again.
+// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify it, as with SHA-1
+// signatures. If the record is unreadable, it withholds the mount, because the next CRL would make the certificate valid again.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -350,7 +351,8 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Forei
 	})
 }
 
-// importCRLNumbers has the lists of all authorities go on behind the highest number that one had: clients take no lower one.
+// importCRLNumbers continues the CRL numbers of all CAs above the highest number that the old server used, because clients reject
+// a lower number. It returns the new number.
 func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Foreign, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 )
 
-// What restricts a mount or a role is imported, or else what it restricts is not.
+// If a restriction on a mount or role cannot be imported, the mount or role is not imported either.
 func TestImportFailsClosed(t *testing.T) {
 	for key, c := range map[string]struct{ value, at string }{
 		"revoked/0a-0b":    {"damaged", ""},

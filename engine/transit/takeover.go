@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import implements takeover.Importer. A key is stored there as a backup has it, but in two records.
+// Import implements takeover.Importer. The old server stores each key in the backup format, split into two records.
 func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	if err := importUpsert(ctx, from, into); err != nil {
 		return err
@@ -42,7 +42,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	return nil
 }
 
-// importUpsert imports config/keys, or withholds the mount: without disable_upsert, whoever may encrypt could create keys.
+// importUpsert imports config/keys. If that fails, it withholds the mount: without disable_upsert, a caller who may encrypt could
+// create keys.
 func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
 	value, err := from.Get("config/keys")
 	if err != nil || value == nil {
@@ -78,13 +79,14 @@ func readOldKey(from takeover.Foreign, name string) (*backup, error) {
 	return in, nil
 }
 
-// oldWrappingKey is the name of the key that imported keys are wrapped for.
+// oldWrappingKey is the old server's name for the key that wraps keys for import.
 const oldWrappingKey = "import/wrapping-key"
 
-// openBaoXChaCha is OpenBao's number of a type of keys; HMAC keys have it in Vault, and a size.
+// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys, which also have a
+// size.
 const openBaoXChaCha = 11
 
-// storeImported stores the key.
+// storeImported stores the imported key under name.
 func (in *backup) storeImported(ctx context.Context, req *engine.Request, name string) error {
 	if in.Policy.Kind == openBaoXChaCha && in.Policy.Size == 0 {
 		return engine.Invalidf("this server does not support the key type xchacha20-poly1305")
