@@ -212,7 +212,7 @@ func (s *clientSite) fulfill(t testing.TB, c *client.Client, name string, ch *cl
 	}
 }
 
-// validatedOrder is an order whose names have all been validatedOrder in one way.
+// validatedOrder returns a new order whose names have all been validated with the given challenge type.
 func (s *clientSite) validatedOrder(t testing.TB, c *client.Client, challengeType string, ids ...client.AuthzID) *client.Order {
 	t.Helper()
 	o, err := c.AuthorizeOrder(t.Context(), ids)

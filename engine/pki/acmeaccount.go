@@ -46,7 +46,7 @@ type account struct {
 	Contact   []string        `json:"contact,omitempty"`
 	Directory string          `json:"directory"`
 	Binding   string          `json:"eab,omitempty"`     // ID of the EAB key that it was registered with
-	Created   int64           `json:"created"`           // Unix, seconds
+	Created   int64           `json:"created"`           // Unix time in seconds
 	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0 if stored by a release that did not record it
 	Revoked   int64           `json:"revoked,omitempty"` // when an operator revoked it
 
@@ -240,7 +240,8 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
-// expireAccount deletes an account that has no orders and has been idle for accountIdle. Otherwise it schedules the next check.
+// expireAccount deletes an account that has no orders and has been idle for accountIdleTimeout. Otherwise it schedules the next
+// check.
 func expireAccount(ctx context.Context, req *engine.Request, at int64, id string) error {
 	a := &account{id: id}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)

@@ -21,7 +21,7 @@ const bindingPrefix = "acme/eab/"
 type binding struct {
 	Key       []byte `json:"key"`
 	Directory string `json:"directory"`
-	Created   int64  `json:"created"` // Unix, seconds
+	Created   int64  `json:"created"` // Unix time in seconds
 }
 
 type bindingListed struct {

@@ -29,7 +29,7 @@ const (
 type acmeOrder struct {
 	Status         string           `json:"status"` // pending, valid or invalid; state derives ready from the authorizations
 	Authorizations []*authorization `json:"authorizations"`
-	Expires        int64            `json:"expires"`            // Unix, seconds
+	Expires        int64            `json:"expires"`            // Unix time in seconds
 	Serial         string           `json:"serial,omitempty"`   // the certificate's serial number in hex
 	Issuer         string           `json:"issuer,omitempty"`   // ID
 	Replaces       string           `json:"replaces,omitempty"` // the certificate ID that the client sent (RFC 9773, 5)
@@ -185,7 +185,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	return o.response(v, http.StatusCreated), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// loadOrder is the account's loadOrder of that ID.
+// loadOrder loads the order with the given ID from the request's account.
 func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, error) {
 	o := &acmeOrder{account: v.account.id, id: id}
 	if uuid.Validate(id) != nil {

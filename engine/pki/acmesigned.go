@@ -17,8 +17,8 @@ import (
 // maxJWSSize limits the size of a signed request in bytes. A CSR with a hundred names needs about a tenth of it.
 const maxJWSSize = 64 << 10
 
-// signedHandler handles a request whose signature has been verified. If it returns an error, it must not have written anything,
-// because a problem is sent as a normal response.
+// signedHandler handles a request whose signature has been verified. If it returns a problem, the client receives it as the
+// response. A handler must not write to storage before it returns a problem.
 type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
 // accountKey is the public key of an account, with its thumbprint.
