@@ -184,7 +184,7 @@ func TestMySQLParameters(t *testing.T) {
 		t.Errorf("stored %s, which is not the vector", got)
 	}
 	for why, change := range map[string]object{
-		"does not take private_key":        {"private_key": "x"},
+		"does not accept private_key":      {"private_key": "x"},
 		"tls_certificate_key must contain": {"tls_certificate_key": "x"},
 		"connection_url is required":       {"connection_url": ""},
 		"cannot connect":                   {"verify_connection": true},

@@ -34,15 +34,15 @@ func TestConnectionSettings(t *testing.T) {
 		return all
 	}
 	for want, more := range map[string]object{
-		"this server knows postgresql-database-plugin only": {"plugin_name": "oracle-database-plugin"},
-		"plugin_name is required":                           {"plugin_name": ""},
-		"plugin_version must be empty":                      {"plugin_version": "v1.0.0"},
-		"connection_url is required":                        {"connection_url": ""},
-		"auth_type and service_account_json":                {"auth_type": "gcp_iam"},
-		"password_authentication must be":                   {"password_authentication": "md5"},
-		"username: a name must not contain a quote":         {"username": `a"b`},
-		"username_template":                                 {"username_template": "{{ nothing }}"},
-		"error verifying connection: login":                 {"password": "wrong"},
+		"this server supports only postgresql-database-plugin": {"plugin_name": "oracle-database-plugin"},
+		"plugin_name is required":                              {"plugin_name": ""},
+		"plugin_version must be empty":                         {"plugin_version": "v1.0.0"},
+		"connection_url is required":                           {"connection_url": ""},
+		"auth_type and service_account_json":                   {"auth_type": "gcp_iam"},
+		"password_authentication must be":                      {"password_authentication": "md5"},
+		"username: a name must not contain a quote":            {"username": `a"b`},
+		"username_template":                                    {"username_template": "{{ nothing }}"},
+		"error verifying connection: login":                    {"password": "wrong"},
 	} {
 		m.fails(engine.Update, "config/other", with(more), engine.Invalid, want)
 	}

@@ -238,10 +238,10 @@ func TestWrongTags(t *testing.T) {
 	}](t, `.A: the option "lower" does not apply to bool`)
 	wrong[struct {
 		A bool `json:"a" default:"maybe"`
-	}](t, ".A: its default: ")
+	}](t, ".A: invalid default: ")
 	wrong[struct {
 		A hex `json:"a" default:"maybe"`
-	}](t, ".A: its default: a: a hexadecimal")
+	}](t, ".A: invalid default: a: a hexadecimal")
 	wrong[struct {
 		A string `json:"a"`
 		B string `json:"b" param:"a"`
@@ -252,9 +252,9 @@ func TestWrongTags(t *testing.T) {
 	}](t, `two parameters called "b"`)
 	wrong[struct {
 		Login login `old:"ttl,max_ttl"`
-	}](t, `ever called ["max_ttl"]`)
+	}](t, `former name ["max_ttl"]`)
 	wrong[struct {
 		At time.Time `json:"at"`
-	}](t, ".At: a time.Time has no parameters")
-	wrong[struct{ Hidden hidden }](t, ".Hidden: a param_test.hidden has no parameters")
+	}](t, ".At: time.Time has no parameters")
+	wrong[struct{ Hidden hidden }](t, ".Hidden: param_test.hidden has no parameters")
 }

@@ -171,7 +171,7 @@ func TestCiphertextErrors(t *testing.T) {
 		with("plaintext", "s3cr?t"):            "failed to base64-decode plaintext: illegal base64 data at input byte",
 		with("plaintext", fox, "context", "?"): "failed to base64-decode context",
 		with("plaintext", fox, "key_version", 1, "associated_data", ""): "", // min_encryption_version is 0, but version 1 is too old to decrypt
-		with("plaintext", fox, "key_version", 3):                        "there is no version 3 for encryption: the latest is 2",
+		with("plaintext", fox, "key_version", 3):                        "version 3 is not available for encryption: the latest version is 2",
 		with("plaintext", fox, "key_version", -1):                       "requested version for encryption is negative",
 	} {
 		refused(t, m, "PUT encrypt/k", body, want)

@@ -138,7 +138,7 @@ func TestSignErrors(t *testing.T) {
 		{"PUT sign/e/md5", with("input", fox), "unsupported hash algorithm"},
 		{"PUT sign/e", with("input", fox, "marshaling_algorithm", "xml"), "invalid marshaling type"},
 		{"PUT sign/e", with("input", fox, "key_version", 1), "version 1 can no longer be used for signing"},
-		{"PUT sign/e", with("input", fox, "key_version", 3), "there is no version 3 for signing"},
+		{"PUT sign/e", with("input", fox, "key_version", 3), "version 3 is not available for signing"},
 		{"PUT verify/e", with("input", fox, "signature", sig), "ciphertext or signature version is disallowed by policy (too old)"},
 		{"PUT verify/e", with("input", fox, "signature", "x"), "invalid signature: no prefix"},
 		{"PUT verify/e", with("input", fox, "signature", "vault:v2:?"), "invalid base64 signature value"},
@@ -219,7 +219,7 @@ func TestHMAC(t *testing.T) {
 		t.Errorf("verified %v", verified)
 	}
 	refused(t, m, "PUT hmac/hmac/sha1", with("input", fox), "unsupported hash algorithm")
-	refused(t, m, "PUT hmac/hmac", with("input", fox, "key_version", 9), "there is no version 9 for HMAC")
+	refused(t, m, "PUT hmac/hmac", with("input", fox, "key_version", 9), "version 9 is not available for HMAC")
 	refused(t, m, "PUT verify/hmac", with("input", fox, "hmac", "x"), "invalid HMAC to verify: no prefix")
 	refused(t, m, "PUT encrypt/hmac", with("plaintext", fox), "message encryption not supported for key type hmac")
 }

@@ -63,7 +63,7 @@ func (c *session) failure(err error) error {
 		f = &dbms.Failure{Text: "the database did not respond: " + cause(err)}
 	}
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		f.Text = fmt.Sprintf("the database returned an error: %.500s (error %d)", e.Message, e.Number)
+		f.Text = fmt.Sprintf("the database rejected the request: %.500s (error %d)", e.Message, e.Number)
 		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
 		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
 			f.Text = fmt.Sprintf("the database rejected a statement (error %d). Its message is hidden, because it may contain the password: check the statement's syntax", e.Number)

@@ -246,7 +246,7 @@ func (d db) errorsHidePassword(t *testing.T) {
 	for _, statement := range []string{`ALTER USER x NOTHING '{{password}}'`, `DROP USER '{{password}}'`, `SET @p = '{{password}}'; SET sql_mode = @p`} {
 		for _, password := range []string{"Zq8-Wx7-Vy6", `Z'q'8'W'x'7`} {
 			err := d.admin(t, "").Run(t.Context(), []string{statement}, dbms.Values{Name: "x", Password: dbms.Secret(password)})
-			if f := failure(t, err, "the database re"); strings.ContainsAny(f.Text, "ZqW") {
+			if f := failure(t, err, "the database rejected"); strings.ContainsAny(f.Text, "ZqW") {
 				t.Errorf("%s: %v", statement, err)
 			}
 		}

@@ -65,7 +65,7 @@ func TestConfigure(t *testing.T) {
 // machine, or send the password elsewhere. No refusal tells the password.
 func TestLessonConnectionStringsReadNoFiles(t *testing.T) {
 	for url, why := range map[string]string{
-		"host=db user=u passfile=/etc/passwd":                               "passfile is refused",
+		"host=db user=u passfile=/etc/passwd":                               "passfile is not allowed",
 		"host=db user=u service=x servicefile=/etc/x":                       "is not allowed",
 		"host=db user=u sslkey=/root/key":                                   "use private_key instead",
 		"host=db user=u sslcert=/root/cert":                                 "use tls_certificate instead",
@@ -86,9 +86,9 @@ func TestLessonConnectionStringsReadNoFiles(t *testing.T) {
 		"host=db user=u sslmode=none":                                       "sslmode must be",
 		"host=db user=u target_session_attrs=standby":                       "target_session_attrs",
 		"host=db user=u connect_timeout=-1":                                 "connect_timeout",
-		"host=db user=u application_name={{password}}":                      "nothing in application_name",
-		"host={{password}} user=u":                                          "nothing in host",
-		"host=db user={{password}}":                                         "nothing in user",
+		"host=db user=u application_name={{password}}":                      "invalid value for application_name",
+		"host={{password}} user=u":                                          "invalid value for host",
+		"host=db user={{password}}":                                         "invalid value for user",
 		"host=db user=u require_auth='x y'":                                 "require_auth",
 		"host=db user=u channel_binding=never":                              "channel_binding",
 		"host=db user=u 'a b'=c":                                            "it must be",

@@ -37,7 +37,7 @@ func running(err error, secrets []string) error {
 	if !ok {
 		return &dbms.Failure{Text: "the database did not respond: " + cause(err), Doubt: true}
 	}
-	text := "the database returned an error: " + pg.Message + " (SQLSTATE " + pg.Code + ")"
+	text := "the database rejected the request: " + pg.Message + " (SQLSTATE " + pg.Code + ")"
 	// A syntax error shows the word that it stands at: a password that no quotes
 	// surround, or a part of one.
 	if pg.Code == syntaxError || slices.ContainsFunc(secrets, func(secret string) bool { return dbms.Reveals(pg.Message, secret) }) {
