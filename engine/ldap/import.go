@@ -29,13 +29,13 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		return err
 	}
 	if err := takeover.Each(ctx, from, "role/", func(name string, _ takeover.Record) error {
-		into.Lost("role/"+name, "not imported: dynamic roles are not supported. Revoke its leases on the old server before the switch")
+		into.Lost("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before the switch")
 		return nil
 	}); err != nil {
 		return err
 	}
 	if err := takeover.Each(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.Lost("library/"+name, "not imported: libraries of service accounts are not supported. Check its accounts in before the switch, then create a static role for each")
+		into.Lost("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each")
 		return nil
 	}); err != nil {
 		return err
@@ -62,19 +62,19 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.Blank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
-	if old.ignoresCertificates() { // refusing it would lose a bindpass that nobody else knows
+	if old.ignoresCertificates() { // rejecting the config would lose the only copy of bindpass
 		r.Set("starttls", true)
 		into.Alert(configKey, "imported with starttls=true, because it has a certificate and an ldap:// URL: check that the directory supports StartTLS")
 	}
 	stored, err := into.TryWrite(ctx, configKey, r)
 	if err == nil && !stored {
-		into.Alert(configKey, "no password of this mount is rotated until you write its config. If the old server has rotated bindpass, reset it in the directory")
+		into.Alert(configKey, "no passwords are rotated in this mount until you write its config. If the old server has rotated bindpass, reset that password in the directory")
 	}
 	return err
 }
 
-// serverURLs removes the DN and the query from each URL of a list. Vault accepts and ignores them.
-// A part without a host is the rest of a DN.
+// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores them. A part without
+// a host is the remainder of a DN that contains commas.
 func serverURLs(list string) string {
 	var servers []string
 	for part := range strings.SplitSeq(list, ",") {
@@ -107,7 +107,7 @@ func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Targe
 			return from.Return("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.Lost("static-role/"+name, "not imported: only a rotation by binddn with a rotation_period is supported. Read its credentials on the old server before the switch")
+			into.Lost("static-role/"+name, "not imported: a static role must be rotated by binddn and have a rotation_period. Read its credentials on the old server before the switch")
 			return nil
 		}
 		all = append(all, old)
@@ -115,7 +115,7 @@ func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	}); err != nil {
 		return err
 	}
-	// Of two roles for one entry, the one that rotated last has the valid password.
+	// If two roles manage the same entry, the role that rotated last has the valid password.
 	slices.SortStableFunc(all, func(a, b *vaultRole) int { return b.Last.Compare(a.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -125,7 +125,7 @@ func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	return nil
 }
 
-// store keeps the role's passwords and the time of its next rotation.
+// store imports the role with its passwords and the time of its next rotation.
 func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	r := &role{name: old.name, Username: old.Username, DN: old.DN, Period: int64(old.Period / time.Second),
 		Password: old.Password, LastPassword: old.LastPassword, Skipped: old.Password == "", Planned: old.Next.Unix()}
@@ -145,7 +145,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return nil
 	}
 	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
-		into.Lost("static-role/"+old.name, "not imported: another static role has changed the password of the same entry since. Read the credentials of that one")
+		into.Lost("static-role/"+old.name, "not imported: another static role rotated the same entry's password more recently. Read that role's credentials instead")
 		return nil
 	} else if err != nil {
 		return err
