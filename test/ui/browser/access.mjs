@@ -65,7 +65,7 @@ export async function policies() {
 async function formOfRules(page) {
   const rules = page.getByRole('region', { name: 'Rules' })
   await retype(text(page), '{"path": {}}')
-  await page.getByText('This text cannot be shown as a form').waitFor()
+  await page.getByText('This policy cannot be shown as a form').waitFor()
   await retype(text(page), '# who pays\npath "secret/data/payments/*" {\n  capabilities = ["read"]\n}\n')
   await until('the form follows', async () => await rules.getByLabel('Path 1').inputValue() === 'secret/data/payments/*')
   await rules.getByRole('button', { name: 'Add a path' }).click()

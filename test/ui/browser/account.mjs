@@ -22,7 +22,7 @@ export const password = inWorld(async () => {
   const page = await openAsAda('?namespace=staff')
   await openAccount(page)
   await changePassword(page, first, 'new one', 'new on')
-  await page.getByRole('alert').filter({ hasText: 'differ' }).waitFor()
+  await page.getByRole('alert').filter({ hasText: 'do not match' }).waitFor()
   await changePassword(page, 'wrong', 'new one')
   await page.getByRole('alert').filter({ hasText: 'Current password is wrong' }).waitFor()
   await both(page, 'account')

@@ -51,7 +51,7 @@ export async function sshCA() {
   await page.getByText('hosts/config/ca already exists, and was not changed.').waitFor()
   await page.getByLabel('Request', { exact: true }).selectOption('Delete config/ca')
   await page.getByRole('button', { name: 'Delete', exact: true }).click()
-  await page.getByRole('alertdialog').getByText('only a snapshot can bring it back').waitFor()
+  await page.getByRole('alertdialog').getByText('only a snapshot can restore it').waitFor()
   await both(page, 'delete-ssh-ca')
   equal((await api('GET', 'hosts/config/ca')).data, data, 'the CA before the confirmation')
   await confirm(page, 'Delete', 'config/ca')

@@ -116,7 +116,7 @@ export async function fullHour() {
     await route.fulfill({ response, json: { ...await response.json(), data: report } })
   })
   await page.getByRole('tab', { name: 'Health' }).click()
-  await page.getByText('Shaded times are incomplete: they lack data from vault-2.').waitFor()
+  await page.getByText('Shaded periods are incomplete: they lack data from vault-2.').waitFor()
   for (const title of titles) await chart(page, title).locator('canvas').waitFor()
   equal([await figure(page, 'Server errors'), await figure(page, 'Leases')], ['42 in 1 hour', '1,918'], 'figures')
   equal((await legend(page, 'Request rate', 'vault-2'))[0], '—', 'the current rate of the sealed node')

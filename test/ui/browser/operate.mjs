@@ -46,7 +46,7 @@ export async function audit() {
 
   await page.getByRole('tab', { name: 'Devices' }).click()
   await page.getByRole('button', { name: 'Enable device' }).click()
-  await page.getByText('The API may only create files in the usual audit log folders').waitFor()
+  await page.getByText('The API can create files only in the standard audit log directories').waitFor()
   await both(page, 'audit-devices')
 }
 
@@ -172,7 +172,7 @@ export async function seal(note) {
     await share('New unseal keys', key)
   }
   const dialog = page.getByRole('dialog', { name: 'Save these now' })
-  await dialog.getByText('Until then the old shares stay valid').waitFor()
+  await dialog.getByText('Until then, the old shares stay valid').waitFor()
   await both(page, 'rekey-done')
   const fresh = []
   for (let i = 1; i <= n; i++) {

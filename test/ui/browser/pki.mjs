@@ -110,7 +110,7 @@ export async function intermediate() {
   await page.getByRole('button', { name: 'Cancel' }).click()
   await page.getByLabel('Signed certificate').fill(root)
   await page.getByRole('button', { name: 'Import certificate' }).click()
-  await page.getByText('None of these certificates is new').waitFor()
+  await page.getByText('The input contains no new certificate').waitFor()
   await page.getByLabel('Signed certificate').fill(data.certificate)
   await page.getByRole('button', { name: 'Import certificate' }).click()
   await arrived('Between Two')

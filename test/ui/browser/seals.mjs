@@ -41,7 +41,7 @@ const row = (page, name, text) => page.getByRole('row').filter({ has: page.getBy
 
 export async function withShares() {
   const node = setting.multiseal.withShares
-  const kept = await initialize(node, 'seals-shares', 'They also unseal a server whose seals fail', 'unseal the cluster and open every snapshot')
+  const kept = await initialize(node, 'seals-shares', 'They can also unseal a server whose seals fail', 'unseal the cluster and decrypt every snapshot')
   await appendFile(node.config, `seal "static" {\n  name = "spare"\n  current_key_id = "spare"\n  current_key = "${'ab'.repeat(32)}"\n}\n`)
   await loseKeys(node)
 
@@ -56,7 +56,7 @@ export async function withShares() {
   await page.getByRole('heading', { name: 'Sign in' }).waitFor()
 
   await openSealTab(page, kept['Initial root token'])
-  await page.getByText('The recovery keys unseal a node and open every snapshot.').waitFor()
+  await page.getByText('The recovery keys can unseal a node and decrypt every snapshot.').waitFor()
   await row(page, 'usb', 'bad settings').waitFor()
   await row(page, 'shamir', 'healthy').waitFor()
   await row(page, 'spare', 'to be added').waitFor()
@@ -85,7 +85,7 @@ export async function withoutShares() {
   await rename(join(node.keys, 'nas.lost'), join(node.keys, 'nas'))
   await page.getByRole('heading', { name: 'Sign in' }).waitFor({ timeout: 90_000 }) // the pause between retries grows to 30 s
   await openSealTab(page, kept['Initial root token'])
-  await page.getByText('The recovery keys decrypt nothing.').waitFor()
+  await page.getByText('The recovery keys cannot decrypt any data.').waitFor()
   await row(page, 'nas', 'healthy').waitFor()
   await row(page, 'usb', 'bad settings').waitFor()
   await page.getByRole('link', { name: 'Strongroom', exact: true }).click()

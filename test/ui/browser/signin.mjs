@@ -136,7 +136,7 @@ export async function certificate(note) {
   equal(await ways(without), ['Badges (badges)', 'Token', 'Another method'], 'the methods')
   await both(without, 'sign-in-certificate')
   await go(without, 'Sign in with my certificate')
-  await without.getByRole('alert').filter({ hasText: 'No role accepts the certificate' }).waitFor()
+  await without.getByRole('alert').filter({ hasText: 'No role accepts your browser’s certificate' }).waitFor()
 
   await holding(home, url + '/ui/secrets', async (page) => {
     await page.getByLabel('Method').selectOption('Badges (badges)')

@@ -109,7 +109,7 @@ export const importedCa = () => withMount('ssh-import', 'ssh', async () => {
   const sent = watchWrites(page)
   await click(page, 'button', 'Delete CA')
   const dialog = page.getByRole('alertdialog')
-  await dialog.getByText('only a snapshot can bring it back').waitFor()
+  await dialog.getByText('only a snapshot can restore it').waitFor()
   equal([await dialog.getByRole('button', { name: 'Delete' }).isDisabled(), sent], [true, []], 'the button and the requests before the name is typed')
   await confirm(page, 'Delete', 'ssh-import')
   await page.getByRole('button', { name: 'Generate CA' }).waitFor()

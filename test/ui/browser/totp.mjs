@@ -39,7 +39,7 @@ export const generated = () => withMount('totp-day', 'totp', async () => {
 
   await currentCode(page, url)
   equal([await page.getByRole('img', { name: 'QR code' }).count(), await fact(page, 'Account name').innerText()], [0, 'ada@example.com'], 'QR codes and the account')
-  await checkCode(page, code(url, 0), 'The code is wrong or has expired.')
+  await checkCode(page, code(url, 0), 'The code is invalid or has expired.')
   const used = code(url)
   await checkCode(page, used, 'The code is valid.')
   await look(page, 'totp-key')

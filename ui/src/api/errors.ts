@@ -39,7 +39,7 @@ export function explain(error: unknown): { what: string; next?: string } {
   switch (error.status) {
     case 0:
       return {
-        what: 'The server did not answer.',
+        what: 'The server did not respond.',
         next: 'Check that it is running and that you are connected (a port-forward may have ended), then try again.',
       }
     case 403:

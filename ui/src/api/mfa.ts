@@ -26,7 +26,7 @@ export async function validate(needs: Needs, namespace: string, codes: Record<st
   const body = { mfa_request_id: needs.mfa_request_id, mfa_payload: payload }
   const { auth } = await write('sys/mfa/validate', body, { token: '', namespace }).catch(withoutMfaPrefix)
   if (auth) return auth.client_token
-  throw new Error('The server accepted the code but gave no token.')
+  throw new Error('The server accepted the code but returned no token.')
 }
 
 /** Rethrows an error. A refused code is a 403 whose text gives the reason, so it must not read as a denial by policy. */

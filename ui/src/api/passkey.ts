@@ -13,8 +13,8 @@ export async function passkey(needs: Needs, namespace: string, method: string, m
 
 /** Has the browser answer. Errors are for the reader. */
 export async function ask(question: Question, make: boolean): Promise<string> {
-  if (!window.isSecureContext) throw new Error('Passkeys work only on pages that begin with https://. Open this page with https://.')
-  if (!window.PublicKeyCredential?.parseCreationOptionsFromJSON) throw new Error('This browser is too old for passkeys. Update it, or use another.')
+  if (!window.isSecureContext) throw new Error('Passkeys require HTTPS. Open this page with https://.')
+  if (!window.PublicKeyCredential?.parseCreationOptionsFromJSON) throw new Error('This browser is too old for passkeys. Update it, or use another browser.')
   try {
     const answer = make
       ? await navigator.credentials.create({ publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(question as PublicKeyCredentialCreationOptionsJSON) })
@@ -28,8 +28,8 @@ export async function ask(question: Question, make: boolean): Promise<string> {
 /** Browsers do not say more, so that no page learns which passkeys someone has. */
 function said(e: unknown) {
   const name = e instanceof DOMException ? e.name : ''
-  if (name === 'NotAllowedError') return 'The browser got no passkey: the dialog was closed, or took too long. Try again.'
-  if (name === 'InvalidStateError') return 'This device has a passkey for you already.'
-  if (name === 'SecurityError') return `The passkeys are not for ${location.origin}. An administrator has to add it to the origins of the method.`
+  if (name === 'NotAllowedError') return 'The browser did not return a passkey: the dialog was closed or timed out. Try again.'
+  if (name === 'InvalidStateError') return 'This device already has a passkey for your account.'
+  if (name === 'SecurityError') return `Passkeys are not enabled for ${location.origin}. An administrator must add it to the origins of the method.`
   return `The browser could not use a passkey: ${e instanceof Error ? e.message : e}`
 }

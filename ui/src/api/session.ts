@@ -94,7 +94,7 @@ class Session {
     sessionStorage.removeItem(storageKey)
     sessionStorage.removeItem(homeKey)
     this.change({ kind: 'out', reason })
-    for (const w of this.waiting.splice(0)) w.stop(new Error('You signed out before this was finished.'))
+    for (const w of this.waiting.splice(0)) w.stop(new Error('You signed out before this action finished.'))
   }
 
   /** Forgets the token and asks for another, over the page. */

@@ -52,7 +52,7 @@ export function useGuard(): [Guard, ReactNode] {
 
 const unchecked = ({ kind, name }: NewRecord): Question => ({
   title: `Overwrite ${name} if it exists?`,
-  text: `Your token may not check whether this name is taken. If the ${kind} already exists, your input overwrites it. This cannot be undone.`,
+  text: `Your token is not allowed to check whether this name is taken. If the ${kind} already exists, your input overwrites it. This cannot be undone.`,
   action: 'Create or overwrite',
   typed: name,
 })

@@ -57,9 +57,9 @@ const capabilities: [string, string][] = [
   ['delete', 'delete'],
   ['list', 'list names'],
   ['recover', 'read a loaded snapshot, and recover from it'],
-  ['sudo', 'use paths that need root protection'],
+  ['sudo', 'use root-protected paths'],
   ['deny', 'no access, even if another rule allows it'],
-  ['subscribe', 'receive events of these paths'],
+  ['subscribe', 'receive events for these paths'],
 ]
 const options = (pairs: [string, string][], type: string): Completion[] => pairs.map(([label, detail]) => ({ label, detail, type }))
 

@@ -80,7 +80,7 @@ function Setup({ app, enrolment, current, namespace, onClose }: { app: App; enro
         {current && (
           <TextField
             label="Code from your current app"
-            hint={`The code of your existing entry for ${label(current)}. It proves that this is you.`}
+            hint={`The code of your existing entry for ${label(current)}. It confirms your identity.`}
             value={currentCode}
             onChange={setCurrentCode}
             inputMode="numeric"

@@ -47,7 +47,7 @@ export function Passkeys({ namespace }: { namespace: string }) {
           />
         )}
       </Loaded>
-      {keys.length === 1 && <p className="card-body muted">Add a second one, so that you can sign in when a device is lost.</p>}
+      {keys.length === 1 && <p className="card-body muted">Add a second passkey, so that you can still sign in if you lose a device.</p>}
       {adding && <Add keys={keys} namespace={namespace} onClose={() => add(false)} onDone={changed} />}
       {deleting && (
         <Confirm
@@ -90,12 +90,12 @@ function Add({ keys, namespace, onClose, onDone }: { keys: Key[]; namespace: str
       >
         {next ? (
           <>
-            <p>Now create the new one, on this device, another device or a security key.</p>
-            <TextField label="Name" hint="Such as the device that keeps it." value={name} onChange={setName} autoFocus />
+            <p>Now create the new passkey on this device, another device or a security key.</p>
+            <TextField label="Name" hint="For example, the device that stores it." value={name} onChange={setName} autoFocus />
           </>
         ) : (
           <>
-            <p>First use a passkey that you have.</p>
+            <p>First, confirm your identity with an existing passkey.</p>
             {methods.length > 1 && <Select label="For" value={method_id} onChange={choose} options={methods.map(([value, label]) => ({ value, label }))} />}
           </>
         )}

@@ -27,7 +27,9 @@ export function Password({ loginPath, namespace }: { loginPath: string; namespac
           user ? (
             <ChangePassword mount={user.mount} username={user.name} namespace={namespace} />
           ) : (
-            <p className="muted">This session has no password that you can change here. A directory or an identity provider manages its own passwords.</p>
+            <p className="muted">
+              This session has no password that you can change here. If your account comes from a directory or an identity provider, change the password there.
+            </p>
           )
         }
       </Loaded>
@@ -46,10 +48,12 @@ function ChangePassword({ mount, username, namespace }: { mount: string; usernam
   const [values, setValues] = useState(empty)
   const change = async () => {
     const { repeat, ...body } = values
-    if (repeat !== body.password) throw new FieldError('repeat', 'The two new passwords differ.')
+    if (repeat !== body.password) throw new FieldError('repeat', 'The new passwords do not match.')
     await writeIn('auth/userpass', mount, 'self/password', body, { namespace }).catch((e) => {
       if (!isForbidden(e)) throw e
-      throw new Error('The password was not changed. Too many wrong passwords have locked your account, or a policy denies this. Ask an administrator.')
+      throw new Error(
+        'The password was not changed. Either your account is locked after too many failed attempts, or a policy denies the change. Ask an administrator.',
+      )
     })
     setValues(empty)
     toast('Password changed. Your other sessions stay signed in.')

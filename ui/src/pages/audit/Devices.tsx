@@ -20,7 +20,7 @@ export function Devices() {
       {(data) => (
         <div className="stack">
           {data.length === 1 && (
-            <Note>With a single device, the server refuses all requests while it cannot write to that device. Add a second one, such as a socket.</Note>
+            <Note>With a single device, the server refuses all requests whenever it cannot write to that device. Add a second device, such as a socket.</Note>
           )}
           <div className="card">
             <div className="card-head">
@@ -117,7 +117,7 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
       >
         {allowed === false ? (
           <p className="muted">
-            The API may only create files in the usual audit log folders, such as /var/log/vault. Define other devices in the server configuration.
+            The API can create files only in the standard audit log directories, such as /var/log/vault. Define other devices in the server configuration.
           </p>
         ) : (
           <Select
@@ -132,8 +132,8 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
         )}
         {config?.suggested_audit_file === '' && type === 'file' && (
           <Note kind="warn">
-            The server could not write any of its audit log directories when it started. On each node, create <code>/var/log/strongroom</code> for the server’s
-            user, or set <code>audit_directories</code> in the configuration.
+            The server could not write to any of its audit log directories when it started. On each node, create <code>/var/log/strongroom</code> for the
+            server’s user, or set <code>audit_directories</code> in the configuration.
           </Note>
         )}
         <TextField label={named.label} hint={named.hint} value={option} onChange={setOption} code />

@@ -41,7 +41,7 @@ export function Hash({ onFind }: { onFind?: (hash: string) => void }) {
             hint="A secret value, a token or an accessor. The server does not store it."
           />
         </div>
-        {at && !may && <Note>Your token may not compute hashes of {at}.</Note>}
+        {at && !may && <Note>Your token is not allowed to compute hashes for {at}.</Note>}
       </ActForm>
       {hash && (
         <div className="stack-s" role="status">

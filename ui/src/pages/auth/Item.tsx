@@ -39,7 +39,7 @@ function MethodTrail({ at }: { at: string }) {
 function AppRoleCredentials({ at, name }: { at: string; name: string }) {
   return (
     <div>
-      <PageHead above={<MethodTrail at={at} />} title={name} about="You see only the credentials that your token may get." />
+      <PageHead above={<MethodTrail at={at} />} title={name} about="You see only the credentials that your token is allowed to get." />
       <AppRole at={at} role={name} />
     </div>
   )

@@ -28,10 +28,10 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
   return (
     <div className="card pad stack">
       <p className="muted">
-        This signs in and revokes the new token at once.{' '}
+        This signs in and revokes the new token immediately.{' '}
         {kubernetes
-          ? 'It checks that the server reaches the Kubernetes API, may create TokenReviews, and that the role accepts this service account.'
-          : 'It checks that the server knows the keys of the issuer and that the role accepts this token.'}{' '}
+          ? 'It checks that the server can reach the Kubernetes API and create TokenReviews, and that the role accepts this service account.'
+          : 'It checks that the server has the issuer’s keys and that the role accepts this token.'}{' '}
         The audit log records it like any other sign-in.
       </p>
       <ActForm action="Test" disabled={!chosen || !jwt.trim()} onSubmit={test}>
@@ -90,10 +90,6 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
 function refused(e: unknown, kubernetes: boolean) {
   if (!isForbidden(e)) return e
   return new Error(
-    `The method did not accept this token. ${
-      kubernetes
-        ? 'Check that the role names its service account and namespace, that it has not expired, and that the server may create TokenReviews in the Kubernetes API.'
-        : 'Check its expiry and issuer, and the claims that the role requires.'
-    } See the server log for details.`,
+    `The method did not accept this token. ${kubernetes ? 'Check that the role lists its service account and namespace, that the token has not expired, and that the server may create TokenReviews in the Kubernetes API.' : 'Check its expiry and issuer, and the claims that the role requires.'} See the server log for details.`,
   )
 }

@@ -30,7 +30,7 @@ export default function Methods() {
     <Loaded of={found}>
       {() => (
         <div>
-          <PageHead title="Auth methods" about="Auth methods verify who signs in. Their roles assign policies.">
+          <PageHead title="Auth methods" about="Auth methods verify the identity of users and applications. Their roles assign policies.">
             {mayEnable && (
               <Button look="primary" icon="plus" onPress={() => setAsk({ what: 'enable' })} data-create>
                 Enable method
@@ -108,7 +108,13 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
           <Select label="Type" value={type} onChange={setType} options={types.auth.map((t) => ({ value: t, label: t }))} hint={kinds[type]?.about} />
         ) : (
           error && (
-            <TextField label="Type" value={type} onChange={setType} hint={kinds[type]?.about ?? 'Your token may not list the types of this server.'} code />
+            <TextField
+              label="Type"
+              value={type}
+              onChange={setType}
+              hint={kinds[type]?.about ?? 'Your token is not allowed to list the types that this server supports.'}
+              code
+            />
           )
         )}
         <TextField label="Path" hint={`Mount path. Default: ${type}/`} value={path} onChange={setPath} code />

@@ -66,7 +66,7 @@ export const kinds: Record<string, Kind> = {
     ),
   },
   jwt: {
-    about: 'Programs sign in with a JWT from a trusted issuer.',
+    about: 'Applications sign in with a JWT from a trusted issuer.',
     config: true,
     settings: ['oidc_discovery_url', 'oidc_discovery_ca_pem', 'jwks_url', 'jwks_ca_pem', 'jwt_validation_pubkeys', 'bound_issuer', 'default_role'],
     login: true,
@@ -79,7 +79,7 @@ export const kinds: Record<string, Kind> = {
     items: roles(['role_type', 'user_claim', 'allowed_redirect_uris', 'oidc_scopes', 'bound_claims', 'groups_claim'], ['user_claim', 'allowed_redirect_uris']),
   },
   approle: {
-    about: 'Programs sign in with a role ID and a secret ID.',
+    about: 'Applications sign in with a role ID and a secret ID.',
     items: [{ ...role(['bind_secret_id', 'secret_id_ttl', 'secret_id_num_uses']), param: '{role_name}' }],
   },
   userpass: {
@@ -111,7 +111,7 @@ export const kinds: Record<string, Kind> = {
     items: [
       mapping(
         'team',
-        'The slug of the team, as in its URL on GitHub. “default” applies to every member of the organization.',
+        'The team’s slug, as in its URL on GitHub. “default” applies to every member of the organization.',
         'Its members can still sign in, without these policies.',
       ),
       mapping('user', 'The username on GitHub.', 'They can still sign in, without these policies.'),

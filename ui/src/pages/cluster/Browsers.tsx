@@ -86,7 +86,7 @@ function Cors() {
               <Check checked={credentials ?? now.allow_credentials ?? false} onChange={setCredentials}>
                 Allow client certificates
               </Check>
-              {lines(text).includes('*') && <Note kind="warn">Every website that a user opens may then send requests to this server.</Note>}
+              {lines(text).includes('*') && <Note kind="warn">Every website that a user opens can then send requests to this server.</Note>}
             </ActForm>
             {ending && (
               <Confirm
@@ -178,7 +178,7 @@ function Headers() {
                   add(false)
                 }}
               >
-                <Note kind="warn">A Content-Security-Policy replaces the strict one of the UI. A wrong one prevents the UI from loading.</Note>
+                <Note kind="warn">A Content-Security-Policy header replaces the UI’s strict default. An incorrect value can prevent the UI from loading.</Note>
                 <TextField label="Header" value={name} onChange={setName} code autoFocus />
                 <TextArea label="Values" hint="One per line." value={values} onChange={setValues} rows={2} code />
               </ActForm>

@@ -205,7 +205,12 @@ function Shares<T>({
           await onAnswer(answer)
         }}
       >
-        <SecretField label={label} value={share} onChange={setShare} hint="Each owner enters their share, here or elsewhere with the same nonce." />
+        <SecretField
+          label={label}
+          value={share}
+          onChange={setShare}
+          hint="Each owner enters their share, either here or in another session with the same nonce."
+        />
       </ActForm>
     </>
   )
@@ -272,7 +277,7 @@ export function Rekey({ recovery, n, t }: { recovery: boolean; n: number; t: num
         >
           <p>
             {made.verification_required
-              ? 'These shares are not shown again. Give each one to its owner, who enters it here next. Until then the old shares stay valid.'
+              ? 'These shares are not shown again. Give each one to its owner, who must then enter it here. Until then, the old shares stay valid.'
               : 'The old shares no longer work. The new ones are not shown again: give each one to its owner.'}
           </p>
           {!!made.pgp_fingerprints?.length && (
@@ -295,13 +300,13 @@ export function GenerateRoot() {
     <>
       <Ceremony
         title="A new root token"
-        about="For emergencies: the owners of the unseal keys create one together. Revoke it when you are done."
+        about="For emergencies: the key holders generate a root token together. Revoke it when you are done."
         begin={at}
         update="sys/generate-root/update"
         done={async (a) => {
           if (!otp)
             throw new Error(
-              `The token was created, but the one-time password is where this was started. Decode it there: vault operator generate-root -decode=${a.encoded_token} -otp=…`,
+              `The token was created, but the one-time password is in the session that started the operation. Decode it there: vault operator generate-root -decode=${a.encoded_token} -otp=…`,
             )
           const answer = await request<SysDecodedToken>('POST', 'sys/decode-token', { body: { encoded_token: a.encoded_token, otp }, token: '' })
           setToken(answer.data.token)

@@ -60,7 +60,7 @@ export function Metrics({ mayHistory }: { mayHistory: boolean }) {
           label="Leases by mount"
           rows={leases(data)}
           id={(r) => `${r.namespace} ${r.mount}`}
-          empty={<p className="card-body muted">None at the last count. Only the active node counts leases.</p>}
+          empty={<p className="card-body muted">There were none at the last count. Only the active node counts leases.</p>}
           columns={[
             { head: 'Mount', cell: (r) => <code>{r.mount}</code> },
             { head: 'Namespace', cell: (r) => r.namespace },

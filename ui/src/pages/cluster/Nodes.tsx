@@ -39,13 +39,15 @@ export function Nodes() {
             ) : pilot.healthy ? (
               <Note kind="good">
                 All nodes are healthy.{' '}
-                {pilot.failure_tolerance === 0 ? 'The cluster cannot survive losing one.' : `The cluster survives the loss of ${pilot.failure_tolerance}.`}
+                {pilot.failure_tolerance === 0
+                  ? 'The cluster cannot survive the loss of a node.'
+                  : `The cluster survives the loss of ${pilot.failure_tolerance}.`}
               </Note>
             ) : (
               <Note kind="warn">
                 Some nodes are unhealthy.{' '}
                 {pilot.failure_tolerance === 0
-                  ? 'The cluster cannot survive losing another one.'
+                  ? 'The cluster cannot survive the loss of another node.'
                   : `The cluster survives the loss of ${pilot.failure_tolerance} more.`}
               </Note>
             ))}
@@ -137,7 +139,7 @@ export function Nodes() {
               onClose={close}
               run={(confirmed) => write('sys/storage/raft/remove-peer', { server_id: ask.node_id }, confirmed).then(changed)}
             >
-              It leaves the cluster at once and cannot rejoin with its current data. Only remove nodes that are permanently lost.
+              It leaves the cluster immediately and cannot rejoin with its current data. Only remove nodes that are permanently lost.
             </Confirm>
           )}
           {ask === 'step-down' && (
@@ -174,12 +176,12 @@ function contact(text: string) {
 function Join({ leader, onClose }: { leader: string; onClose: () => void }) {
   return (
     <Dialog title="Add a node" onClose={onClose} wide>
-      <p>Configure and start the new node, then unseal it with the same keys. It gets a vote once it is up to date.</p>
+      <p>Configure and start the new node, then unseal it with the same keys. It becomes a voter once it has caught up.</p>
       <Snippet
         title="In its configuration"
         text={`storage "raft" {\n  path    = "/var/lib/strongroom"\n  node_id = "node-4"\n  retry_join {\n    leader_api_addr = "${leader}"\n  }\n}`}
       />
-      <Snippet title="Or run this on a new node that is not set up yet; its web UI offers the same" text={`vault operator raft join ${leader}`} />
+      <Snippet title="Or run this on a new, uninitialized node (you can also join from its web UI)" text={`vault operator raft join ${leader}`} />
       <div className="buttons">
         <Button look="primary" onPress={onClose}>
           Close

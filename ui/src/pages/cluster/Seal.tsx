@@ -35,7 +35,8 @@ export function Seal() {
             [data.recovery_seal ? 'Recovery keys' : 'Unseal keys', `${data.t} of ${data.n} shares`],
             [
               'If every seal fails',
-              data.recovery_seal && (data.shares_unseal ? 'The recovery keys unseal a node and open every snapshot.' : 'The recovery keys decrypt nothing.'),
+              data.recovery_seal &&
+                (data.shares_unseal ? 'The recovery keys can unseal a node and decrypt every snapshot.' : 'The recovery keys cannot decrypt any data.'),
             ],
             ['Storage', data.storage_type],
             ['Cluster', data.cluster_name],
@@ -63,8 +64,8 @@ export function Seal() {
           run={(confirmed) => write('sys/seal', {}, confirmed).then(() => undefined)}
         >
           It discards its keys and serves no requests until {data.t}{' '}
-          {data.recovery_seal ? 'recovery key shares are entered, or the server is restarted' : 'shares are entered again'}. If it leads, another node takes
-          over.
+          {data.recovery_seal ? 'recovery key shares are entered, or the server is restarted' : 'shares are entered again'}. If it is the active node, another
+          node takes over.
         </Confirm>
       )}
     </div>

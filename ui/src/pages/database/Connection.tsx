@@ -33,7 +33,7 @@ export function Connection({ mount, name }: { mount: string; name: string }) {
         stored &&
         !type && (
           <Note>
-            This connection uses the plugin <code className="break">{String(stored.plugin_name)}</code>, whose parameters this page does not know. Use{' '}
+            This connection uses the plugin <code className="break">{String(stored.plugin_name)}</code>, which this page has no form for. Use{' '}
             <code>vault read</code> and <code>vault write</code> on <code className="break">{`${mount}config/${name}`}</code>.
           </Note>
         )
@@ -42,7 +42,7 @@ export function Connection({ mount, name }: { mount: string; name: string }) {
         <>
           <Reconnect mount={mount} name={name} />
           <RotateButton mount={mount} path={`rotate-root/${name}`} account={name} rotate={(ok) => writeIn('database', mount, `rotate-root/${name}`, {}, ok)}>
-            The connection user gets a new password that only this server knows. Other programs that use this account lose access.
+            The connection user gets a new password that only this server knows. Other applications that use this account lose access.
           </RotateButton>
         </>
       }

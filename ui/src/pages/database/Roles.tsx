@@ -22,7 +22,7 @@ function useConnection(mount: string, collection: string, role: string) {
   const name = names?.find((n) => n === wanted) ?? ''
   const mayRead = useMay(name && `${mount}${connections.id}/${name}`, 'read')
   const { data: connection } = useQuery({ ...record(mount, connections.id, name), enabled: mayRead })
-  const description = names?.length === 0 ? 'There is none yet. Create a connection first.' : 'The database that has the users.'
+  const description = names?.length === 0 ? 'There are no connections yet. Create one first.' : 'The database in which the users are managed.'
   return {
     type: typeOf(connection?.plugin_name),
     only,
@@ -46,7 +46,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       toFields={toFields}
       form={{
         above: !name && (
-          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. It follows the chosen connection." />
+          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. It changes with the selected connection." />
         ),
         first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
         needs: ['db_name', 'creation_statements'],
@@ -95,7 +95,7 @@ export function StaticRole({ mount, name }: { mount: string; name: string }) {
       }}
       actions={
         <RotateButton mount={mount} path={`rotate-role/${name}`} account={name} rotate={(ok) => writeIn('database', mount, `rotate-role/${name}`, {}, ok)}>
-          The user gets a new password. Programs with the old one must read the new one.
+          The user gets a new password. Applications that use the old password must fetch the new one.
         </RotateButton>
       }
     >

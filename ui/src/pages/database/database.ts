@@ -6,7 +6,7 @@ export const connections: Collection = {
   many: 'Connections',
   one: 'connection',
   about: 'The address of a database and the account that manages its users.',
-  deleted: 'Its users cannot be deleted without it. Their leases stay until a connection with this name exists again.',
+  deleted: 'Without this connection, its database users cannot be deleted. Their leases remain until a connection with this name exists again.',
 }
 export const roles: Collection = {
   id: 'roles',

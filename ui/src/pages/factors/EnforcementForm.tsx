@@ -32,7 +32,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
         onSubmit={async (guard) => {
           if (lists.mfa_method_ids.length === 0) throw new Error('Choose at least one method.')
           if (fields.every((f) => f === 'mfa_method_ids' || lists[f].length === 0)) {
-            throw new Error('Choose who needs it: a type of auth method, an auth method, a group or an entity.')
+            throw new Error('Choose who must use it: an auth method type, an auth method, a group or an entity.')
           }
           await guard.save({ kind: 'rule', under: 'identity/mfa/login-enforcement/', name: name.trim(), isNew: !rule }, (checked) =>
             write(`identity/mfa/login-enforcement/${name.trim()}`, rule ? differing(lists, before) : lists, checked),
@@ -49,7 +49,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
           onChange={set('mfa_method_ids')}
           options={known.map((m) => [m.id, `${kinds[m.type]}: ${called(m)}`])}
         />
-        <p className="muted">The rule holds for a login that any of these lists names.</p>
+        <p className="muted">The rule applies to a login that matches any of these lists.</p>
         <Checks label="Types of auth methods" value={lists.auth_method_types} onChange={set('auth_method_types')} options={types.map((t) => [t, t])} />
         <Checks
           label="Auth methods"

@@ -12,7 +12,7 @@ import { MethodForm } from './MethodForm'
 export default function Factors() {
   return (
     <div>
-      <PageHead title="Second factors" about="What people prove besides their password when they sign in." />
+      <PageHead title="Second factors" about="Additional proof of identity that users provide when they sign in." />
       <Tabs
         label="About second factors"
         tabs={[
@@ -36,8 +36,8 @@ function Methods() {
       title="Methods"
       one="method"
       may={may}
-      none="Start with a method: passkeys, or codes of an authenticator app."
-      gone="People no longer sign in with it. Their passkeys or secrets for it are deleted."
+      none="Start by creating a method: passkeys, or codes from an authenticator app."
+      gone="Users can no longer sign in with this method. Their passkeys or secrets for it are deleted."
       columns={[
         { head: 'Kind', cell: (m) => kinds[m.type] ?? m.type },
         { head: 'First use', cell: (m) => (m.enable_self_enrollment ? 'at the next sign-in' : 'by an administrator') },
@@ -62,7 +62,7 @@ function Enforcements() {
       one="rule"
       may={may}
       none={known.length ? 'Nobody needs a second factor.' : 'Create a method first.'}
-      gone="Logins that no other rule names need only the password."
+      gone="Logins that match no other rule will need only the password."
       columns={[
         {
           head: 'Any of',

@@ -14,7 +14,10 @@ export default function Identity() {
   const mayGroups = useMay('identity/group/id', 'list')
   return (
     <div>
-      <PageHead title="Entities and groups" about="An entity is a person or program, however it signs in. Groups assign policies to several entities." />
+      <PageHead
+        title="Entities and groups"
+        about="An entity represents a person or application across all auth methods. Groups assign policies to several entities."
+      />
       <Tabs
         label="About identity"
         tabs={[
@@ -91,7 +94,7 @@ function List({ of }: { of: Of }) {
               ]}
             />
           </div>
-          {rows.length > 500 && <p className="small muted">The first 500 of {rows.length.toLocaleString('en')}. Filter to see the others.</p>}
+          {rows.length > 500 && <p className="small muted">Showing the first 500 of {rows.length.toLocaleString('en')}. Filter to see the others.</p>}
           {creating && <Create of={of} onClose={() => create(false)} />}
         </div>
       )}

@@ -84,8 +84,8 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
           }}
         >
           {of === 'entity'
-            ? 'Its policies and group memberships end at once. The next sign-in creates a new entity without them.'
-            : 'Its members lose its policies with their next request.'}
+            ? 'Its policies and group memberships are removed immediately. The next sign-in creates a new entity without them.'
+            : 'Its members lose its policies on their next request.'}
         </Confirm>
       )}
       {ask === 'merge' && !isGroup(it) && <Merge into={it} onClose={() => setAsk(undefined)} onDone={changed} />}
@@ -364,7 +364,7 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
           onClose()
         }}
       >
-        <p className="muted">Their aliases and group memberships move to this entity, and they are deleted. Their policies are not copied.</p>
+        <p className="muted">Their aliases and group memberships move to this entity, and the merged entities are deleted. Their policies are not copied.</p>
         <Pick label="Entities to merge" of="entity" value={from} onChange={setFrom} without={into.id} />
       </ActForm>
     </Dialog>

@@ -9,14 +9,18 @@ export default function KubernetesEngine({ mount }: { mount: string }) {
     return (
       <ConfigPage
         mount={mount}
-        about="The Kubernetes API and the token that creates service accounts. In a pod, empty fields use the pod’s own."
+        about="The Kubernetes API address, and the token used to create service accounts. If the server runs in a pod, empty fields default to the pod’s settings."
         first={['kubernetes_host', 'kubernetes_ca_cert', 'service_account_jwt', 'disable_local_ca_jwt']}
       />
     )
   if (id === roles.id) return <Role key={path} mount={mount} name={name} />
   return (
-    <Overview mount={mount} about="Short-lived tokens of Kubernetes service accounts." collections={[roles]}>
-      <ConfigSummary mount={mount} fields={['kubernetes_host']} unset="No Kubernetes host is set. A server in a pod can use its own cluster." />
+    <Overview mount={mount} about="Short-lived tokens for Kubernetes service accounts." collections={[roles]}>
+      <ConfigSummary
+        mount={mount}
+        fields={['kubernetes_host']}
+        unset="No Kubernetes host is set. If the server runs in a pod, it can use that pod’s cluster."
+      />
     </Overview>
   )
 }

@@ -10,8 +10,8 @@ import { Copyable, LeasedCredentials } from '../engines/Credentials'
 const schema: Schema = {
   properties: {
     kubernetes_namespace: { type: 'string', description: 'Namespace of the service account. Optional if the role allows only one.' },
-    ttl: { type: 'string', format: 'duration', description: 'Empty uses the default of the role.' },
-    audiences: { type: 'array', description: 'Empty uses the default of the role.' },
+    ttl: { type: 'string', format: 'duration', description: 'Leave empty to use the role’s default.' },
+    audiences: { type: 'array', description: 'Leave empty to use the role’s default.' },
     cluster_role_binding: { type: 'boolean', description: 'Grant the ClusterRole in all namespaces.' },
   },
 }
@@ -19,7 +19,7 @@ const schema: Schema = {
 /** What revoking a lease does. Kubernetes invalidates a token only when its service account is deleted. */
 function revocation(role?: Fields) {
   const deleted = 'The generated service account is deleted, and its token stops working.'
-  const kept = 'A token of an existing service account cannot be revoked: it works until it expires.'
+  const kept = 'A token for an existing service account cannot be revoked: it works until it expires.'
   if (role && !role.service_account_name) return { text: deleted, done: 'Revoked. The service account was deleted.' }
   return { text: role ? `Only the lease is removed. ${kept}` : `A generated service account is deleted. ${kept}`, done: `The lease was revoked. ${kept}` }
 }

@@ -20,7 +20,7 @@ export default function Kubernetes() {
   const filtered = searched !== '' || state !== ''
   return (
     <div>
-      <PageHead title="Kubernetes" about="Kubernetes resources that use secrets of this server, as reported by the operators in your clusters." />
+      <PageHead title="Kubernetes" about="Kubernetes resources that use secrets from this server, as reported by the operators in your clusters." />
       {isForbidden(error) ? (
         <div className="card">
           <Empty icon="lock" title="Permission denied">
@@ -50,14 +50,14 @@ export default function Kubernetes() {
               mounts={have?.secret}
               empty={
                 <Empty icon="search" title="No matches">
-                  <p>No reported resource has this in its name, kind, cluster or paths.</p>
+                  <p>No reported resource matches this search in its name, kind, cluster or paths.</p>
                 </Empty>
               }
             />
           </div>
           <p className="small muted" role="status">
             {data.resources.length < data.total
-              ? `The first ${data.resources.length.toLocaleString('en')} of ${data.total.toLocaleString('en')}. Search to see the others.`
+              ? `Showing the first ${data.resources.length.toLocaleString('en')} of ${data.total.toLocaleString('en')}. Search to see the others.`
               : `${data.total.toLocaleString('en')} ${data.total === 1 ? 'resource' : 'resources'}.`}
           </p>
           <Absent />
@@ -91,7 +91,7 @@ function Recent({ since }: { since: string }) {
   if (now() - Date.parse(since) > settles) return null
   return (
     <Note>
-      The active node took over <When at={since} />. Reports are kept in memory only and arrive again within five minutes.
+      The active node took over <When at={since} />. Reports are kept in memory only and are sent again within five minutes.
     </Note>
   )
 }
@@ -99,8 +99,8 @@ function Recent({ since }: { since: string }) {
 /** What cannot be here, so that nobody takes this page for all there is. */
 const Absent = () => (
   <p className="small muted">
-    Resources that have never signed in successfully are missing, because each one is reported through its own sign-in. <code>kubectl get vault -A</code> lists
-    them with their errors.
+    Resources that have never signed in successfully are missing, because the operator reports each resource with that resource’s own token.{' '}
+    <code>kubectl get vault -A</code> lists them with their errors.
   </p>
 )
 
@@ -110,7 +110,7 @@ function TurnOn({ since }: { since: string }) {
       <Recent since={since} />
       <div className="card">
         <Empty icon="wheel" title="No operator reports to this server">
-          <p>The operator reports which resources use secrets once its cluster has a name. It sends kinds, names, paths, versions and states, never values.</p>
+          <p>Give the cluster a name, and the operator reports which resources use secrets. It sends kinds, names, paths, versions and states, never values.</p>
         </Empty>
         <div className="card-body">
           <Snippet

@@ -35,7 +35,7 @@ function Config({ mount }: { mount: string }) {
       first={['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'schema', 'password_policy']}
       actions={
         <RotateButton mount={mount} path="rotate-root" account="the bind account" rotate={(ok) => writeIn('ldap', mount, 'rotate-root', {}, ok)}>
-          The bind account gets a new password that only this engine knows. Other programs and auth methods that use this account lose access.
+          The bind account gets a new password that only this engine knows. Other applications and auth methods that use this account lose access.
         </RotateButton>
       }
     />
@@ -50,7 +50,7 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
       of={staticRoles}
       name={name}
       form={{
-        above: !name && <Note kind="warn">Creating the role changes the password of the account at once, unless the import rotation is skipped.</Note>,
+        above: !name && <Note kind="warn">Creating the role changes the password of the account immediately, unless the import rotation is skipped.</Note>,
         first: ['username', 'dn', 'rotation_period', 'skip_import_rotation'],
         needs: ['username', 'rotation_period'],
         skip: name ? ['name', 'skip_import_rotation'] : ['name'],
@@ -58,11 +58,11 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
         begin: { rotation_period: '24h', skip_import_rotation: config?.skip_static_role_import_rotation },
         hints: config
           ? undefined
-          : { skip_import_rotation: 'Keep the current password until the first rotation. Unless you change this box, the engine’s configuration decides.' },
+          : { skip_import_rotation: 'Keep the current password until the first rotation. If you leave this box unchanged, the engine’s setting applies.' },
       }}
       actions={
         <RotateButton mount={mount} path={`rotate-role/${name}`} account={name} rotate={(ok) => writeIn('ldap', mount, `rotate-role/${name}`, {}, ok)}>
-          The account gets a new password. Programs with the old one must read the new one.
+          The account gets a new password. Applications that use the old password must fetch the new one.
         </RotateButton>
       }
     >

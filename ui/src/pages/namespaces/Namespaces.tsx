@@ -71,7 +71,7 @@ export default function Namespaces() {
             id={(n) => n.path}
             empty={
               <Empty icon="folder" title="No namespaces yet">
-                <p>Most clusters need none. Policies can separate teams too.</p>
+                <p>Most clusters do not need namespaces. Policies can separate teams too.</p>
               </Empty>
             }
             columns={[

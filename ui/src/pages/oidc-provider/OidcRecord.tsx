@@ -76,7 +76,7 @@ function RotateKey({ name }: { name: string }) {
       </Button>
       {asking && (
         <Confirm title={`Rotate the key ${name}?`} action="Rotate" look="primary" run={rotate} onClose={() => setAsking(false)}>
-          The next key pair signs from now on. Existing tokens can still be verified for the verification TTL.
+          New tokens are signed with the next key pair. Existing tokens can still be verified until the verification TTL has passed.
         </Confirm>
       )}
     </>

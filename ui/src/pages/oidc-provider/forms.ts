@@ -29,11 +29,12 @@ export const providerForm: FormLayout = {
   begin: { allowed_client_ids: ['*'] },
   hints: {
     issuer: {
-      description: 'A URL of this server that reaches every node. The provider’s path is added to it. Empty uses the active node, which changes at a failover.',
+      description:
+        'A URL of this server that reaches every node. The provider’s path is added to it. Leave empty to use the active node’s address, which changes after a failover.',
       example: 'https://vault.example.com:8200',
     },
     allowed_client_ids: { title: 'Allowed clients', description: 'The applications that may use this provider.', input: ClientsInput },
-    scopes_supported: { title: 'Supported scopes', description: 'What applications may request, besides openid.', input: ScopesInput },
+    scopes_supported: { title: 'Supported scopes', description: 'The scopes that applications may request, in addition to openid.', input: ScopesInput },
   },
 }
 
@@ -64,7 +65,7 @@ export const keyForm: FormLayout = {
   hints: {
     algorithm: 'Every application supports RS256.',
     allowed_client_ids: { title: 'Allowed clients', description: 'The applications whose tokens this key may sign.', input: ClientsInput },
-    rotation_period: 'How often a new key pair takes over.',
+    rotation_period: 'How often the key pair is rotated.',
     verification_ttl: 'How long a public key stays published after a rotation.',
   },
 }

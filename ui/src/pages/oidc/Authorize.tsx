@@ -15,7 +15,7 @@ export default function Authorize() {
     session.setNamespace(asked().namespace)
     restore().finally(() => setKnown(session.now().kind === 'in'))
   }, [])
-  if (known === undefined) return <Card>{<Loading what="Looking who you are" />}</Card>
+  if (known === undefined) return <Card>{<Loading what="Checking your identity" />}</Card>
   if (asked().prompts.includes('none')) return <Silent />
   return (
     <Gate>
@@ -61,13 +61,13 @@ function Continue({ known }: { known: boolean }) {
     }
     if (fresh.current) request.query.delete('max_age')
     authorize(request.provider, request.namespace, request.query).then((o) => {
-      if (o.error === 'login_required' && !fresh.current) again('You signed in too long ago for this application.')
+      if (o.error === 'login_required' && !fresh.current) again('This application requires a more recent sign-in.')
       else go(setOutcome)(o)
     }, failed(setOutcome))
   }, [token, agreed, request])
 
   if (outcome) return <Card>{<Stays outcome={outcome} />}</Card>
-  if (agreed || state.kind !== 'in') return <Card>{<Loading what="Going back to the application" />}</Card>
+  if (agreed || state.kind !== 'in') return <Card>{<Loading what="Returning to the application" />}</Card>
   return (
     <Card>
       <h1>Continue to the application?</h1>
@@ -83,7 +83,7 @@ function Continue({ known }: { known: boolean }) {
 
 const go = (stay: (o: Outcome) => void) => (o: Outcome) => (o.location ? leave(o.location) : stay(o))
 const failed = (stay: (o: Outcome) => void) => () =>
-  stay({ error: 'unanswered', error_description: 'The server did not answer. Reload this page to try again.' })
+  stay({ error: 'unanswered', error_description: 'The server did not respond. Reload this page to try again.' })
 
 /** Why the browser does not go back to the application. */
 function Stays({ outcome }: { outcome: Outcome }) {
@@ -91,7 +91,7 @@ function Stays({ outcome }: { outcome: Outcome }) {
     <>
       <h1>The application's request was refused</h1>
       <Note kind="bad">{outcome.error_description || outcome.error}</Note>
-      <p className="muted">Go back to the application and try again. If this stays, tell whoever runs it what is written here.</p>
+      <p className="muted">Go back to the application and try again. If the problem persists, send this message to the application’s administrator.</p>
       <Link className="button wide" to="/secrets">
         Go to the secrets
       </Link>

@@ -42,7 +42,11 @@ export function AcmeTab({ mount, may }: { mount: string; may: May }) {
               above={() => reachesLoopback && loopbackWarning}
               confirm={(values, stored) =>
                 values.eab_policy === 'not-required' && stored.eab_policy !== 'not-required'
-                  ? { title: 'Let anyone register?', text: 'Anyone who can reach the server gets certificates for the names that they prove.', action: 'Save' }
+                  ? {
+                      title: 'Let anyone register?',
+                      text: 'Anyone who can reach the server can get certificates for the names that they prove they control.',
+                      action: 'Save',
+                    }
                   : undefined
               }
             />
@@ -75,7 +79,7 @@ function Directory({ mount, url, roles, config, may }: { mount: string; url: str
             <Snippet title="Example with certbot" text={`certbot certonly --standalone -d app.example.com \\\n  --server ${shellQuote(directoryUrl)}${eab}`} />
           </>
         ) : (
-          <p className="muted">The default directory is closed. Each allowed role has a directory at roles/NAME/acme/directory.</p>
+          <p className="muted">The default directory is disabled. Each allowed role has a directory at roles/NAME/acme/directory.</p>
         )}
       </Card>
       {directory && <EabKeys mount={mount} directory={directory} />}

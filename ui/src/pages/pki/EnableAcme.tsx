@@ -35,7 +35,7 @@ export function EnableAcme(props: Props) {
   const noIssuer = useQuery(issuers(mount)).data?.every((i) => !i.key_id)
   return (
     <Card title={config.enabled ? 'ACME setup is incomplete' : 'ACME is disabled'} about={about}>
-      {config.enabled && <Note kind="warn">Clients cannot use ACME until the engine knows its URL and may send the ACME response headers.</Note>}
+      {config.enabled && <Note kind="warn">Clients cannot use ACME until the engine’s URL is set and the mount allows the ACME response headers.</Note>}
       {noIssuer && <Note kind="warn">This engine has no issuer with a key yet, so orders will fail.</Note>}
       {may('config/acme', 'update') && <Form {...props} />}
     </Card>
@@ -53,7 +53,12 @@ function Form({ mount, config, storedUrl, roles, may }: Props) {
   const unrestricted = !config.challenge_permitted_ip_ranges?.length && !config.challenge_excluded_ip_ranges?.length
   const enable = async (guard: Guard) => {
     const who = form.props.values.eab_policy === 'not-required' ? 'Anyone who can reach the server' : 'Anyone with an EAB key'
-    await guard.confirm({ title: 'Enable ACME?', text: `${who} can get certificates for the names that they prove.`, action: 'Enable', look: 'primary' })
+    await guard.confirm({
+      title: 'Enable ACME?',
+      text: `${who} can get certificates for the names that they prove they control.`,
+      action: 'Enable',
+      look: 'primary',
+    })
     if (setsUrl && url.trim() !== storedUrl) await writeIn('pki', mount, 'config/cluster', { path: url.trim() })
     await allowAcmeHeaders(mount)
     const excluded = unrestricted && excludeLoopback && { challenge_excluded_ip_ranges: loopback }
@@ -68,7 +73,7 @@ function Form({ mount, config, storedUrl, roles, may }: Props) {
       </div>
       {unrestricted && (
         <Check checked={excludeLoopback} onChange={setExcludeLoopback}>
-          Keep challenges away from this server’s loopback addresses
+          Block challenges to this server’s loopback addresses
         </Check>
       )}
       <RemainingSteps mount={mount} url={setsUrl || storedUrl ? undefined : base} />

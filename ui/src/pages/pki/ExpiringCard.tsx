@@ -38,7 +38,7 @@ export function ExpiringCard({ mount, scan }: { mount: string; scan: boolean }) 
         {found.isLoading && <Loading what="Checking certificates" />}
         <div className="spread">
           <p className="muted">
-            {rows.length === 0 ? 'None' : count(rows.length)} found. Soon means {horizon.issuer} days for an issuer
+            {rows.length === 0 ? 'None' : count(rows.length)} found. “Soon” means within {horizon.issuer} days for an issuer{' '}
             {scan && `, and ${horizon.certificate} days for a certificate`}.
             {found.hasNextPage && <strong> Only {count(checked)} certificates were checked, so others may expire sooner.</strong>}
           </p>

@@ -53,7 +53,7 @@ function RunTidy({ mount }: { mount: string }) {
     const confirmed = await guard.confirm({ title: `Delete expired ${what}?`, text: 'Valid ones are kept. This cannot be undone.', action: 'Tidy' })
     const { warnings } = await writeIn('pki', mount, 'tidy', body, confirmed)
     await refresh()
-    toast(warnings?.some((text) => text.includes('still running')) ? 'A tidy is still running, so no other was started.' : 'Tidy started.')
+    toast(warnings?.some((text) => text.includes('still running')) ? 'A tidy is already running, so no new one was started.' : 'Tidy started.')
   }
   return (
     <Card title="Tidy now" about="Expired certificates stay in storage until a tidy deletes them. It runs in the background.">

@@ -55,7 +55,7 @@ export function SignCsr({ mount, role }: Props) {
     <div className="stack">
       {issued}
       <div className="card pad stack">
-        <p className="muted">The private key stays with you. The role decides which names the certificate may have.</p>
+        <p className="muted">The private key stays with you. The role determines which names the certificate may have.</p>
         <RequestForm
           mount={mount}
           route="sign/{role}"

@@ -26,17 +26,17 @@ export const issuerHints: Hints = {
     enum: Object.keys(outliving),
     labels: outliving,
   },
-  manual_chain: 'The names of the issuers in the chain, starting with self. Empty builds the chain automatically.',
-  revocation_signature_algorithm: { title: 'CRL signature algorithm', description: 'Empty chooses one that fits the key.', example: 'SHA256WithRSA' },
+  manual_chain: 'The names of the issuers in the chain, starting with self. Leave empty to build the chain automatically.',
+  revocation_signature_algorithm: { title: 'CRL signature algorithm', description: 'Leave empty to use one that matches the key.', example: 'SHA256WithRSA' },
 }
 
 export const crlHints: Hints = {
   expiry: { title: 'CRL lifetime', description: 'How long clients may cache a CRL, such as 72h.' },
-  auto_rebuild: { title: 'Rebuild only on a schedule', description: 'A revocation appears in the next scheduled CRL, not at once. This suits large CAs.' },
+  auto_rebuild: { title: 'Rebuild only on a schedule', description: 'A revocation appears in the next scheduled CRL, not immediately. This suits large CAs.' },
   auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'How long before its expiry a CRL is replaced, such as 12h.' },
   enable_delta: { title: 'Publish delta CRLs', description: 'Short lists of the latest revocations. They need “Rebuild only on a schedule”.' },
-  delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The longest delay until a revocation is in a delta CRL, such as 15m.' },
-  max_crl_entries: { title: 'Max CRL entries', description: 'The most certificates that a CRL may list. -1 means no limit.' },
+  delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL, such as 15m.' },
+  max_crl_entries: { title: 'Max CRL entries', description: 'The maximum number of certificates that a CRL may list. -1 means no limit.' },
   disable: { title: 'Disable the CRL', description: 'Publishes an empty CRL.' },
   ocsp_disable: { title: 'Disable OCSP', description: 'Every OCSP request gets the response “unauthorized”.' },
   ocsp_expiry: { title: 'OCSP lifetime', description: 'How long clients may cache an OCSP response, such as 12h.' },
@@ -44,12 +44,12 @@ export const crlHints: Hints = {
 
 export const tidyHints: Hints = {
   enabled: { title: 'Tidy automatically', description: 'Deletes what you select here, on a schedule.' },
-  interval_duration: { title: 'Interval', description: 'Time between two runs.', example: '12h' },
+  interval_duration: { title: 'Interval', description: 'Interval between runs.', example: '12h' },
   tidy_cert_store: { title: 'Delete expired certificates', description: 'They disappear from the list of certificates.' },
   tidy_revoked_certs: { title: 'Delete expired revocations', description: 'Removes expired certificates from the CRL.' },
   tidy_expired_issuers: { title: 'Delete expired issuers', description: 'The default issuer and all keys are kept.' },
-  safety_buffer: { title: 'Keep certificates for', description: 'Counted from their expiry.', example: '72h' },
-  issuer_safety_buffer: { title: 'Keep issuers for', description: 'Counted from their expiry.', example: '365d' },
+  safety_buffer: { title: 'Keep certificates for', description: 'Measured from the time they expire.', example: '72h' },
+  issuer_safety_buffer: { title: 'Keep issuers for', description: 'Measured from the time they expire.', example: '365d' },
   pause_duration: { title: 'Pause between batches', description: 'Reduces the load on the server.', example: '5s' },
 }
 
@@ -69,23 +69,26 @@ export function acmeHints(roles: string[]): Hints {
   return {
     eab_policy: {
       title: 'Who may register',
-      description: 'An external account binding (EAB) key admits one ACME account.',
+      description: 'An external account binding (EAB) key can register one ACME account.',
       enum: Object.keys(eabPolicies),
       labels: eabPolicies,
     },
     default_directory_policy: {
       title: 'The default directory issues',
-      description: 'Each role also has a directory of its own.',
+      description: 'Each role also has its own directory.',
       enum: Object.keys(policies),
       labels: policies,
     },
     allowed_roles: 'Roles whose directories are served. * allows all.',
     allowed_issuers: 'Names of the issuers that may sign. * allows all.',
     profiles: 'Roles that clients may choose as a profile in the default directory.',
-    max_ttl: { description: 'Longest lifetime of a certificate.', example: '90d' },
+    max_ttl: { description: 'Maximum lifetime of a certificate.', example: '90d' },
     allow_role_ext_key_usage: { title: 'Use the role’s extended key usages', description: 'Otherwise, certificates are only for TLS servers.' },
-    dns_resolver: { description: 'The DNS server for challenges. Empty uses the system’s.', example: '10.0.0.53:53' },
-    challenge_permitted_ip_ranges: { title: 'Permitted challenge targets', description: 'Challenges connect only to these CIDR ranges. Empty permits all.' },
+    dns_resolver: { description: 'The DNS server for challenges. Leave empty to use the system’s resolver.', example: '10.0.0.53:53' },
+    challenge_permitted_ip_ranges: {
+      title: 'Permitted challenge targets',
+      description: 'Challenges connect only to these CIDR ranges. Leave empty to permit all.',
+    },
     challenge_excluded_ip_ranges: { title: 'Excluded challenge targets', description: 'Challenges never connect to these CIDR ranges.' },
   }
 }

@@ -18,14 +18,14 @@ export const subjectHints: Hints = {
 
 export const keyHints: Hints = {
   key_type: { description: 'RSA works with the most clients. EC is smaller and faster.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519' } },
-  key_bits: 'Empty uses 2048 for RSA and 256 for EC. RSA also allows 3072, 4096 and 8192, and EC 224, 384 and 521.',
-  signature_bits: 'The hash size for an RSA issuer: 256, 384 or 512. Empty uses 256.',
+  key_bits: 'The default is 2048 for RSA and 256 for EC. RSA also allows 3072, 4096 and 8192, and EC 224, 384 and 521.',
+  signature_bits: 'The hash size for an RSA issuer: 256, 384 or 512. The default is 256.',
   use_pss: { title: 'Use RSA-PSS', description: 'An RSA issuer signs with PSS instead of PKCS #1 v1.5.' },
 }
 
 export const leafHints: Hints = {
   common_name: { description: 'The main name of the certificate.', example: 'app.example.com' },
-  alt_names: { title: 'Alternative names', description: 'More DNS names or email addresses.' },
+  alt_names: { title: 'Alternative names', description: 'Additional DNS names or email addresses.' },
   ip_sans: { title: 'IP addresses', description: 'Addresses that the certificate is valid for.' },
   uri_sans: { title: 'URIs', description: 'URIs that the certificate is valid for, such as SPIFFE IDs.' },
   other_sans: 'Custom names, in the form OID;UTF8:value.',
@@ -33,7 +33,7 @@ export const leafHints: Hints = {
   user_ids: 'UID attributes of the subject.',
   exclude_cn_from_sans: { title: 'Omit the common name from the SANs', description: 'Use this if the common name is not a host name or an email address.' },
   remove_roots_from_chain: { title: 'Omit the root from the chain', description: 'Clients that trust the root already have it.' },
-  ttl: { description: 'Lifetime of the certificate. Empty uses the role’s default.', example: '24h or 30d' },
+  ttl: { description: 'Lifetime of the certificate. Leave empty to use the role’s default.', example: '24h or 30d' },
   not_after: { title: 'Expiry date', description: 'A fixed date in UTC, instead of a TTL.', example: '2035-12-31T23:59:59Z' },
 }
 
@@ -49,12 +49,16 @@ export const caHints: Hints = {
   issuer_name: 'A short name for lists, roles and API paths.',
   key_name: 'A short name for the key in API paths.',
   ttl: { description: 'Lifetime of the CA certificate.', example: '87600h for ten years' },
-  not_before_duration: { title: 'Backdate by', description: 'Allows for clock skew. Empty uses 30 seconds.', example: '30s or 5m' },
-  max_path_length: 'How many levels of CAs may follow below this one. 0 allows none, and -1 adds no limit.',
+  not_before_duration: {
+    title: 'Backdate by',
+    description: 'Backdates the certificate to allow for clock skew. The default is 30 seconds.',
+    example: '30s or 5m',
+  },
+  max_path_length: 'How many levels of CAs can exist below this one. 0 allows none, and -1 adds no limit.',
   key_usage: 'A CA always has CertSign and CRLSign. You can add DigitalSignature.',
   add_basic_constraints: 'Marks the CSR as a request for a CA. Active Directory requires this.',
   use_csr_values: { title: 'Use the CSR’s values', description: 'Copies the subject, names and extensions from the CSR.' },
-  skid: { title: 'Subject key ID', description: 'In hexadecimal. Empty computes it from the key.' },
+  skid: { title: 'Subject key ID', description: 'In hexadecimal. Leave empty to compute it from the key.' },
   enforce_leaf_not_after_behavior: {
     title: 'Apply the issuer’s rule for long certificates',
     description: 'Otherwise, a certificate that would outlive the issuer is shortened.',

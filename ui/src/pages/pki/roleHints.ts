@@ -3,14 +3,14 @@ import { keyHints, subjectHints } from './hints'
 import type { Issuer } from './pki'
 
 const nameHints: Hints = {
-  allowed_domains: { description: 'The domains that certificates may name.', example: 'example.com' },
+  allowed_domains: { description: 'The domains that certificates can be issued for.', example: 'example.com' },
   allow_subdomains: 'Allows app.example.com and *.example.com.',
   allow_bare_domains: 'Allows example.com itself.',
   allow_glob_domains: 'Treats * in an allowed domain as a wildcard, as in app-*.example.com.',
   allow_wildcard_certificates: 'Allows names such as *.example.com, within the allowed domains.',
   allow_any_name: 'Ignores the allowed domains. Users of this role can get a certificate for any host.',
   allow_localhost: 'Allows localhost and localdomain.',
-  allow_ip_sans: { title: 'Allow IP addresses', description: 'Certificates may name any IP address.' },
+  allow_ip_sans: { title: 'Allow IP addresses', description: 'Certificates can include any IP address.' },
   allowed_domains_template: { title: 'Allow templates in domains', description: 'Expands identity templates, such as {{identity.entity.name}}.' },
   allowed_uri_sans: { title: 'Allowed URIs', description: 'Use * as a wildcard.', example: 'spiffe://example.com/*' },
   allowed_uri_sans_template: { title: 'Allow templates in URIs', description: 'Expands identity templates in the allowed URIs.' },
@@ -19,9 +19,9 @@ const nameHints: Hints = {
   allowed_user_ids: 'UID attributes that a subject may contain. Use * as a wildcard.',
   enforce_hostnames: 'Accepts only valid host names and email addresses.',
   require_cn: { title: 'Require a common name', description: 'Turn this off for clients that send only SANs, such as cert-manager.' },
-  cn_validations: { title: 'Common name formats', description: 'hostname, email, or only disabled to accept any string.' },
-  use_csr_common_name: { title: 'Use the CSR’s common name', description: 'Otherwise, the request must give it separately.' },
-  use_csr_sans: { title: 'Use the CSR’s SANs', description: 'Otherwise, the request must give them separately.' },
+  cn_validations: { title: 'Common name formats', description: 'Use hostname, email or both. To accept any string, use only disabled.' },
+  use_csr_common_name: { title: 'Use the CSR’s common name', description: 'Otherwise, the request must provide it separately.' },
+  use_csr_sans: { title: 'Use the CSR’s SANs', description: 'Otherwise, the request must provide them separately.' },
   serial_number_source: {
     description: 'Where the serial number in the subject comes from.',
     labels: { 'json-csr': 'The request, or else the CSR', json: 'Only the request' },
@@ -42,9 +42,9 @@ const usageHints: Hints = {
 
 const otherHints: Hints = {
   ttl: { description: 'Default lifetime. Empty or 0 uses the engine’s default.', example: '24h or 30d' },
-  max_ttl: { description: 'Longest lifetime that a request may ask for. Empty or 0 uses the engine’s limit.', example: '90d' },
+  max_ttl: { description: 'Maximum lifetime that can be requested. Empty or 0 uses the engine’s limit.', example: '90d' },
   not_after: { title: 'Latest expiry date', description: 'No certificate is valid after this date, in UTC.', example: '2035-12-31T23:59:59Z' },
-  not_before_duration: { title: 'Backdate by', description: 'Allows for clock skew.', example: '30s or 5m' },
+  not_before_duration: { title: 'Backdate by', description: 'Backdates certificates to allow for clock skew.', example: '30s or 5m' },
   key_type: { description: 'With “Any”, the role only signs CSRs.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519', any: 'Any' } },
   no_store: { title: 'Do not store certificates', description: 'Saves space, but you cannot list them or revoke them by serial number.' },
   generate_lease: 'Each certificate gets a lease, and is revoked with it.',

@@ -6,7 +6,7 @@ const known = ['create', 'read', 'update', 'patch', 'delete', 'list', 'recover',
 /** The rules of a policy as a form, beside its text, which it changes and follows. */
 export function Builder({ text, onChange, paths }: { text: string; onChange: (text: string) => void; paths: { path: string }[] }) {
   const found = rules(text)
-  if (!found) return <Note>This text cannot be shown as a form. Edit the text.</Note>
+  if (!found) return <Note>This policy cannot be shown as a form. Edit it as text.</Note>
   return (
     <section className="stack rules" aria-label="Rules">
       <datalist id="policy-paths">
@@ -56,7 +56,7 @@ function One({ number, rule, text, onChange }: { number: number; rule: Rule; tex
           </Check>
         ))}
       </div>
-      {rule.more && <p className="small muted">This rule has more settings in the text.</p>}
+      {rule.more && <p className="small muted">This rule has more settings, which are shown only in the text.</p>}
     </fieldset>
   )
 }

@@ -80,7 +80,11 @@ function List() {
             {
               head: 'Kind',
               cell: (n) =>
-                n === 'root' ? <span className="muted">Full access. It has no text.</span> : n === 'default' ? <Badge>every token has it</Badge> : null,
+                n === 'root' ? (
+                  <span className="muted">Full access. This policy has no rules to show.</span>
+                ) : n === 'default' ? (
+                  <Badge>every token has it</Badge>
+                ) : null,
             },
           ]}
         />

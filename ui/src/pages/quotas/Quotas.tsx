@@ -16,7 +16,7 @@ const texts = {
   'rate-limit': {
     one: 'rate limit',
     many: 'Rate limits',
-    none: 'A rate limit refuses requests of clients that send too many.',
+    none: 'A rate limit rejects requests from clients that send too many.',
     fields: ['path', 'rate', 'interval', 'block_interval', 'secondary_rate', 'role', 'inheritable'],
     shown: 3, // the others are folded
   },

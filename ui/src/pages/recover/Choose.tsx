@@ -25,7 +25,9 @@ export function Choose() {
       )}
       {mayList && <Scheduled />}
       {mayUpload && <Upload />}
-      {mayList === false && mayUpload === false && <Note>No snapshot is loaded, and your token may not load one. Ask an administrator to load it.</Note>}
+      {mayList === false && mayUpload === false && (
+        <Note>No snapshot is loaded, and your token is not allowed to load one. Ask an administrator to load it.</Note>
+      )}
     </>
   )
 }
@@ -129,7 +131,7 @@ function Upload() {
   const [file, setFile] = useState<File>()
   const afterLoad = useAfterLoad()
   return (
-    <Card title="Load a snapshot file" about="The file must be a snapshot of this cluster.">
+    <Card title="Load a snapshot file" about="The file must be a snapshot from this cluster.">
       <ActForm
         action="Load the file"
         disabled={!file}

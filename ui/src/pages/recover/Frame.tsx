@@ -19,8 +19,8 @@ export function WithSnapshot({ children }: { children: (snapshot: LoadedSnapshot
     <div>
       <PageHead title="Recover" />
       <Note>
-        Your token may not see loaded snapshots. This requires “list” at <code>{loadPath}</code> and “read” at <code>{loadPath}/*</code>, in the root namespace.
-        Ask an administrator for it, or sign in with another token.
+        Your token is not allowed to see loaded snapshots. This requires “list” at <code>{loadPath}</code> and “read” at <code>{loadPath}/*</code>, in the root
+        namespace. Ask an administrator for it, or sign in with another token.
       </Note>
     </div>
   )
@@ -138,8 +138,8 @@ export function Above({ mount, path }: { mount: string; path: string }) {
 export function Denied({ path, what }: { path: string; what: 'read' | 'list' }) {
   return (
     <Note>
-      Your token may not {what} this in a snapshot. That requires “{what}” and “recover” at <code className="break">{path}</code>. If the mount was disabled
-      after the snapshot, it also requires “sudo”.
+      Your token is not allowed to {what} this in a snapshot. That requires “{what}” and “recover” at <code className="break">{path}</code>. If the mount was
+      disabled after the snapshot, it also requires “sudo”.
     </Note>
   )
 }

@@ -74,7 +74,7 @@ function NoValue({ place: { source, path }, title }: { place: Place; title: stri
         <p>
           Unload this snapshot, and{' '}
           <Link to="/recover" search={{ mount: source.mount, path }}>
-            load one of another time
+            load one from another time
           </Link>
           .
         </p>
@@ -111,7 +111,7 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
     })
     await assertUnchanged(target, live)
     const response = await recover(target, conditions, confirmed).catch((e) => {
-      throw e instanceof ApiError && e.conflict ? new Error('Somebody changed the live secret meanwhile, so nothing was recovered. Try again.') : e
+      throw e instanceof ApiError && e.conflict ? new Error('Someone changed the live secret in the meantime, so nothing was recovered. Try again.') : e
     })
     warn(response.warnings)
     setDone(response.data)
@@ -145,7 +145,7 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
 const changed = ({ outcome }: Result) => outcome === 'created' || outcome === 'updated'
 
 function outcomeText({ outcome, version }: Result, { kind }: Source) {
-  if (outcome === 'skipped') return `Nothing was changed: somebody created this ${kind} meanwhile.`
+  if (outcome === 'skipped') return `Nothing was changed: someone created this ${kind} in the meantime.`
   if (outcome === 'unchanged') return `Nothing to recover: the live ${kind} is already the same.`
   return version ? `Recovered as version ${version}.` : 'Recovered.'
 }
@@ -162,19 +162,19 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
         <p>
           This {source.kind} does not exist now. It is created as it was on {time}
           {source.v2 && !version && ', with its versions and metadata'}
-          {source.v2 && !!version && `, with only the value of version ${version}. To get all versions back, recover the newest instead`}.
+          {source.v2 && !!version && `, with only the value of version ${version}. To recover all versions, choose the newest version instead`}.
         </p>
       ) : inPlace ? (
         <p>
-          Version {result.version} gets back its data of {time}. No other version changes.
+          Version {result.version} is restored to its data from {time}. No other version changes.
         </p>
       ) : source.v2 ? (
         <p>
-          The value from the snapshot of {time} becomes version {result.version}, the current version. Clients that read this secret get that value.
+          The value from the snapshot taken at {time} becomes version {result.version}, the current version. Clients that read this secret get that value.
         </p>
       ) : (
         <p>
-          The live {source.kind} is replaced with that of {time}. Its current content is lost.
+          The live {source.kind} is replaced with the copy from {time}. Its current content is lost.
         </p>
       )}
       {live?.data && !inPlace && (

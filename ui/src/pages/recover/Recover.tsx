@@ -17,7 +17,7 @@ export default function Recover() {
       {(snapshot) => (
         <div>
           {snapshot?.status === 'ready' && <Banner snapshot={snapshot} />}
-          <PageHead title="Recover" about="Get a secret, folder, policy or role back from a snapshot. Loading a snapshot changes no live data." />
+          <PageHead title="Recover" about="Recover a secret, folder, policy or role from a snapshot. Loading a snapshot does not change live data." />
           <div className="stack">
             {snapshot?.status === 'error' && <Note kind="bad">The snapshot could not be loaded: {snapshot.error}</Note>}
             {snapshot?.status === 'ready' ? (

@@ -38,7 +38,7 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
         text: (
           <div className="stack-s">
             <p>
-              These secrets are missing, deleted or destroyed. They get their values of <Moment at={snapshot.taken_at ?? ''} />:
+              These secrets are missing, deleted or destroyed. They are restored to their values from <Moment at={snapshot.taken_at ?? ''} />:
             </p>
             <Lines label="Secrets to recover" lines={plan.recovered} />
             <Rest tally={plan} />
@@ -61,7 +61,7 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
           Recover this folder…
         </Button>
         {status && <Button onPress={() => running.current?.abort()}>Stop</Button>}
-        <span className="muted">{status || 'Brings back missing secrets. No live value is replaced.'}</span>
+        <span className="muted">{status || 'Restores missing secrets. No live value is replaced.'}</span>
       </div>
       {act.problem !== undefined && <Problem error={act.problem} />}
       {done && (
@@ -87,8 +87,8 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
 function Rest({ tally: { kept, empty, failures, warnings } }: { tally: Tally }) {
   return (
     <>
-      {kept > 0 && <p>Unchanged: {secrets(kept)} with a live value. To replace a value, recover that secret alone.</p>}
-      {empty > 0 && <p>Left out: {secrets(empty)} that the snapshot has only as deleted or destroyed.</p>}
+      {kept > 0 && <p>Unchanged: {secrets(kept)} with a live value. To replace a value, recover that secret individually.</p>}
+      {empty > 0 && <p>Skipped: {secrets(empty)} already deleted or destroyed in the snapshot.</p>}
       {failures.length > 0 && <p>{secrets(failures.length)} cannot be recovered:</p>}
       <Lines label="Errors" lines={failures} />
       <Lines label="Warnings" lines={warnings} />

@@ -26,7 +26,7 @@ export default function Browse() {
 }
 
 function describe(kv: Kv) {
-  if (kv.own) return 'Secrets of your own token. Nobody else can read them, and they are deleted when the token expires.'
+  if (kv.own) return 'Secrets that belong to your token. Nobody else can read them, and they are deleted when the token expires.'
   return kv.v2 ? 'Key-value secrets with versions.' : 'Key-value secrets without versions.'
 }
 
@@ -61,7 +61,7 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
       ) : data.length === 0 ? (
         <div className="card">
           <Empty icon="key" title="No secrets here yet">
-            <p>{mayCreate ? 'Create the first one. Use slashes in its path for folders.' : 'There are no secrets that you may read.'}</p>
+            <p>{mayCreate ? 'Create the first one. Use slashes in its path for folders.' : 'There are no secrets that you can read.'}</p>
           </Empty>
         </div>
       ) : (

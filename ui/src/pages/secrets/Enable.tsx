@@ -46,7 +46,7 @@ export default function Enable() {
           {types ? (
             <Select label="Type" value={type} onChange={setType} options={types.secret.filter((t) => t !== 'cubbyhole').map((t) => ({ value: t, label: t }))} />
           ) : (
-            <TextField label="Type" hint="Your token may not list the types of this server." value={type} onChange={setType} code />
+            <TextField label="Type" hint="Your token is not allowed to list the types that this server supports." value={type} onChange={setType} code />
           )}
           {type === 'kv' && (
             <Select

@@ -38,7 +38,7 @@ function MetadataDetails({ kv, path, meta }: { kv: Kv; path: string; meta: Metad
         </div>
         {custom.length === 0 ? (
           <Empty icon="list" title="No custom metadata">
-            <p>For notes that are not secret, such as an owner or a link.</p>
+            <p>Use it for notes that are not secret, such as an owner or a link.</p>
           </Empty>
         ) : (
           <dl className="pairs">
@@ -142,7 +142,7 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
         <TextField label="Delete versions after" hint="For example 720h, or 0s for never." value={after} onChange={setAfter} code />
       </div>
       <Check checked={cas} onChange={setCas}>
-        Require check-and-set: writes must name the current version
+        Require check-and-set: writes must specify the current version
       </Check>
       {problem !== undefined && <Problem error={problem} />}
       <div className="row">

@@ -26,7 +26,7 @@ export function Requests({ mount, type }: { mount: string; type: string }) {
         if (!one)
           return (
             <Note>
-              This engine has no forms: it is a plugin, or the server does not describe it to your token. Manage it with the CLI.{' '}
+              This engine has no forms: it is a plugin, or your token cannot read its API description. Manage it with the CLI.{' '}
               <code>vault path-help {mount}</code> lists its paths.
             </Note>
           )

@@ -28,7 +28,7 @@ export default function Unwrap() {
     } catch (e) {
       setProblem(
         e instanceof ApiError && (e.status === 400 || e.status === 403)
-          ? new Error('This link no longer works: it was already opened, or it has expired. If you did not open it, tell the sender at once.')
+          ? new Error('This link no longer works: it was already opened, or it has expired. If you did not open it, tell the sender immediately.')
           : e,
       )
     }
@@ -40,12 +40,12 @@ export default function Unwrap() {
         <h1>{data ? 'Shared secret' : 'Someone shared a secret with you'}</h1>
         {data ? (
           <>
-            <Note kind="warn">This link does not work again. Save what you need now.</Note>
+            <Note kind="warn">This link works only once. Save what you need now.</Note>
             <Values data={data} />
           </>
         ) : (
           <>
-            <p className="muted">You can open it once. Open secret when you are ready to save its contents.</p>
+            <p className="muted">You can open it only once. Wait until you are ready to save its contents.</p>
             <SecretField label="Wrapping token" value={token} onChange={setToken} />
             {problem !== undefined && <Problem error={problem} />}
             <Button look="primary" wide busy={busy} isDisabled={!token.trim()} onPress={open}>

@@ -96,7 +96,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
           }
           onClose={() => setAsk(undefined)}
         >
-          Programs that read this version will fail. You can undelete it here.
+          Applications that read this version will fail. You can undelete it here.
         </Confirm>
       )}
       {ask?.kind === 'destroy' && (

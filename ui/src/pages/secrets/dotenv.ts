@@ -37,7 +37,7 @@ export function parseEnv(file: string): Parsed {
     const [, name, gap = ''] = take(assignment) ?? []
     if (!name) throw new Error(`${where} is not NAME=value.`)
     const read = /['"]/.test(text[at] ?? '') ? readQuoted(take) : readBare(gap + (take(restOfLine)?.[1] ?? ''))
-    if (!read) throw new Error(`${where}: the quotes around the value of ${name} do not match. Close them, and put nothing but a comment after them.`)
+    if (!read) throw new Error(`${where}: the quotes around the value of ${name} do not match. Close them, and put nothing after them except a comment.`)
     if (read.warning) warnings.push(`${where}, ${name}: ${read.warning}`)
     if (values.has(name)) warnings.push(`${where}, ${name}: it is set twice. The last value is used.`)
     values.set(name, read.value)

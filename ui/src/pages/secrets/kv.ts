@@ -134,7 +134,7 @@ export async function changeSecret(kv: Kv, path: string, from: Data, data: Data,
 /** Hands out the secret as a token that works once, for so many seconds. */
 export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeconds: number): Promise<WrapInfo> {
   const answer = await request<Envelope<unknown>>('GET', at.data(kv, path), { wrapSeconds, query: { version: version || undefined } })
-  if (!answer.wrap_info) throw new Error('The server did not wrap the answer.')
+  if (!answer.wrap_info) throw new Error('The server did not wrap the response.')
   return answer.wrap_info
 }
 
@@ -146,4 +146,4 @@ export const removeLatest = (kv: Kv, path: string, confirmed: Confirmed) => remo
 
 /** Whether a secret cannot have this path. */
 export const isBadPath = (path: string) => path.split('/').some((segment) => ['', '.', '..'].includes(segment))
-export const badPathHint = 'A path has no empty parts, no “.” or “..”, and no slash at its start or end.'
+export const badPathHint = 'A path cannot contain empty segments, “.” or “..”, and cannot start or end with a slash.'

@@ -24,7 +24,7 @@ const totpKey = 'Its shared secret cannot be exported, so it is lost. Authentica
 /** What a confirmation says is lost, by action, engine type and pattern. */
 const losses: Record<string, string> = {
   'Delete ssh config/ca':
-    'The private key of the CA is deleted. It cannot be exported, so only a snapshot can bring it back. Hosts that trust this CA will refuse certificates from a new one.',
+    'The private key of the CA is deleted. It cannot be exported, so only a snapshot can restore it. Hosts that trust this CA will refuse certificates from a new one.',
   'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses this until you delete the CA.',
   'Delete ssh config/zeroaddress': 'Its roles are limited to their CIDR lists again.',
   'Delete ssh roles/{role}': 'The role no longer signs keys or issues passwords. Certificates that it signed stay valid until they expire.',

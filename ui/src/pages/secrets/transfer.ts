@@ -28,7 +28,7 @@ export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Co
 
 export const moveQuestion = (from: string, to: string) => ({
   title: `Move ${from} to ${to}?`,
-  text: 'The old path is deleted once its copy is verified. Programs that read the old path will fail.',
+  text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail.',
   action: 'Move',
 })
 

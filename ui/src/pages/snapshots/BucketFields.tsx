@@ -108,7 +108,7 @@ function Timing(props: Props) {
     <Card title="Schedule">
       <div className="form-grid">
         {!plan && <TextField {...field('name')} label="Name" required />}
-        <TextField {...field('interval')} label="Interval" hint="Time between two snapshots, such as 30m or 24h." required />
+        <TextField {...field('interval')} label="Interval" hint="Interval between snapshots, such as 30m or 24h." required />
         <TextField
           {...field('retain')}
           label="Snapshots to keep"
@@ -120,8 +120,7 @@ function Timing(props: Props) {
       <Check checked={draft.onChange} onChange={(onChange) => set({ onChange })}>
         Also after each change
         <span className="muted small">
-          <br />
-          Of secrets, keys, policies, roles or mounts. Logins and renewals do not trigger a snapshot.
+          <br /> Triggered by changes to secrets, keys, policies, roles or mounts. Logins and renewals do not trigger a snapshot.
         </span>
       </Check>
       {draft.onChange && (

@@ -127,8 +127,8 @@ function One({ name, plan, status }: Schedule) {
       )}
       {open === 'resume' && (
         <Confirm title={`Resume the schedule ${name}?`} action="Resume" onClose={close} run={() => write(`${auto}/resume/${name}`).then(changed)}>
-          This cluster was restored from a snapshot, and the original wrote to the bucket afterwards. Resume only if the original is shut down. To keep both,
-          give this schedule another prefix.
+          This cluster was restored from a snapshot, and the original cluster wrote to the bucket afterwards. Resume only if that cluster is shut down. To keep
+          both, give this schedule another prefix.
         </Confirm>
       )}
     </section>

@@ -60,7 +60,7 @@ function Restore() {
   return (
     <Card title="Restore a snapshot">
       <p className="muted">
-        All changes since the snapshot are lost, including tokens and leases. The nodes may seal, and you may have to sign in again. To get back one secret,{' '}
+        All changes since the snapshot are lost, including tokens and leases. The nodes may seal, and you may have to sign in again. To restore a single secret,{' '}
         <Link to="/recover">recover it</Link> instead.
       </p>
       <div className="field">
@@ -71,8 +71,7 @@ function Restore() {
         <Check checked={force} onChange={setForce}>
           It is from another cluster
           <span className="muted small">
-            <br />
-            After that, this cluster needs the unseal keys of the other one.
+            <br /> After the restore, this cluster needs the other cluster’s unseal keys.
           </span>
         </Check>
       )}
@@ -94,7 +93,7 @@ function Restore() {
             void client.invalidateQueries()
           }}
         >
-          All data of this cluster is replaced with {bytes(file.size)} of that file. Take a snapshot of the current data first.
+          All data in this cluster is replaced with the contents of this file ({bytes(file.size)}). Take a snapshot of the current data first.
         </Confirm>
       )}
     </Card>

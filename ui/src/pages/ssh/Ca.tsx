@@ -66,8 +66,8 @@ function DeleteCa({ mount }: { mount: string }) {
       </Button>
       {asking && (
         <Confirm title={`Delete the CA of ${mount}?`} action="Delete" typed={mount.slice(0, -1)} onClose={() => setAsking(false)} run={run}>
-          The private key is lost. It cannot be exported, so only a snapshot can bring it back. No key can be signed until you set up a new CA, and every host
-          must then trust the new one. Existing certificates stay valid on hosts that trust the old key.
+          The private key is lost. It cannot be exported, so only a snapshot can restore it. No key can be signed until you set up a new CA, and every host must
+          then trust the new one. Existing certificates stay valid on hosts that trust the old key.
         </Confirm>
       )}
     </>

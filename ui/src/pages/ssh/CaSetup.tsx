@@ -13,7 +13,7 @@ import { newKeyFields } from './IssueKey'
 const importSchema: Schema = {
   required: ['private_key'],
   properties: {
-    private_key: { type: 'string', description: 'As ssh-keygen writes it, without a passphrase.', example: '-----BEGIN OPENSSH PRIVATE KEY-----' },
+    private_key: { type: 'string', description: 'In the format that ssh-keygen writes, without a passphrase.', example: '-----BEGIN OPENSSH PRIVATE KEY-----' },
   },
 }
 

@@ -10,7 +10,7 @@ import { type Signed, SignedKey } from './SignedKey'
 /** The fields of a key that the server generates, for a user or for the CA. */
 export const newKeyFields: Schema['properties'] = {
   key_type: { type: 'string', enum: ['ed25519', 'ec', 'rsa'], default: 'ed25519', description: 'Ed25519 needs OpenSSH 6.5 or later.' },
-  key_bits: { type: 'integer', title: 'Key size', description: 'RSA: 2048, 3072 or 4096. EC: 256, 384 or 521. Empty uses the default.' },
+  key_bits: { type: 'integer', title: 'Key size', description: 'RSA: 2048, 3072 or 4096. EC: 256, 384 or 521. Leave empty to use the default.' },
 }
 
 /** Generates a key pair with a certificate. The private key stays in this page's memory only. */

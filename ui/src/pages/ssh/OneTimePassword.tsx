@@ -16,7 +16,7 @@ export function OneTimePassword({ mount, role, stored }: RoleUse) {
     required: ['ip'],
     properties: {
       ip: { type: 'string', title: 'IP address', description: `The host’s address, not its name.${stored?.cidr_list ? ` Allowed: ${stored.cidr_list}.` : ''}` },
-      username: { type: 'string', description: `Empty uses ${stored?.default_user ?? 'the role’s default user'}.` },
+      username: { type: 'string', description: `Defaults to ${stored?.default_user ?? 'the role’s default user'}.` },
     },
   }
   return (

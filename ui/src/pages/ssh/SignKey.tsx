@@ -15,7 +15,7 @@ interface KeyInput {
   file?: string
 }
 
-const notPublicKey = 'This is not a public key. Use the one line of a .pub file, such as “ssh-ed25519 AAAA…”.'
+const notPublicKey = 'This is not a public key. Paste the contents of a .pub file, such as “ssh-ed25519 AAAA…”.'
 
 /** Signs the user's public key. Only text in the form of a public key is ever sent. */
 export function SignKey({ mount, role, stored }: RoleUse) {

@@ -15,7 +15,7 @@ export interface RoleUse {
 function principalsHint(forHost: boolean, stored?: Fields) {
   if (forHost) return `Host names, separated by commas.${stored?.allowed_domains ? ` Allowed domains: ${stored.allowed_domains}.` : ''}`
   const allowed = stored?.allowed_users && stored.allowed_users !== '*' ? ` Allowed: ${stored.allowed_users}.` : ''
-  const fallback = !stored ? ' Empty uses the role’s default user.' : stored.default_user ? ` Empty uses ${stored.default_user}.` : ''
+  const fallback = !stored ? ' Defaults to the role’s default user.' : stored.default_user ? ` Defaults to ${stored.default_user}.` : ''
   return `Users to log in as, separated by commas.${allowed}${fallback}`
 }
 
@@ -26,11 +26,11 @@ export function useCertificateRequest(stored: Fields | undefined, more: Schema['
   const schema: Schema = {
     properties: {
       valid_principals: { type: 'string', title: 'Principals', description: principalsHint((edits.cert_type ?? usualType) === 'host', stored) },
-      ttl: { type: 'string', format: 'duration', description: 'Empty uses the role’s default.' },
+      ttl: { type: 'string', format: 'duration', description: 'Leave empty to use the role’s default.' },
       cert_type: { type: 'string', title: 'Certificate type', enum: ['user', 'host'], default: usualType },
       key_id: { type: 'string', description: 'Hosts log it. Only some roles let you choose it.' },
-      extensions: { type: 'object', description: 'Such as {"permit-pty": ""}. Empty uses the role’s defaults.' },
-      critical_options: { type: 'object', description: 'Such as {"force-command": "uptime"}. Empty uses the role’s defaults.' },
+      extensions: { type: 'object', description: 'Such as {"permit-pty": ""}. Leave empty to use the role’s defaults.' },
+      critical_options: { type: 'object', description: 'Such as {"force-command": "uptime"}. Leave empty to use the role’s defaults.' },
       ...more,
     },
   }

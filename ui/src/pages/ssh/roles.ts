@@ -6,7 +6,7 @@ export const roles: Collection = {
   id: 'roles',
   many: 'Roles',
   one: 'role',
-  about: 'A role defines which users and hosts a certificate or password may be for.',
+  about: 'A role defines the users and hosts that a certificate or password can be issued for.',
   deleted: 'The role no longer signs keys or issues passwords. Certificates that it signed stay valid until they expire.',
   replaces: true,
   createNeeds: 'update',
@@ -17,36 +17,39 @@ export type KeyType = 'ca' | 'otp'
 const template = 'Expand templates such as {{identity.entity.name}}.'
 
 const common: Hints = {
-  default_user: { description: 'Used if a request names no user.', example: 'ubuntu' },
+  default_user: { description: 'Used if a request does not specify a user.', example: 'ubuntu' },
   default_user_template: { title: 'Templates in the default user', description: template },
-  allowed_users: { description: 'Users that a request may name, separated by commas. A single * allows any.', example: 'ubuntu,deploy' },
+  allowed_users: { description: 'Users that a request can specify, separated by commas. A single * allows any.', example: 'ubuntu,deploy' },
   allowed_users_template: { title: 'Templates in allowed users', description: template },
   ttl: 'Default lifetime. 0 uses the mount’s default.',
-  max_ttl: 'Longest lifetime. 0 uses the mount’s maximum.',
+  max_ttl: 'Maximum lifetime. 0 uses the mount’s maximum.',
 }
 
 const ofCertificates: Hints = {
-  allow_user_certificates: 'Sign the keys of people, so that hosts accept them.',
-  allow_host_certificates: 'Sign the keys of hosts, so that clients recognize them.',
-  allowed_domains: { description: 'Domains of hosts, separated by commas. A single * allows any.', example: 'example.com' },
+  allow_user_certificates: 'Sign user keys, so that hosts accept them.',
+  allow_host_certificates: 'Sign host keys, so that clients recognize them.',
+  allowed_domains: { description: 'Host domains, separated by commas. A single * allows any.', example: 'example.com' },
   allow_subdomains: 'Allow hosts below these domains.',
   allow_bare_domains: 'Allow the domains themselves.',
   allowed_domains_template: { title: 'Templates in allowed domains', description: template },
   allow_empty_principals: 'Dangerous: a certificate without principals may be valid for every user or host.',
-  allowed_critical_options: { description: 'Separated by commas. Empty allows any.', example: 'force-command,source-address' },
-  allowed_extensions: { description: 'Separated by commas. Empty allows none, and a single * allows any.', example: 'permit-pty,permit-port-forwarding' },
+  allowed_critical_options: { description: 'Separated by commas. Leave empty to allow any.', example: 'force-command,source-address' },
+  allowed_extensions: {
+    description: 'Separated by commas. Leave empty to allow none, or use a single * to allow any.',
+    example: 'permit-pty,permit-port-forwarding',
+  },
   default_critical_options: 'Used if a request has none.',
   default_extensions: 'Used if a request has none. A terminal needs permit-pty.',
   default_extensions_template: { title: 'Templates in default extensions', description: template },
   allow_user_key_ids: { title: 'Allow custom key IDs', description: 'A request may choose the key ID that hosts log.' },
   key_id_format: { description: 'May use {{token_display_name}}, {{role_name}} and {{public_key_hash}}.' },
-  allowed_user_key_lengths: { title: 'Allowed key types and sizes', description: 'Such as {"rsa": [3072, 4096], "ed25519": 0}. Empty allows all.' },
+  allowed_user_key_lengths: { title: 'Allowed key types and sizes', description: 'Such as {"rsa": [3072, 4096], "ed25519": 0}. Leave empty to allow all.' },
   algorithm_signer: {
     title: 'Signature algorithm',
     description: 'Only for an RSA CA. The default is rsa-sha2-256.',
     enum: ['default', 'rsa-sha2-256', 'rsa-sha2-512', 'ssh-rsa'],
   },
-  not_before_duration: { title: 'Backdate by', description: 'Allows for clock skew between hosts.', example: '30s' },
+  not_before_duration: { title: 'Backdate by', description: 'Backdates certificates to allow for clock skew between hosts.', example: '30s' },
 }
 
 const ofPasswords: Hints = {

@@ -22,7 +22,7 @@ export default function StalePage() {
         <div className="card pad">
           <ActForm action="Apply" onSubmit={submit}>
             <div className="columns">
-              <TextField label="Path" hint="A mount or folder. Empty for all." {...bind('path')} code data-search />
+              <TextField label="Path" hint="A mount or folder. Leave empty for all." {...bind('path')} code data-search />
               <TextField label="Days without a read" hint="0 turns this check off." type="number" min={0} required {...bind('unread_days')} />
               <TextField label="Certificates that expire within" hint="For example 30d." required {...bind('expires_within')} code />
             </div>

@@ -87,15 +87,15 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
               All data is encrypted. This server unseals automatically with its <b>{autoSeals(status)}</b> seal. The recovery key shares authorize operations
               such as creating a root token or changing the seal.{' '}
               {status.shares_unseal
-                ? 'They also unseal a server whose seals fail, and open every snapshot. So their owners together can read a stolen disk.'
+                ? 'They can also unseal a server whose seals fail, and decrypt every snapshot. Together, their owners can therefore read a stolen disk.'
                 : status.type === 'multiseal'
                   ? 'They do not replace the seals: if the keys of all seals are lost, the data is lost.'
                   : 'They do not replace the seal: if its key is lost, the data is lost.'}
             </>
           ) : (
             <>
-              All data is encrypted with a key that is split into shares. Some of them are needed to unseal a server after each restart. Give each one to a
-              different person.
+              All data is encrypted with a key that is split into shares. A minimum number of shares is needed to unseal a server after each restart. Give each
+              share to a different person.
             </>
           )}
         </p>

@@ -38,7 +38,7 @@ export function Keep({ founded, onKept }: { founded: Founded; onKept: () => void
         <h1 id="keep">Save these now</h1>
         <Note kind="warn">
           They are not shown again and cannot be recovered. {founded.threshold} of the {founded.shares.length} shares{' '}
-          {!founded.recovery ? 'unseal the cluster' : founded.sharesUnseal ? 'unseal the cluster and open every snapshot' : 'authorize recovery operations'}.
+          {!founded.recovery ? 'unseal the cluster' : founded.sharesUnseal ? 'unseal the cluster and decrypt every snapshot' : 'authorize recovery operations'}.
           Store them in different places.
         </Note>
         {founded.encrypted && (

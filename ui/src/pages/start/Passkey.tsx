@@ -33,11 +33,11 @@ export default function Passkey() {
         <h1>Sign in to the command line</h1>
         {whole ? (
           <p className="muted">
-            {make ? 'Create a passkey to finish the login in your terminal.' : 'Use your passkey to finish the login in your terminal.'} If you did not start
-            one, close this page.
+            {make ? 'Create a passkey to finish the login in your terminal.' : 'Use your passkey to finish the login in your terminal.'} If you did not start a
+            login, close this page.
           </p>
         ) : (
-          <Problem error={new Error('The address of this page is incomplete. Copy all of it from the terminal.')} />
+          <Problem error={new Error('The address of this page is incomplete. Copy the full address from the terminal.')} />
         )}
         {problem !== undefined && <Problem error={problem} />}
         {whole && (

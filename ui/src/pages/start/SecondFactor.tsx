@@ -57,7 +57,7 @@ export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs;
         {keys.length > 0 && (
           <p className="muted">
             {keys.some(isNew)
-              ? 'Create a passkey. Your device keeps it, and asks for your fingerprint, face or PIN when you sign in.'
+              ? 'Create a passkey. Your device stores it, and asks for your fingerprint, face or PIN when you sign in.'
               : 'Your browser asks for your passkey: your fingerprint, face, PIN or security key.'}
           </p>
         )}

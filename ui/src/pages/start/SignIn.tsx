@@ -160,7 +160,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           )}
           <TextField
             label="Namespace"
-            hint={locked ? 'The namespace of your token. Your page keeps its own.' : 'Leave empty for the root namespace.'}
+            hint={locked ? 'The namespace of your token. The page that you have open stays in its own namespace.' : 'Leave empty for the root namespace.'}
             value={typed}
             onChange={setTyped}
             onBlur={() => setNamespace(trim(typed))}
@@ -265,7 +265,7 @@ function refused(e: unknown, kind: Kind) {
     return new Error('Invalid token. It may have expired or been revoked, or belong to another namespace (see "More options") or server.')
   if (kind === 'cert' && e.status === 400)
     return new Error(
-      'No role accepts the certificate of your browser, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose it when asked.',
+      'No role accepts your browser’s certificate, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose it when asked.',
     )
   if (e.status === 403 || e.status === 404) return new Error('Sign-in failed. Check your credentials, the mount path, and the namespace in "More options".')
   return e

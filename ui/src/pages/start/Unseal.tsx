@@ -39,8 +39,8 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
       <div className="front-card stack">
         <h1>This node was removed</h1>
         <Note kind="bad">
-          It is no longer part of its cluster and cannot be unsealed. To rejoin, stop it, delete its data and start it again. Its data is the subdirectory
-          “strongroom” of the storage directory if that exists, or else the whole directory.
+          It is no longer part of its cluster and cannot be unsealed. To rejoin, stop it, delete its data and start it again. Its data is in the subdirectory
+          “strongroom” of the storage directory. If there is no such subdirectory, it is the whole storage directory.
         </Note>
       </div>
     )
@@ -63,7 +63,7 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
         {status.migration && (
           <Note kind="warn">
             Its configuration names a different seal than the cluster uses (<b>{status.type}</b>). Enter the current {auto ? 'recovery' : 'unseal'} key shares
-            to migrate. Do this on every standby first, then step down the active node: the seal of the cluster changes when a migrated node takes over.
+            to migrate. Do this on every standby first, then step down the active node. The cluster’s seal changes when a migrated node takes over.
           </Note>
         )}
         {auto && !status.migration && !status.restore && !status.warnings?.length && status.progress === 0 && (

@@ -115,7 +115,7 @@ export function Leases() {
             write(`sys/leases/revoke-prefix/${at.replace(/\/$/, '')}`, {}, confirmed).then(() => client.invalidateQueries({ queryKey: ['leases'] }))
           }
         >
-          All tokens and credentials below this path are revoked at once. Programs that use them lose access.
+          All tokens and credentials below this path are revoked immediately. Applications that use them lose access.
         </Confirm>
       )}
     </div>
@@ -175,7 +175,7 @@ function Lease({ id, onClose, onEnd }: { id: string; onClose: () => void; onEnd:
                 onSubmit={async (guard) => {
                   const confirmed = await guard.confirm({
                     title: 'Revoke this lease?',
-                    text: 'Programs that use its token or credentials lose access at once.',
+                    text: 'Applications that use its token or credentials lose access immediately.',
                     action: 'Revoke',
                   })
                   await write('sys/leases/revoke', { lease_id: id, sync: true }, confirmed)

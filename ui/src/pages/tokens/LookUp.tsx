@@ -40,7 +40,7 @@ export function LookUp({ given }: { given: string }) {
           onSubmit={() => {
             setFound(undefined)
             return look().catch((e) => {
-              throw isForbidden(e) ? new Error('There is no such token, or your token may not look it up. It may have expired or been revoked.') : e
+              throw isForbidden(e) ? new Error('There is no such token, or your token is not allowed to look it up. It may have expired or been revoked.') : e
             })
           }}
         >
@@ -160,7 +160,7 @@ export function LookUp({ given }: { given: string }) {
             toast('Revoked.')
           }}
         >
-          The token, its child tokens and their leases are revoked at once.
+          The token, its child tokens and their leases are revoked immediately.
         </Confirm>
       )}
     </div>

@@ -74,7 +74,7 @@ function CheckCode({ mount, name }: { mount: string; name: string }) {
         </div>
         {valid !== undefined && (
           <div role="status">
-            <Note kind={valid ? 'good' : 'warn'}>{valid ? 'The code is valid.' : 'The code is wrong or has expired.'}</Note>
+            <Note kind={valid ? 'good' : 'warn'}>{valid ? 'The code is valid.' : 'The code is invalid or has expired.'}</Note>
           </div>
         )}
       </ActForm>

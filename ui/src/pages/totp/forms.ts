@@ -9,7 +9,7 @@ const common: Schema['properties'] = {
   period: { type: 'string', format: 'duration', default: '30s', description: 'How often the code changes.', example: '30s' },
   digits: { type: 'integer', enum: ['6', '8'], default: 6, description: 'Many apps support only 6.' },
   algorithm: { type: 'string', enum: ['SHA1', 'SHA256', 'SHA512'], default: 'SHA1', description: 'Many apps support only SHA1.' },
-  skew: { type: 'integer', enum: ['0', '1'], default: 1, description: 'With 1, a check also accepts the previous and the next code.' },
+  skew: { type: 'integer', enum: ['0', '1'], default: 1, description: 'If set to 1, the previous and the next code are also accepted.' },
 }
 
 const generate: Schema = {

@@ -17,9 +17,9 @@ const keyTypes = {
 export const keyHints: Hints = {
   type: { description: 'You cannot change the type later.', enum: Object.keys(keyTypes), labels: keyTypes },
   key_size: 'In bytes, from 32 to 512.',
-  auto_rotate_period: { title: 'Rotate every', description: 'At least one hour. Empty or 0 never rotates.', example: '30d' },
-  derived: 'Each request gives a context, such as a tenant’s ID, and gets a key of its own.',
-  convergent_encryption: 'The same plaintext and context always give the same ciphertext.',
+  auto_rotate_period: { title: 'Rotate every', description: 'At least one hour. Empty or 0 disables automatic rotation.', example: '30d' },
+  derived: 'Each request provides a context, such as a tenant ID, and a separate key is derived for each context.',
+  convergent_encryption: 'The same plaintext and context always produce the same ciphertext.',
   exportable: 'Tokens with the right policy can export the key. This cannot be undone.',
   allow_plaintext_backup: 'Tokens with the right policy can back up an exportable key unencrypted. This cannot be undone.',
   deletion_allowed: { title: 'Allow deletion', description: 'A key cannot be deleted until you allow it.' },

@@ -14,7 +14,7 @@ export interface Operation {
 
 const operations: Operation[] = [
   { id: 'encrypt', label: 'Encrypt', about: 'Uses the latest version of the key.', field: 'plaintext', needs: 'supports_encryption' },
-  { id: 'decrypt', label: 'Decrypt', about: 'Uses the version of the key that the ciphertext names.', field: 'ciphertext', needs: 'supports_decryption' },
+  { id: 'decrypt', label: 'Decrypt', about: 'Uses the key version recorded in the ciphertext.', field: 'ciphertext', needs: 'supports_decryption' },
   {
     id: 'rewrap',
     label: 'Rewrap',
@@ -25,7 +25,7 @@ const operations: Operation[] = [
   {
     id: 'datakey',
     label: 'Data key',
-    about: 'Generates a key for an application and encrypts it with this one. Store the ciphertext with the data.',
+    about: 'Generates a key for an application and encrypts it with this key. Store the ciphertext with the data.',
     needs: 'supports_decryption',
   },
   { id: 'sign', label: 'Sign', about: 'Uses the latest version of the key.', field: 'input', needs: 'supports_signing' },

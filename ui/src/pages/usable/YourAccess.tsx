@@ -22,13 +22,15 @@ export function YourAccess() {
       <Loaded of={found}>
         {({ items, truncated }) => (
           <div className="usable-mounts">
-            {items.length === 0 && <p className="muted">Your policies name no secrets, roles or keys in this namespace. An administrator can grant access.</p>}
+            {items.length === 0 && (
+              <p className="muted">Your policies grant access to no secrets, roles or keys in this namespace. An administrator can grant access.</p>
+            )}
             {[...new Set(items.map((item) => item.mount))]
               .sort((a, b) => Number(isAdministrative(a)) - Number(isAdministrative(b)))
               .map((mount) => (
                 <MountItems key={mount} mount={mount} items={items.filter((item) => item.mount === mount)} />
               ))}
-            {truncated && <p className="muted">Your policies name more than these. The search finds the rest.</p>}
+            {truncated && <p className="muted">Your policies grant access to more than these. Use the search to find the rest.</p>}
           </div>
         )}
       </Loaded>

@@ -98,5 +98,5 @@ function status({ results, total, warning, searching, error }: Found) {
   if (error) return `Only pages and mounts were searched. ${explain(error).what}`
   if (warning) return warning
   if (total === 0) return 'No matches among the names that your token can see in this namespace.'
-  return total > results.length ? `The best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found`
+  return total > results.length ? `Showing the best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found`
 }

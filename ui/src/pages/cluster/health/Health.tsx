@@ -55,8 +55,7 @@ function Dashboard({ history }: { history: HistoryReport }) {
       <Figures report={report} period={period.label} />
       {incomplete.length > 0 && (
         <p className="small muted">
-          <span className="health-swatch health-partial" />
-          Shaded times are incomplete: they lack data from {incomplete.join(', ')}.
+          <span className="health-swatch health-partial" /> Shaded periods are incomplete: they lack data from {incomplete.join(', ')}.
         </p>
       )}
       <div className="health-panels">
@@ -65,7 +64,7 @@ function Dashboard({ history }: { history: HistoryReport }) {
         ))}
       </div>
       <p className="small muted">
-        Data up to {formatTime(drawn.times.at(-1) ?? report.start)}, your time. Each node keeps its history in memory and loses it when it restarts. Health
+        Data up to {formatTime(drawn.times.at(-1) ?? report.start)} (local time). Each node keeps its history in memory and loses it when it restarts. Health
         checks and streams are not counted.
       </p>
     </>

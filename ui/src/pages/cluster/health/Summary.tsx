@@ -8,7 +8,7 @@ const states: Record<State, { label: string; kind?: 'good' | 'warn' | 'bad'; pro
   active: { label: 'active', kind: 'good' },
   standby: { label: 'standby' },
   sealed: { label: 'sealed', kind: 'warn', problem: 'is sealed and serves no requests. Unseal it.' },
-  unreachable: { label: 'unreachable', kind: 'bad', problem: 'is unreachable. The charts lack everything that it recorded.' },
+  unreachable: { label: 'unreachable', kind: 'bad', problem: 'is unreachable. Its data is missing from the charts.' },
   unsupported: { label: 'older release', kind: 'warn', problem: 'runs an older release that keeps no history. Upgrade it to include its requests.' },
 }
 
