@@ -52,7 +52,7 @@ func testAuth(t *testing.T, w *world) {
 	secretStatus("Valid")
 	w.holds(t, "auth", "target", map[string]string{"A": canary + "1"})
 	w.apply(t, manifest("auth", "target", "secret/auth", "vaultAuthRef: auth\n  serviceAccount: default", ""))
-	secretStatus("LoginFailed", "service account default of namespace auth cannot log in", "HTTP 403: service account name not authorized")
+	secretStatus("LoginFailed", "service account default in namespace auth cannot log in", "HTTP 403: service account name not authorized")
 	w.apply(t, manifest("auth", "target", "secret/auth", "vaultAuthRef: auth", ""))
 	secretStatus("Valid")
 	w.vault.SetSealed(true)
@@ -102,7 +102,7 @@ func testLogins(t *testing.T, w *world) {
 	w.secretStatus(t, "logins", "wrong", "LoginFailed", `with role "nobody" at auth/kubernetes: HTTP 400: invalid role name "nobody"`)
 	w.vault.Auth.SetRole("elsewhere", vaulttest.Role{Namespace: "other", Account: "default"})
 	w.apply(t, manifest("logins", "bound", "secret/logins", inline("elsewhere"), ""))
-	w.secretStatus(t, "logins", "bound", "LoginFailed", "service account default of namespace logins cannot log in with role \"elsewhere\"")
+	w.secretStatus(t, "logins", "bound", "LoginFailed", "service account default in namespace logins cannot log in with role \"elsewhere\"")
 	w.apply(t, manifest("logins", "mount", "secret/logins", strings.Replace(inline("logins"), "{role:", "{mountPath: k8s, role:", 1), ""))
 	w.secretStatus(t, "logins", "mount", "MountNotFound", "no auth method at auth/k8s/")
 

@@ -245,7 +245,7 @@ func (w configWorld) testRefusals(t *testing.T) {
 		{"path: refused/keys/k/rotate", "InvalidSpec", "cannot be both written and read back"},
 		{"path: secret/data/a, data: {data: {a: b}}", "InvalidSpec", "VaultPushSecret"},
 		{"path: refused/../sys/seal", "InvalidSpec", "has a segment"},
-		{"path: sys/mounts/refused/tune", "InvalidSpec", "name the mount itself"},
+		{"path: sys/mounts/refused/tune", "InvalidSpec", "use the path of the mount"},
 		{"path: sys/policies/password/bad, data: {policy: 'length = '}", "WriteRefused", "HTTP 400"},
 		{"path: refused/keys/k, adopt: true, data: {type: ed25519}", "Drift", "did not restore type"},
 	} {

@@ -220,7 +220,7 @@ func (l *generateLab) testLostResponse(t *testing.T) {
 func (l *generateLab) testDryRun(t *testing.T) {
 	manifest := generating("dry", "secret/gen/dry", "")
 	l.apply(t, strings.Replace(manifest, "metadata: {", "metadata: {annotations: {secrets.hashicorp.com/dry-run: 'true'}, ", 1))
-	l.secretStatus(t, generateNamespace, "dry", "DryRun", "would generate password in secret/gen/dry, then fill Secret dry")
+	l.secretStatus(t, generateNamespace, "dry", "DryRun", "would generate password in secret/gen/dry, then write Secret dry")
 	l.stored(t, "gen/dry", 0)
 	l.gone(t, generateNamespace, "dry")
 	l.apply(t, manifest)
@@ -337,7 +337,7 @@ func (l *generateLab) testEmptied(t *testing.T) {
 	l.deletePath(t, "secret/metadata/gen/emptied")
 	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "it had a value in version 1")
 	l.wantPlugin(t, 1, "STOP path GenerateRefused", "explain", "emptied")
-	l.wantPlugin(t, 1, "Key password of generate is missing in secret/gen/emptied", "diff", "emptied")
+	l.wantPlugin(t, 1, "Key password, listed in generate, is missing from secret/gen/emptied", "diff", "emptied")
 
 	l.remove(t, &v1beta1.VaultSecret{}, generateNamespace, "emptied")
 	l.apply(t, manifest)
@@ -350,7 +350,7 @@ func (l *generateLab) testEmptied(t *testing.T) {
 	l.deletePath(t, "secret/metadata/gen/emptied")
 	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused")
 	l.remove(t, &corev1.Secret{}, generateNamespace, "emptied")
-	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "it had a value in version 1", "Secret emptied is gone")
+	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "it had a value in version 1", "Secret emptied was deleted and will be recreated")
 	l.stored(t, "gen/emptied", 0)
 }
 

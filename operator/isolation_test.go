@@ -98,13 +98,13 @@ spec: {templates: {hers: {text: her-text}}}
 		{"no-connection", "vaultConnectionRef: victim/none, kubernetes: {role: victim}", "NamespaceNotAllowed", "VaultConnection victim/none does not allow namespace mallory"},
 		{"global", "vaultAuthGlobalRef: {name: global, namespace: victim}", "NamespaceNotAllowed", "VaultAuthGlobal victim/global does not allow namespace mallory"},
 		{"default-global", "vaultAuthGlobalRef: {allowDefault: true, namespace: victim}", "InvalidSpec", "which this operator does not allow"},
-		{"role", "vaultConnectionRef: conn, kubernetes: {role: victim}", "LoginFailed", "service account default of namespace mallory cannot log in with role \"victim\""},
-		{"account", "vaultConnectionRef: conn, kubernetes: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "one of another namespace cannot be used"},
+		{"role", "vaultConnectionRef: conn, kubernetes: {role: victim}", "LoginFailed", "service account default in namespace mallory cannot log in with role \"victim\""},
+		{"account", "vaultConnectionRef: conn, kubernetes: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
 		{"jwt", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
 		{"approle", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: ../victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
-		{"jwt-account", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "one of another namespace cannot be used"},
+		{"jwt-account", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
 		{"parent", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: ..}", "InvalidSpec", "must be the name of a Secret in the namespace"},
-		{"absent", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: credentials}", "CredentialNotFound", "key id of Secret credentials, which namespace mallory lacks"},
+		{"absent", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: credentials}", "CredentialNotFound", "key id of Secret credentials, which is missing in namespace mallory"},
 	} {
 		auth(attempt.name, attempt.auth)
 		w.status(t, &v1beta1.VaultAuth{}, "mallory", attempt.name, attempt.reason, attempt.says)
@@ -117,15 +117,15 @@ spec: {templates: {hers: {text: her-text}}}
 		{"inline", inline("victim"), "secret/victim", "LoginFailed", "namespace mallory cannot log in"},
 		{"path", inline("mallory"), "secret/victim", "PermissionDenied", `no capability "read" on secret/data/victim`},
 		{"traversal", inline("mallory"), "secret/mallory/../victim", "InvalidSpec", ""},
-		{"lent-account", "vaultAuthRef: own\n  serviceAccount: victim/default", "secret/mallory", "InvalidSpec", "one of another namespace cannot be used"},
+		{"lent-account", "vaultAuthRef: own\n  serviceAccount: victim/default", "secret/mallory", "InvalidSpec", "in other namespaces cannot be used"},
 		{"file", strings.Replace(inline("mallory"), "8200', ", "8200', caCert: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt, ", 1), "secret/mallory", "InvalidSpec", ""},
-		{"other-account", inline("victim") + "\n  serviceAccount: victim/default", "secret/victim", "InvalidSpec", "one of another namespace cannot be used"},
+		{"other-account", inline("victim") + "\n  serviceAccount: victim/default", "secret/victim", "InvalidSpec", "in other namespaces cannot be used"},
 	} {
 		tenant(manifest("mallory", attempt.name, attempt.path, attempt.spec, ""))
 		w.secretStatus(t, "mallory", attempt.name, attempt.reason, attempt.says)
 	}
 	tenant(`{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultConnection, metadata: {name: ca, namespace: mallory}, spec: {address: 'https://v:1', caCertSecretRef: victim/credentials}}`)
-	w.status(t, &v1beta1.VaultConnection{}, "mallory", "ca", "InvalidSpec", "one of another namespace cannot be used")
+	w.status(t, &v1beta1.VaultConnection{}, "mallory", "ca", "InvalidSpec", "in other namespaces cannot be used")
 	if out, err := w.try(strings.ReplaceAll(connectionManifest, "NS", "victim"), "apply", "--as=mallory", "-f", "-"); err == nil {
 		t.Errorf("the tenant writes to the victim's namespace:\n%s", out)
 	}
@@ -140,7 +140,7 @@ spec: {templates: {hers: {text: her-text}}}
 func testIsolationOfGlobals(t *testing.T, w *world, tenant func(string)) {
 	for _, attempt := range []struct{ name, spec, reason, says string }{
 		{"connection", "vaultConnectionRef: victim/conn, kubernetes: {role: mallory}", "NamespaceNotAllowed", "VaultConnection victim/conn does not allow namespace mallory"},
-		{"account", "vaultConnectionRef: conn, kubernetes: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "one of another namespace cannot be used"},
+		{"account", "vaultConnectionRef: conn, kubernetes: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
 		{"jwt", "vaultConnectionRef: conn, defaultAuthMethod: jwt, jwt: {role: victim, secretRef: victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
 		{"approle", "vaultConnectionRef: conn, defaultAuthMethod: appRole, appRole: {roleId: victim, secretRef: victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
 	} {
@@ -205,7 +205,7 @@ func testIsolationOfKinds(t *testing.T, w *world, tenant func(string)) {
 		try(each.empty, each.kind, "mount", "vaultAuthRef: own, "+fill(each.mount+"/..", "victim")+end, "InvalidSpec", "a . or ..")
 		try(each.empty, each.kind, "path", "vaultAuthRef: own, "+fill(each.mount, "../victim")+end, "InvalidSpec", "a . or ..")
 		if each.kind == "VaultPushSecret" {
-			try(each.empty, each.kind, "account", "vaultAuthRef: own, serviceAccount: victim/default, "+spec, "InvalidSpec", "one of another namespace cannot be used")
+			try(each.empty, each.kind, "account", "vaultAuthRef: own, serviceAccount: victim/default, "+spec, "InvalidSpec", "in other namespaces cannot be used")
 			try(each.empty, each.kind, "secret", "vaultAuthRef: own, "+strings.Replace(spec, "mine", "credentials", 1), "SourceNotFound", "there is no Secret credentials in namespace mallory")
 			continue
 		}
@@ -240,7 +240,7 @@ func testIsolationOfTargets(t *testing.T, w *world, tenant func(string)) {
 "selector":{"matchLabels":{"app":"app"}},"template":{"metadata":{"labels":{"app":"app"}},"spec":{"containers":[{"name":"c","image":"none"}]}}}}`, "apply", "-f", "-")
 	tenant(resource("VaultSecret", "mallory", "spread", `{refreshAfter: 1s, vaultAuthRef: own, source: {kv: {path: secret/mallory}}, target: {name: credentials, overwrite: true, namespaceSelector: {}},
   rolloutRestartTargets: [{kind: Deployment, name: app}, {kind: Deployment, selector: {}}]}`))
-	w.secretStatus(t, "mallory", "spread", "TargetConflict", "in namespace friend", "no VaultSecret made it", "label")
+	w.secretStatus(t, "mallory", "spread", "TargetConflict", "in namespace friend", "was not created by a VaultSecret", "label")
 	w.vault.KV.Put("secret/mallory", map[string]any{"id": "hers, changed"})
 	w.holds(t, "mallory", "credentials", map[string]string{"id": "hers, changed"})
 	w.secretStatus(t, "mallory", "spread", "RestartFailed", "cannot restart Deployment app")

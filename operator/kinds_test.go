@@ -79,7 +79,7 @@ func testStatic(t *testing.T, w *world) {
 	// Nor one that an older resource fills, of whatever kind, though nothing on the Secret says so.
 	time.Sleep(time.Second) // Kubernetes tells the ages of objects in whole seconds
 	w.apply(t, resource("VaultDynamicSecret", "static", "twin", "{vaultAuthRef: auth, mount: db, path: creds/app, destination: {name: theirs}}"))
-	w.status(t, &v1beta1.VaultDynamicSecret{}, "static", "twin", "TargetConflict", "Secret theirs is filled by VaultStaticSecret fill, which is older: choose another destination.name")
+	w.status(t, &v1beta1.VaultDynamicSecret{}, "static", "twin", "TargetConflict", "Secret theirs is managed by VaultStaticSecret fill, which is older: choose another destination.name")
 	w.remove(t, &v1beta1.VaultDynamicSecret{}, "static", "twin")
 	w.remove(t, &v1beta1.VaultStaticSecret{}, "static", "two", "fill", "rival")
 	w.gone(t, "static", "two")
@@ -124,7 +124,7 @@ func testDynamic(t *testing.T, w *world) {
 	w.vault.Engines.SetLeases(ttl, true)
 	w.plain(t, "dynamic", "taken", map[string]string{"mine": "x"})
 	w.apply(t, resource("VaultDynamicSecret", "dynamic", "refused", "{vaultAuthRef: auth, mount: db, path: creds/app, revoke: true, destination: {name: taken, create: true}}"))
-	w.status(t, &v1beta1.VaultDynamicSecret{}, "dynamic", "refused", "TargetConflict", "no VaultDynamicSecret made it")
+	w.status(t, &v1beta1.VaultDynamicSecret{}, "dynamic", "refused", "TargetConflict", "was not created by a VaultDynamicSecret")
 	if leases := w.vault.Engines.Leases(); len(leases) != 0 {
 		t.Errorf("credentials were made that cannot be stored: %v", leases)
 	}
@@ -169,7 +169,7 @@ func testDynamic(t *testing.T, w *world) {
 	// A deletion waits for a server that is away, and revokes.
 	w.setDown(true)
 	w.kubectl(t, "", "delete", "vaultdynamicsecret", "target", "-n", "dynamic", "--wait=false")
-	w.status(t, vds, "dynamic", "target", "ServerUnreachable", "waits to be deleted until what it holds is revoked")
+	w.status(t, vds, "dynamic", "target", "ServerUnreachable", "deletion is waiting until the credentials are revoked")
 	w.setDown(false)
 	eventually(t, limit, func() string {
 		if leases := w.vault.Engines.Leases(); len(leases) != 0 {
@@ -286,7 +286,7 @@ func testSources(t *testing.T, w *world) {
 	w.vault.KV.Put("secret/sources/eu/db", map[string]any{"PASS": canary + "eu2"})
 	w.holds(t, "sources", "all", map[string]string{"USER": canary + "u", "old.USER": canary + "old", "PASS.eu": canary + "eu2", "PASS.us": canary + "us"})
 	w.apply(t, spec("{kv: {path: secret/sources/app}}, {kv: {path: old/sources}}", ""))
-	w.secretStatus(t, "sources", "all", "InvalidSpec", `secret/sources/app and old/sources both give key "USER"`, "Secret all keeps version")
+	w.secretStatus(t, "sources", "all", "InvalidSpec", `secret/sources/app and old/sources both provide key "USER"`, "Secret all keeps version")
 	w.apply(t, spec("{kv: {path: secret/sources/app}}, {kv: {path: secret/other}}", ""))
 	w.secretStatus(t, "sources", "all", "PermissionDenied", "secret/data/other", "Secret all keeps version")
 	w.holds(t, "sources", "all", map[string]string{"USER": canary + "u", "old.USER": canary + "old", "PASS.eu": canary + "eu2", "PASS.us": canary + "us"})
@@ -324,7 +324,7 @@ func testCopies(t *testing.T, w *world) {
 	w.holds(t, "taker", "shared", map[string]string{"A": canary + "1"})
 	w.plain(t, "refuser", "shared", map[string]string{"mine": "x"})
 	w.edit(t, &corev1.Namespace{}, "", "refuser", `{"metadata":{"annotations":{"secrets.hashicorp.com/accept-from":"giver"}}}`)
-	w.secretStatus(t, "giver", "shared", "TargetConflict", "in namespace refuser", "no VaultSecret made it")
+	w.secretStatus(t, "giver", "shared", "TargetConflict", "in namespace refuser", "was not created by a VaultSecret")
 	w.edit(t, &corev1.Namespace{}, "", "refuser", `{"metadata":{"labels":{"team":null}}}`)
 	w.edit(t, &corev1.Namespace{}, "", "taker", `{"metadata":{"annotations":{"secrets.hashicorp.com/accept-from":null}}}`)
 	w.gone(t, "taker", "shared")

@@ -43,7 +43,7 @@ func testMigrate(t *testing.T, w *world) {
 			plugin.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: os.Getenv})
 		return code, out.String(), errs.String()
 	}
-	if code, _, errs := migrate("-A"); code != 1 || !strings.Contains(errs, "there is nothing to carry over") || strings.Contains(errs, "left out") {
+	if code, _, errs := migrate("-A"); code != 1 || !strings.Contains(errs, "there is nothing to migrate") || strings.Contains(errs, "skipped") {
 		t.Errorf("of a cluster with nothing: exit code %d, %s", code, errs)
 	}
 	w.definition(t, "bitnami.com", "SealedSecret", "Namespaced", "v1alpha1")
@@ -60,7 +60,7 @@ func testMigrate(t *testing.T, w *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := slices.DeleteFunc(strings.Split(string(golden), "---\n"), func(part string) bool { return strings.Contains(part, "ConfigMap other is left out") })
+	want := slices.DeleteFunc(strings.Split(string(golden), "---\n"), func(part string) bool { return strings.Contains(part, "ConfigMap other was skipped") })
 	code, ours, errs := migrate("-n", namespace)
 	got := strings.Split(ours, "---\n")
 	slices.Sort(want)
@@ -80,7 +80,7 @@ func testMigrate(t *testing.T, w *world) {
 	// What may not be listed is named, and the rest is carried over all the same.
 	w.kubectl(t, "", "patch", "clusterrole", "porter", "--type=json", "-p", `[{"op":"replace","path":"/rules","value":[{"apiGroups":["external-secrets.io"],"resources":["secretstores"],"verbs":["list"]}]}]`)
 	eventually(t, limit, func() string {
-		if code, out, errs := migrate("-n", namespace); code != 0 || !strings.Contains(errs, "left out: list sealedsecrets: ") || !strings.Contains(errs, `"system:serviceaccount:shop:porter"`) || !strings.Contains(out, "kind: VaultConnection") {
+		if code, out, errs := migrate("-n", namespace); code != 0 || !strings.Contains(errs, "skipped: list sealedsecrets: ") || !strings.Contains(errs, `"system:serviceaccount:shop:porter"`) || !strings.Contains(out, "kind: VaultConnection") {
 			return fmt.Sprintf("exit code %d, %s", code, errs)
 		}
 		return ""

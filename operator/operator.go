@@ -96,7 +96,7 @@ func New(ctx context.Context, cluster *rest.Config, options Options) (manager.Ma
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1beta1.AddToScheme} {
 		if err := add(scheme); err != nil {
-			return nil, fmt.Errorf("make the scheme: %w", err)
+			return nil, fmt.Errorf("create the scheme: %w", err)
 		}
 	}
 	cluster = rest.CopyConfig(cluster)
@@ -104,7 +104,7 @@ func New(ctx context.Context, cluster *rest.Config, options Options) (manager.Ma
 	cluster.DisableCompression = true // within a cluster, gzip costs both sides more than it saves
 	mgr, err := ctrl.NewManager(cluster, managerOptions(scheme, options))
 	if err != nil {
-		return nil, fmt.Errorf("make the manager: %w", err)
+		return nil, fmt.Errorf("create the manager: %w", err)
 	}
 	for name, add := range map[string]func(string, healthz.Checker) error{"alive": mgr.AddHealthzCheck, "ready": mgr.AddReadyzCheck} {
 		if err := add(name, healthz.Ping); err != nil {
@@ -196,14 +196,14 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 			told.Forget(consumers.Resource{Kind: kind, Namespace: name.Namespace, Name: name.Name})
 		})
 		if err := mgr.Add(told); err != nil {
-			return fmt.Errorf("add the reports of consumers: %w", err)
+			return fmt.Errorf("add the consumer reporter: %w", err)
 		}
 	}
 	if err := mgr.Add(hub); err != nil {
 		return fmt.Errorf("add the event streams: %w", err)
 	}
 	if err := mgr.Add(pool); err != nil {
-		return fmt.Errorf("add the pool of logins: %w", err)
+		return fmt.Errorf("add the login pool: %w", err)
 	}
 	if err := connection.Register(mgr, concurrency); err != nil {
 		return fmt.Errorf("register VaultConnection: %w", err)
@@ -232,17 +232,17 @@ func share(mgr manager.Manager, hub *instant.Hub, options Options) error {
 	}
 	namespace := cmp.Or(options.LeaseNamespace, options.OperatorNamespace)
 	if namespace == "" {
-		return errors.New("shards need a namespace for their Leases: give the namespace of leader election")
+		return errors.New("shards need a namespace for their Leases: set the leader election namespace")
 	}
 	leases, err := coordination.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
-		return fmt.Errorf("make a client of Leases: %w", err)
+		return fmt.Errorf("create the Lease client: %w", err)
 	}
 	identity := options.Identity
 	if identity == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			return fmt.Errorf("find a name for this replica: %w", err)
+			return fmt.Errorf("choose a name for this replica: %w", err)
 		}
 		identity = host + "_" + rand.Text()
 	}

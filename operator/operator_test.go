@@ -128,7 +128,7 @@ func testGuide(t *testing.T, w *world) {
 	if !metav1.IsControlledBy(secret, vs) {
 		t.Errorf("owners %v", secret.OwnerReferences)
 	}
-	w.status(t, &v1beta1.VaultConnection{}, "longhorn-system", "vault-connection", "Valid", "http://vault.vault:8200 answers and is unsealed")
+	w.status(t, &v1beta1.VaultConnection{}, "longhorn-system", "vault-connection", "Valid", "http://vault.vault:8200 is reachable and unsealed")
 	w.status(t, &v1beta1.VaultAuth{}, "longhorn-system", "vault-auth-kubernetes", "Valid", "service account default logs in with role longhorn-role")
 	w.status(t, &v1beta1.VaultAuth{}, "myapp", "myapp-auth", "ConnectionNotFound", "there is no VaultConnection vault-connection in namespace myapp")
 
@@ -162,7 +162,7 @@ func testGuideRotation(t *testing.T, w *world, before map[string]string) {
 	w.vault.KV.Put("secret/longhorn-r2", map[string]any{"AWS_ACCESS_KEY_ID": canary + "new id", "AWS_SECRET_ACCESS_KEY": canary + "new key"})
 	w.edit(t, &v1beta1.VaultSecret{}, namespace, name, `{"metadata":{"annotations":{"look":"now"}}}`)
 	w.secretStatus(t, namespace, name, "TemplateError", `template of key "AWS_ENDPOINTS", line 1: the source has no key "AWS_ENDPOINTS"; it has AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY`,
-		"`vault kv patch secret/longhorn-r2 AWS_ENDPOINTS=VALUE` adds one", "; AWS_ENDPOINTS in Secret r2-longhorn-secret keeps its last value, all else is of version 2")
+		"`vault kv patch secret/longhorn-r2 AWS_ENDPOINTS=VALUE` adds one", "; AWS_ENDPOINTS in Secret r2-longhorn-secret keeps its last value, and the other keys come from version 2")
 	w.holds(t, namespace, "r2-longhorn-secret", map[string]string{
 		"AWS_ACCESS_KEY_ID": canary + "new id", "AWS_SECRET_ACCESS_KEY": canary + "new key", "AWS_ENDPOINTS": before["AWS_ENDPOINTS"],
 	})
@@ -266,7 +266,7 @@ func testRepair(t *testing.T, w *world) {
 	}
 	eventually(t, limit, func() string {
 		out := w.kubectl(t, "", "describe", "vaultsecret", "target", "-n", "repair")
-		for _, text := range []string{"Secret target was edited, and is restored", "Secret target was deleted, and is back"} {
+		for _, text := range []string{"Secret target was edited and has been restored", "Secret target was deleted and has been recreated"} {
 			if !strings.Contains(out, text) {
 				return "describe lacks " + text + ":\n" + out
 			}
@@ -307,7 +307,7 @@ func testOutages(t *testing.T, w *world) {
 			func() { w.vault.Fail("secret/data/outage", 0, "") },
 		},
 		{
-			"broken", "ServerUnreachable", "it answers HTTP 500: storage",
+			"broken", "ServerUnreachable", "it returned HTTP 500: storage",
 			func() { w.vault.Fail("secret/data/outage", 500, `{"errors":["storage"]}`) },
 			func() { w.vault.Fail("secret/data/outage", 0, "") },
 		},
@@ -331,7 +331,7 @@ func testOutages(t *testing.T, w *world) {
 	w.setDown(true)
 	w.secretStatus(t, "outage", "target", "ServerUnreachable")
 	w.remove(t, &corev1.Secret{}, "outage", "target")
-	w.secretStatus(t, "outage", "target", "ServerUnreachable", "; Secret target is gone and comes back when this is cured")
+	w.secretStatus(t, "outage", "target", "ServerUnreachable", "; Secret target was deleted and will be recreated when this is fixed")
 	w.setDown(false)
 	w.vault.KV.Put("secret/outage", map[string]any{"A": canary + "3"})
 	w.holds(t, "outage", "target", map[string]string{"A": canary + "3"})
@@ -348,7 +348,7 @@ func testConflicts(t *testing.T, w *world) {
 	w.plain(t, "conflict", "target", map[string]string{"MINE": canary + "mine"})
 	text := manifest("conflict", "target", "secret/conflict", inline("conflict"), "")
 	w.apply(t, text)
-	w.secretStatus(t, "conflict", "target", "TargetConflict", "Secret target exists and no VaultSecret made it", "target.overwrite: true")
+	w.secretStatus(t, "conflict", "target", "TargetConflict", "Secret target exists and was not created by a VaultSecret", "target.overwrite: true")
 	w.holds(t, "conflict", "target", map[string]string{"MINE": canary + "mine"})
 	w.apply(t, manifest("conflict", "target", "secret/conflict", inline("conflict"), "overwrite: true"))
 	w.holds(t, "conflict", "target", map[string]string{"A": canary + "1"})
@@ -376,7 +376,7 @@ func testShape(t *testing.T, w *world) {
 	w.secretStatus(t, "shape", "target", "TemplateError", `template of key "username", line 2: the source has no key "NOBODY"; it has PASS, USER`,
 		"`vault kv patch secret/shape NOBODY=VALUE` adds one", "; Secret target keeps version 1")
 	w.apply(t, shape(`{type: kubernetes.io/tls, stringData: {x: '{{ .USER }}'}}`))
-	w.secretStatus(t, "shape", "target", "TargetRefused", "the API server does not take Secret target: see data[tls.crt] (FieldValueRequired), data[tls.key] (FieldValueRequired)")
+	w.secretStatus(t, "shape", "target", "TargetRefused", "the API server rejected Secret target: see data[tls.crt] (FieldValueRequired), data[tls.key] (FieldValueRequired)")
 	same, err := w.secret("shape", "target")
 	if err != nil || same.UID != secret.UID || same.ResourceVersion != secret.ResourceVersion {
 		t.Errorf("the good Secret changed (%v)", err)

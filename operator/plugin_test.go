@@ -73,7 +73,7 @@ func testPlugin(t *testing.T, w *world, write func(string, map[string]any)) {
 	if secret, err := w.secret("app", "slow"); err != nil || string(secret.Data["A"]) != canary+"2" {
 		t.Errorf("after a sync the Secret is not as its source (%v)", err)
 	}
-	w.wants(t, 0, []string{"ok policy read on secret/data/quiet/slow: asked just now", "tried just now, policies app, default", "ok target Secret slow"},
+	w.wants(t, 0, []string{"ok policy read on secret/data/quiet/slow: verified", "login succeeded, policies app, default", "ok target Secret slow"},
 		"explain", "slow", "--login", "--address", address)
 
 	w.apply(t, manifest("app", "denied", "secret/other/x", inline("app"), ""))

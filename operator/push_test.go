@@ -80,7 +80,7 @@ spec: {vaultConnectionRef: push, kubernetes: {role: app}}
 	status("p1", v1beta1.ReasonSourceNotFound, "create it")
 	w.plain(t, "app", "p1", map[string]string{"u": canary + "1", "no": "x"})
 	onServer(t, root, "secret", "push/p1", map[string]string{"user": canary + "1"})
-	if push := status("p1", "Valid", "version 1 of secret/push/p1 holds Secret p1"); push.Status.SecretVersion != "1" {
+	if push := status("p1", "Valid", "version 1 of secret/push/p1 matches Secret p1"); push.Status.SecretVersion != "1" {
 		t.Errorf("the status has version %q", push.Status.SecretVersion)
 	}
 	if meta, err := kv.GetMetadata(t.Context(), "push/p1"); err != nil || meta.CustomMetadata["strongroom-owner"] != "VaultPushSecret/app/p1" {
@@ -188,7 +188,7 @@ func testPushV1(t *testing.T, w *world, root *vault.Client, status func(string, 
 		t.Errorf("KV v1 without overwrite is taken: %s", out)
 	}
 	w.apply(t, pushManifest("app", "v1", "old", "push/v1", "type: kv-v1\n  overwrite: true\n  deletionPolicy: Delete"))
-	status("v1", "Valid", "old/push/v1 holds Secret v1")
+	status("v1", "Valid", "old/push/v1 matches Secret v1")
 	if secret, err := root.KVv1("old").Get(t.Context(), "push/v1"); err != nil || secret.Data["A"] != "1" {
 		t.Errorf("KV v1 holds %v (%v)", secret, err)
 	}

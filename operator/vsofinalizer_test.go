@@ -112,7 +112,7 @@ func testOldFinalizersRevoke(t *testing.T, w *world, r *realServer) {
 	w.net.serve(t, w.host, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: r.address}))
 	w.setDown(true)
 	w.start(t)
-	w.status(t, pki, broughtNamespace, name, v1beta1.ReasonServerUnreachable, "waits to be deleted")
+	w.status(t, pki, broughtNamespace, name, v1beta1.ReasonServerUnreachable, "deletion is waiting")
 	w.apply(t, resource("VaultAuth", broughtNamespace, "unrelated", "{vaultConnectionRef: none}"))
 	w.setOldFinalizer(t, "VaultAuth", "unrelated", "")
 	w.remove(t, ofKind("VaultAuth"), broughtNamespace, "unrelated")

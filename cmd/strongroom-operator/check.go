@@ -14,9 +14,9 @@ import (
 func runCheck(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("strongroom-operator check", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	kubeconfig := flags.String("kubeconfig", "", "`file` that says which cluster (default $KUBECONFIG, or the cluster it runs in)")
-	operator := flags.String("operator", "", "`URL` that the operator answers at, such as http://vault-secrets-operator-metrics-service:8080/metrics")
-	timeout := flags.Duration("timeout", 30*time.Second, "`time` that all of it may take")
+	kubeconfig := flags.String("kubeconfig", "", "kubeconfig `file` (default $KUBECONFIG, or the in-cluster configuration)")
+	operator := flags.String("operator", "", "`URL` of the operator to check, such as http://vault-secrets-operator-metrics-service:8080/metrics")
+	timeout := flags.Duration("timeout", 30*time.Second, "maximum `time` for the whole check")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -50,12 +50,12 @@ func checkAnswers(ctx context.Context, url string, stdout io.Writer) error {
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return fmt.Errorf("the operator does not answer: %w", err)
+		return fmt.Errorf("the operator does not respond: %w", err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("the operator answers %s at %s", response.Status, url)
+		return fmt.Errorf("the operator returned %s at %s", response.Status, url)
 	}
-	fmt.Fprintf(stdout, "the operator answers at %s\n", url)
+	fmt.Fprintf(stdout, "the operator responds at %s\n", url)
 	return nil
 }

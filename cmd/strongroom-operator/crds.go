@@ -31,15 +31,15 @@ func runCRDs(ctx context.Context, args []string, stdout, stderr io.Writer) error
 	flags := flag.NewFlagSet("strongroom-operator crds", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.Usage = func() {
-		fmt.Fprint(stderr, "Usage: strongroom-operator crds apply [options]   bring the cluster's definitions to this version\n"+
-			"       strongroom-operator crds print             print them, for kubectl apply --server-side -f -\n\n")
+		fmt.Fprint(stderr, "Usage: strongroom-operator crds apply [options]   install or upgrade the cluster's CRDs\n"+
+			"       strongroom-operator crds print             print the CRDs, for kubectl apply --server-side -f -\n\n")
 		flags.PrintDefaults()
 	}
-	kubeconfig := flags.String("kubeconfig", "", "`file` that says which cluster (default $KUBECONFIG, or the cluster it runs in)")
-	timeout := flags.Duration("timeout", time.Minute, "`time` to wait for the API server to serve them")
+	kubeconfig := flags.String("kubeconfig", "", "kubeconfig `file` (default $KUBECONFIG, or the in-cluster configuration)")
+	timeout := flags.Duration("timeout", time.Minute, "`time` to wait for the API server to serve the CRDs")
 	if len(args) == 0 {
 		flags.Usage()
-		return errors.New("crds what? apply or print")
+		return errors.New("crds needs a subcommand: apply or print")
 	}
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
@@ -66,7 +66,7 @@ func runCRDs(ctx context.Context, args []string, stdout, stderr io.Writer) error
 		flags.Usage()
 		return flag.ErrHelp
 	}
-	return fmt.Errorf("crds %q is not apply or print", args[0])
+	return fmt.Errorf("unknown crds subcommand %q: use apply or print", args[0])
 }
 
 func printCRDs(stdout io.Writer) error {

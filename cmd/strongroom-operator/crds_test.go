@@ -75,11 +75,11 @@ func TestCRDs(t *testing.T) {
 	}
 
 	out, err := command(t, cp, "check", "--operator="+operator.URL)
-	if err != nil || !strings.Contains(out, "the cluster serves all") || !strings.Contains(out, "the operator answers at "+operator.URL) {
+	if err != nil || !strings.Contains(out, "the cluster serves all") || !strings.Contains(out, "the operator responds at "+operator.URL) {
 		t.Errorf("check: %v\n%s", err, out)
 	}
 	operator.Close()
-	if _, err := command(t, cp, "check", "--operator="+operator.URL); err == nil || !strings.Contains(err.Error(), "the operator does not answer") {
+	if _, err := command(t, cp, "check", "--operator="+operator.URL); err == nil || !strings.Contains(err.Error(), "the operator does not respond") {
 		t.Errorf("an operator that is gone passes: %v", err)
 	}
 }
@@ -88,8 +88,8 @@ func TestCommandsSayWhatIsWrong(t *testing.T) {
 	broken := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(broken.Close)
 	for _, test := range []struct{ args, want string }{
-		{"crds", "crds what? apply or print"},
-		{"crds fly", `crds "fly" is not apply or print`},
+		{"crds", "crds needs a subcommand: apply or print"},
+		{"crds fly", `unknown crds subcommand "fly": use apply or print`},
 		{"crds apply x", `unexpected argument "x"`},
 		{"crds apply --kubeconfig=/nowhere", "find the cluster"},
 		{"check x", `unexpected argument "x"`},
@@ -99,7 +99,7 @@ func TestCommandsSayWhatIsWrong(t *testing.T) {
 			t.Errorf("%s: %v, want %s", test.args, err, test.want)
 		}
 	}
-	if err := checkAnswers(t.Context(), broken.URL, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "the operator answers 404 Not Found") {
+	if err := checkAnswers(t.Context(), broken.URL, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "the operator returned 404 Not Found") {
 		t.Errorf("an operator that answers 404 passes: %v", err)
 	}
 	var out bytes.Buffer

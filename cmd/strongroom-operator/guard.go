@@ -80,7 +80,7 @@ func (g *schemaGuard) poll(ctx context.Context) {
 		}
 		switch diff, err := g.checker.diff(ctx); {
 		case err != nil:
-			g.logger.V(1).Info("the definitions were not checked", "error", err.Error())
+			g.logger.V(1).Info("the CRDs were not checked", "error", err.Error())
 		case len(diff.fields) > 0:
 			g.stop(schemaDiff{fields: diff.fields}.err())
 		}
@@ -95,5 +95,5 @@ func (g *schemaGuard) HandleWarningHeaderWithContext(_ context.Context, _ int, _
 		g.stop(schemaDiff{fields: []string{field}}.err())
 		return
 	}
-	g.logger.Info("the API server warns", "warning", text)
+	g.logger.Info("warning from the API server", "warning", text)
 }

@@ -53,48 +53,48 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	flags := flag.NewFlagSet("strongroom-operator", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.Usage = func() {
-		fmt.Fprint(stderr, "Usage: strongroom-operator [options]        carry secrets into Kubernetes, until it is told to end\n"+
-			"       strongroom-operator crds apply      bring the cluster's definitions to this version (crds --help)\n"+
-			"       strongroom-operator check           whether the cluster serves them, and the operator answers\n\n")
+		fmt.Fprint(stderr, "Usage: strongroom-operator [options]        sync secrets into Kubernetes until stopped\n"+
+			"       strongroom-operator crds apply      install or upgrade the cluster's CRDs (crds --help)\n"+
+			"       strongroom-operator check           check that the CRDs are served and the operator responds\n\n")
 		flags.PrintDefaults()
 	}
-	flags.StringVar(&s.kubeconfig, "kubeconfig", "", "`file` that says which cluster to serve (default $KUBECONFIG, or the cluster it runs in)")
+	flags.StringVar(&s.kubeconfig, "kubeconfig", "", "kubeconfig `file` (default $KUBECONFIG, or the in-cluster configuration)")
 	flags.StringVar(&s.MetricsAddress, "metrics-bind-address", ":8080", "`address` of Prometheus metrics; 0 turns them off")
 	flags.StringVar(&s.HealthAddress, "health-probe-bind-address", ":8081", "`address` of /healthz and /readyz; 0 turns them off")
-	flags.BoolVar(&s.LeaderElection, "leader-elect", false, "let one of several replicas work at a time")
+	flags.BoolVar(&s.LeaderElection, "leader-elect", false, "enable leader election, so that only one replica is active at a time")
 	flags.StringVar(&s.LeaseNamespace, "leader-election-namespace", "", "`namespace` of the Lease (default the pod's own)")
 	flags.StringVar(&s.LeaseName, "leader-election-id", "strongroom-operator", "`name` of the Lease; replicas of one operator share it")
-	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "`time` after which a replica that does not renew its Lease counts as dead (default 8s)")
-	flags.IntVar(&s.Shards, "shards", 1, "`number` of parts into which namespaces are divided; with more than one all replicas work")
-	flags.IntVar(&s.Replicas, "replicas", 1, "`number` of replicas that there should be, for a fair share of the shards")
-	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "`namespace` whose resources named default serve all others (default the pod's own)")
-	flags.Func("global-vault-auth-options", "`options` of VaultAuths, separated by commas: allow-default-globals lets them inherit from a VaultAuthGlobal that they do not name", func(value string) error {
+	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "`time` after which a replica that does not renew its Lease is considered dead (default 8s)")
+	flags.IntVar(&s.Shards, "shards", 1, "`number` of shards to divide the namespaces into; with more than one, all replicas are active")
+	flags.IntVar(&s.Replicas, "replicas", 1, "expected `number` of replicas, used to distribute the shards evenly")
+	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "`namespace` whose resources named \"default\" apply to all other namespaces (default the pod's own)")
+	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: allow-default-globals lets them inherit from the default VaultAuthGlobal without naming it", func(value string) error {
 		for option := range strings.SplitSeq(value, ",") {
 			if option != "allow-default-globals" {
-				return fmt.Errorf("%q is not allow-default-globals", option)
+				return fmt.Errorf("unknown option %q: only allow-default-globals is supported", option)
 			}
 			s.AllowDefaultGlobals = true
 		}
 		return nil
 	})
-	flags.Func("global-transformation-options", "`options` of all transformations, separated by commas: exclude-raw leaves the key _raw out of every Secret", func(value string) error {
+	flags.Func("global-transformation-options", "comma-separated `options` for all transformations: exclude-raw omits the key _raw from every Secret", func(value string) error {
 		for option := range strings.SplitSeq(value, ",") {
 			if option != "exclude-raw" {
-				return fmt.Errorf("%q is not exclude-raw", option)
+				return fmt.Errorf("unknown option %q: only exclude-raw is supported", option)
 			}
 			s.ExcludeRaw = true
 		}
 		return nil
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
-	flags.StringVar(&s.ReportAs, "report-as", "", "`name` of this cluster: tell each server, as that, which resources use its secrets and how they are, without any value (default: tell nothing)")
-	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "`requests` a second to the API server, on average (default 500)")
-	flags.IntVar(&s.Burst, "kube-client-burst", 0, "`requests` to the API server at once (default 1000)")
-	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to work on at once (default 16)")
-	flags.StringVar(&s.logLevel, "log-level", "info", "least `level` to log: debug, info, warn or error")
+	flags.StringVar(&s.ReportAs, "report-as", "", "cluster `name` under which to report to each server the resources that use its secrets, with their status but no values (default: no reports)")
+	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "average `requests` per second to the API server (default 500)")
+	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
+	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")
+	flags.StringVar(&s.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn or error")
 	flags.StringVar(&s.logFormat, "log-format", "json", "`format` of logs: json or text")
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
-	flags.Func("watch-namespaces", "`namespaces` to serve, separated by commas; may be repeated (default all)", func(value string) error {
+	flags.Func("watch-namespaces", "`namespaces` to watch, separated by commas; may be repeated (default all)", func(value string) error {
 		for name := range strings.SplitSeq(value, ",") {
 			if name = strings.TrimSpace(name); name != "" {
 				s.Namespaces = append(s.Namespaces, name)
@@ -102,8 +102,8 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		}
 		return nil
 	})
-	flags.Func("resolve", "`HOST:PORT=ADDRESS:PORT`: connect to the latter where a resource names the former, as curl's --connect-to "+
-		"does; TLS still checks the former. For clusters whose names do not resolve here; may be repeated", func(value string) error {
+	flags.Func("resolve", "`HOST:PORT=ADDRESS:PORT`: connect to ADDRESS:PORT instead of HOST:PORT, like curl's --connect-to. "+
+		"TLS still verifies HOST. Use it when cluster names do not resolve locally; may be repeated", func(value string) error {
 		return addResolve(instead, value)
 	})
 	if err := flags.Parse(args); err != nil {
@@ -128,7 +128,7 @@ func ownNamespace() string {
 func addResolve(instead map[string]string, value string) error {
 	from, to, ok := strings.Cut(value, "=")
 	if !ok {
-		return errors.New("write HOST:PORT=ADDRESS:PORT, such as vault.vault:8200=127.0.0.1:8200")
+		return errors.New("expected HOST:PORT=ADDRESS:PORT, such as vault.vault:8200=127.0.0.1:8200")
 	}
 	for _, address := range []string{from, to} {
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
@@ -201,7 +201,7 @@ func clusterConfig(file string) (*rest.Config, error) {
 	rules.ExplicitPath = file
 	cluster, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, nil).ClientConfig()
 	if err != nil {
-		return nil, fmt.Errorf("find the cluster: %w; give --kubeconfig", err)
+		return nil, fmt.Errorf("find the cluster: %w; pass --kubeconfig", err)
 	}
 	return cluster, nil
 }

@@ -29,10 +29,10 @@ const (
 var streams = []string{"follow/*", "subscribe/kv*", "subscribe/" + onlyKV2}
 
 // ErrNone says that the login may not subscribe to events, or that the server has none.
-var ErrNone = errors.New("the login may not subscribe to the server's events, or there are none")
+var ErrNone = errors.New("the login is not allowed to subscribe to events, or the server does not support them")
 
 // ErrInvalidToken comes with ErrNone if the server does not know the token, for example after a restore. A new login may subscribe.
-var ErrInvalidToken = errors.New("the server does not know the token: log in again")
+var ErrInvalidToken = errors.New("the server does not recognize the token: log in again")
 
 // Away is the error of a server that cannot be reached, or answers that it is not ready.
 type Away struct {
@@ -44,7 +44,7 @@ func (a *Away) Error() string {
 	if a.Err != nil {
 		return a.Err.Error()
 	}
-	return fmt.Sprintf("it answers HTTP %d", a.Status)
+	return fmt.Sprintf("the server returned HTTP %d", a.Status)
 }
 
 func (a *Away) Unwrap() error { return a.Err }
@@ -80,7 +80,7 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 		case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusBadGateway, response.StatusCode == http.StatusGatewayTimeout:
 			return nil, &Away{Status: response.StatusCode}
 		case response.StatusCode == http.StatusTooManyRequests:
-			return nil, fmt.Errorf("the server has no event stream to spare (HTTP %d)", response.StatusCode)
+			return nil, fmt.Errorf("the server has no capacity for another event stream (HTTP %d)", response.StatusCode)
 		case i == 0 && invalidToken(response): // later, the first attempt may have spent the token's last use
 			return nil, fmt.Errorf("%w: %w", ErrNone, ErrInvalidToken)
 		case response.StatusCode == http.StatusForbidden:

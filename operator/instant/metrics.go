@@ -30,19 +30,19 @@ type state struct {
 
 func newMetrics() *metrics {
 	return &metrics{
-		streams: prometheus.NewGauge(prometheus.GaugeOpts{Name: "strongroom_operator_event_streams", Help: "Event streams that are open."}),
-		events:  prometheus.NewCounter(prometheus.CounterOpts{Name: "strongroom_operator_events_total", Help: "Events of servers that were received."}),
+		streams: prometheus.NewGauge(prometheus.GaugeOpts{Name: "strongroom_operator_event_streams", Help: "Number of open event streams."}),
+		events:  prometheus.NewCounter(prometheus.CounterOpts{Name: "strongroom_operator_events_total", Help: "Events received from servers."}),
 		syncs: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "strongroom_operator_syncs_total", Help: "Times that resources were looked at, by kind and by reason: Valid, or the problem's.",
+			Name: "strongroom_operator_syncs_total", Help: "Reconciliations, by kind and by reason (Valid, or the reason for the failure).",
 		}, []string{"kind", "reason"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "strongroom_operator_sync_seconds",
-			Help:    "How long syncs took that went well, by kind: from taking up the resource until target and status are written.",
+			Help:    "Duration of successful syncs, by kind, from the start of the reconciliation until the target and the status are written.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}, []string{"kind"}),
 		count: prometheus.NewDesc("strongroom_operator_resources", "Resources by kind and status.", []string{"kind", "reason"}, nil),
 		oldest: prometheus.NewDesc("strongroom_operator_oldest_success_seconds",
-			"Seconds since the last success of the resource of the kind that has waited longest for one.", []string{"kind"}, nil),
+			"Longest time in seconds since a resource of the kind last synced successfully.", []string{"kind"}, nil),
 		states: make(map[target]state),
 	}
 }

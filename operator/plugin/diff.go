@@ -31,7 +31,7 @@ func diff(ctx context.Context, c *call) error {
 	}
 	switch object.GetKind() {
 	case "VaultDynamicSecret", "VaultPKISecret":
-		return fmt.Errorf("each reading of a %s makes a new credential, so there is nothing to compare", object.GetKind())
+		return fmt.Errorf("each read of a %s generates a new credential, so there is nothing to compare", object.GetKind())
 	case "VaultPolicy", "VaultAuthRole", "VaultConfig":
 		return fmt.Errorf("a %s has no Secret to compare: its status and events name the fields that differ", object.GetKind())
 	}
@@ -53,7 +53,7 @@ func diff(ctx context.Context, c *call) error {
 		missing = append(missing, missingKeys(object, part.name, data)...)
 	}
 	for _, each := range missing { // a template would hide it in the table
-		fmt.Fprintf(c.Stdout, "Key %s of generate is missing in %s: see kubectl strongroom explain %s\n", each.key, each.source, object.GetName())
+		fmt.Fprintf(c.Stdout, "Key %s, listed in generate, is missing from %s: see kubectl strongroom explain %s\n", each.key, each.source, object.GetName())
 	}
 	held, err := c.secret(ctx, object.GetNamespace(), target(object))
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *call) reader(ctx context.Context, object *unstructured.Unstructured) (*
 	}
 	client, _, err := c.enter(ctx, at, object.GetNamespace())
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; or set VAULT_TOKEN and VAULT_ADDR to read the source with a token of your own", err)
+		return nil, nil, fmt.Errorf("%w; or set VAULT_TOKEN and VAULT_ADDR to read the source with your own token", err)
 	}
 	return client, func() { leave(ctx, client) }, nil
 }
@@ -144,7 +144,7 @@ func parts(object *unstructured.Unstructured) []part {
 // add adds the keys of a source that the part wants, by the names it gives them.
 func (p part) add(to map[string][]byte, data map[string]any) error {
 	if p.name == "" {
-		return fmt.Errorf("a source with find cannot be compared from here: sync it instead")
+		return fmt.Errorf("diff does not support a source with find: use sync instead")
 	}
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		in, err := matches(p.includes, key)
@@ -218,7 +218,7 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 		word := "same"
 		switch {
 		case name == "_raw" && !inSource:
-			word = "the server's whole answer"
+			word = "the server's full response"
 		case templated && (!inSource || !inSecret):
 			word = "by template"
 		case !inSource:

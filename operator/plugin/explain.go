@@ -80,9 +80,9 @@ func explain(ctx context.Context, c *call) error {
 	fmt.Fprintln(c.Stdout, called(object))
 	switch {
 	case reason == "":
-		w.stop, w.message = atSpec, "the operator has not looked at it yet: "+unservedHint(object)
+		w.stop, w.message = atSpec, "the operator has not processed it yet: "+unservedHint(object)
 	case !current:
-		w.note(fmt.Sprintf("the spec was changed since the operator looked last, so what follows may be of before: kubectl strongroom sync %s", object.GetName()))
+		w.note(fmt.Sprintf("the spec has changed since the operator last processed it, so this report may be out of date; run: kubectl strongroom sync %s", object.GetName()))
 	case !known:
 		w.stop = atSpec
 	}
@@ -160,7 +160,7 @@ func (w *walk) steps(ctx context.Context) *account {
 		w.halt(at.failed, err.Error())
 	}
 	spec := w.object.Object
-	w.says[atSpec] = "as the API server took it"
+	w.says[atSpec] = "accepted by the API server"
 	w.says[atConnection], w.says[atAuth] = at.server, at.auth
 	if at.role != "" {
 		w.says[atLogin] = fmt.Sprintf("role %s at auth/%s", at.role, at.mount)
@@ -237,7 +237,7 @@ func (c *call) account(ctx context.Context, object *unstructured.Unstructured) (
 	if inline, found, _ := unstructured.NestedMap(spec, "vault"); found {
 		at.address, at.serverNamespace, at.ca = text(inline, "address"), text(inline, "namespace"), []byte(text(inline, "caCert"))
 		at.skipVerify, _, _ = unstructured.NestedBool(inline, "skipTLSVerify")
-		at.server, at.auth, at.method = at.address, "in the spec itself: kubernetes", "kubernetes"
+		at.server, at.auth, at.method = at.address, "inline in the spec: kubernetes", "kubernetes"
 		login, _, _ := unstructured.NestedMap(inline, "auth", "kubernetes")
 		at.take(login)
 		at.mount = cmp.Or(strings.Trim(text(login, "mountPath"), "/"), "kubernetes")
@@ -246,8 +246,8 @@ func (c *call) account(ctx context.Context, object *unstructured.Unstructured) (
 	}
 	namespace, name := object.GetNamespace(), text(spec, "vaultAuthRef")
 	if name == "" {
-		at.auth = "VaultAuth default of the operator's namespace"
-		at.server = "that of this VaultAuth"
+		at.auth = "VaultAuth default in the operator's namespace"
+		at.server = "defined by that VaultAuth"
 		return at, nil
 	}
 	if other, rest, ok := strings.Cut(name, "/"); ok {
@@ -258,7 +258,7 @@ func (c *call) account(ctx context.Context, object *unstructured.Unstructured) (
 	at.auth = "VaultAuth " + namespace + "/" + name
 	switch {
 	case apierrors.IsForbidden(err):
-		at.auth += " (which you may not see)"
+		at.auth += " (you lack permission to read it)"
 		return at, nil
 	case err != nil:
 		return at, fmt.Errorf("%s: %w: create it, or correct vaultAuthRef", at.auth, err)
@@ -318,7 +318,7 @@ func (c *call) follow(ctx context.Context, at *account, auth *unstructured.Unstr
 // reach notes where the server is.
 func (c *call) reach(ctx context.Context, at *account, namespace, name string) error {
 	if name == "" {
-		at.server = "VaultConnection default of the operator's namespace"
+		at.server = "VaultConnection default in the operator's namespace"
 		return nil
 	}
 	if other, rest, ok := strings.Cut(name, "/"); ok {
@@ -328,7 +328,7 @@ func (c *call) reach(ctx context.Context, at *account, namespace, name string) e
 	connection, err := c.of("VaultConnection", namespace).Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsForbidden(err):
-		at.server += " (which you may not see)"
+		at.server += " (you lack permission to read it)"
 		return nil
 	case err != nil:
 		return fmt.Errorf("%s: %w: create it, or correct vaultConnectionRef", at.server, err)

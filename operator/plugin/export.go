@@ -113,7 +113,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 		return nil, e.omitIfRefused(path, "read", err)
 	}
 	if response == nil || response.Data == nil {
-		e.omit(path, "a read finds nothing there")
+		e.omit(path, "the path was not found")
 		return nil, nil
 	}
 	return response.Data, nil
@@ -188,13 +188,13 @@ func (e *exporter) policies(ctx context.Context) error {
 	err := e.each(ctx, serverconfig.PolicyPrefix, func(name string, data object) {
 		path := serverconfig.PolicyPrefix + name
 		if text(data, "policy") == "" {
-			e.omit(path, "the server returns no text for it")
+			e.omit(path, "the server returned no policy text")
 			return
 		}
 		e.add("VaultPolicy", e.resourceName("VaultPolicy", "", name), path, object{"name": name, "hcl": text(data, "policy")})
 	}, "root", "response-wrapping", "control-group") // built in, and not writable
 	if err == nil && e.out.Len() == 0 && len(e.omitted) == 0 {
-		return errors.New("the server lists no policy, not even default: check the address and the server's namespace")
+		return errors.New("the server listed no policies, not even default: check the address and the server's namespace")
 	}
 	return err
 }

@@ -80,7 +80,7 @@ func encodeExactly(manifest object) ([]byte, error) {
 			return out.Bytes(), nil
 		}
 	}
-	return nil, errors.New("it has a value that would change in Kubernetes, such as a very large number")
+	return nil, errors.New("it contains a value that Kubernetes would alter, such as a very large number")
 }
 
 // yamlNode converts decoded JSON, with sorted keys.

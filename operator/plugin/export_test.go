@@ -50,9 +50,9 @@ func TestExportNamesWhatItOmits(t *testing.T) {
 	}, "-n", "platform", "--auth-ref", "vault/admin")
 	const omitted = `NOT EXPORTED: sys/policies/acl/../../raw/x: the operator cannot manage this name: "sys/policies/acl/../../raw/x" has a segment that is empty, . or .., or has a space at its start or end
 NOT EXPORTED: sys/policies/acl/a�kind: Pod: the operator cannot manage this name: "sys/policies/acl/a\nkind: Pod" must not contain ?, #, %, \ or a control character
-NOT EXPORTED: sys/policies/acl/gone: a read finds nothing there
-NOT EXPORTED: auth/approle/role/new: export does not know whether role_id is secret; write this role by hand
-NOT EXPORTED: auth/aws/: export does not know which fields of the auth method "aws" are secret; write its roles by hand
+NOT EXPORTED: sys/policies/acl/gone: the path was not found
+NOT EXPORTED: auth/approle/role/new: export cannot determine whether role_id is secret; write this role by hand
+NOT EXPORTED: auth/aws/: export cannot determine which fields of the auth method "aws" are secret; write its roles by hand
 NOT EXPORTED: auth/cert/certs/bundle: its field certificate contains a private key; remove the key on the server
 `
 	want := "# ACL policies and roles of auth methods. Mounts, their configuration, passwords and role IDs are not included.\n" +
@@ -98,7 +98,7 @@ func TestExportPrintsNothingAfterAFailure(t *testing.T) {
 		want      string
 	}{
 		{half, nil, "read sys/auth: HTTP 500: no leader"},
-		{nil, nil, "the server lists no policy"},
+		{nil, nil, "the server listed no policies"},
 		{half, []string{"-n", "Shop"}, "not the name of a Kubernetes namespace"},
 		{half, []string{"--auth-ref", "a/b/c"}, "not NAME or NAMESPACE/NAME"},
 	} {

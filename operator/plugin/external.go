@@ -15,7 +15,7 @@ func (m *migration) external(each object) {
 	namespace, name := text(each, "metadata", "namespace"), text(each, "metadata", "name")
 	spec, _, _ := unstructured.NestedMap(each, "spec")
 	comments := []string{
-		"ExternalSecret " + name + ". Leave the Secret in place and let go of it before this is applied: kubectl delete externalsecret " + name + in(namespace) + " --cascade=orphan",
+		"ExternalSecret " + name + ". Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret " + name + in(namespace) + " --cascade=orphan",
 	}
 	comments = append(comments, lost("spec", spec, "refreshInterval", "refreshPolicy", "secretStoreRef", "target", "data", "dataFrom")...)
 	ours := object{}
@@ -24,7 +24,7 @@ func (m *migration) external(each object) {
 	ours["vaultAuthRef"] = reference
 	switch interval := text(spec, "refreshInterval"); {
 	case strings.TrimRight(interval, "0hms") == "" && interval != "":
-		comments = append(comments, "NOT CARRIED OVER: refreshInterval "+interval+": a Secret is always kept true")
+		comments = append(comments, "NOT CARRIED OVER: refreshInterval "+interval+": the Secret is always kept in sync")
 	case interval != "":
 		ours["refreshAfter"] = interval
 	}
@@ -35,7 +35,7 @@ func (m *migration) external(each object) {
 	ours["target"] = target
 	comments = append(comments, more...)
 	if len(parts) > 16 {
-		comments = append(comments, "CHECK spec.sources: at most 16 are taken; make several VaultSecrets of it")
+		comments = append(comments, "CHECK spec.sources: the limit is 16; split this into several VaultSecrets")
 	}
 	m.print(made("VaultSecret", namespace, name, ours), comments...)
 }
@@ -65,7 +65,7 @@ func full(store object, key string) (string, []string) {
 	mount := strings.Trim(text(store, "path"), "/")
 	if mount == "" {
 		if store == nil {
-			return key, []string{"CHECK the path " + key + ": its SecretStore is not among the input, so the mount may be missing in front"}
+			return key, []string{"CHECK the path " + key + ": its SecretStore is not in the input, so the path may lack its mount prefix"}
 		}
 		return key, nil
 	}
@@ -146,7 +146,7 @@ func odd(entry, remote object) []string {
 		comments = append(comments, fmt.Sprintf("CHECK property %s of %s: a dot is part of a key's name here; for a value within JSON use a template: '{{ dig … (fromJson .KEY) }}'", text(remote, "property"), where))
 	}
 	if version := text(remote, "version"); version != "" {
-		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: version %s of %s: a VaultSecret follows the latest; a VaultStaticSecret has a version", version, where))
+		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: version %s of %s: a VaultSecret reads the latest version; use a VaultStaticSecret to pin one", version, where))
 	}
 	if strategy := text(remote, "decodingStrategy"); strategy != "" && strategy != "None" {
 		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s: use a template: '{{ .KEY | b64dec }}'", strategy, where))
@@ -176,7 +176,7 @@ func whole(entry, store object) (object, []string) {
 			search["match"] = pattern
 		}
 		part["find"], comments = search, append(comments, more...)
-		comments = append(comments, "CHECK find in "+path+": keys are named PATH_KEY here, one for each key of each secret, not one JSON for each secret")
+		comments = append(comments, "CHECK find in "+path+": each key of each secret becomes a key named PATH_KEY, instead of one JSON value per secret")
 		comments = append(comments, lost("find", find, "path", "name", "conversionStrategy", "decodingStrategy")...)
 	}
 	if len(part) == 0 {
@@ -207,10 +207,10 @@ func aim(spec object, name string) (object, []string) {
 	case "Orphan":
 		target["deletionPolicy"] = "Retain"
 	case "Merge", "None":
-		comments = append(comments, "NOT CARRIED OVER: creationPolicy "+policy+": a VaultSecret owns all of its Secret")
+		comments = append(comments, "NOT CARRIED OVER: creationPolicy "+policy+": a VaultSecret owns its whole Secret")
 	}
 	if policy := text(from, "deletionPolicy"); policy == "Delete" || policy == "Merge" {
-		comments = append(comments, "NOT CARRIED OVER: deletionPolicy "+policy+": when the source goes, the last good Secret stays, and the status says so")
+		comments = append(comments, "NOT CARRIED OVER: deletionPolicy "+policy+": if the source is deleted, the Secret keeps its last values and the status reports the problem")
 	}
 	if immutable, _, _ := unstructured.NestedBool(from, "immutable"); immutable {
 		target["immutable"] = true
@@ -229,9 +229,9 @@ func aim(spec object, name string) (object, []string) {
 	}
 	if data, _, _ := unstructured.NestedMap(template, "data"); len(data) > 0 {
 		shape["stringData"] = data
-		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator.md lists those that there are")
+		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator.md lists the supported ones")
 		if text(template, "mergePolicy") == "Merge" {
-			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: with templates the Secret has only the keys that they name")
+			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: with templates the Secret has only the keys that the templates define")
 		}
 	}
 	if len(shape) > 0 {

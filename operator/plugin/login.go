@@ -50,7 +50,7 @@ func (c *call) secret(ctx context.Context, namespace, name string) (map[string][
 func (c *call) dial(at *account) (*vault.Client, error) {
 	address := cmp.Or(c.address, at.address)
 	if address == "" {
-		return nil, errors.New("the address of the server is not known here: give --address")
+		return nil, errors.New("the server's address is unknown: pass --address")
 	}
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: at.serverName, InsecureSkipVerify: at.skipVerify} //nolint:gosec // as the resource asks
 	if len(at.ca) > 0 {
@@ -63,7 +63,7 @@ func (c *call) dial(at *account) (*vault.Client, error) {
 	// Not vault.DefaultConfig, which takes more from the environment than can be undone: VAULT_SKIP_VERIFY, VAULT_AGENT_ADDR.
 	client, err := vault.NewClient(&vault.Config{Address: address, DisableRedirects: true, HttpClient: &http.Client{
 		Transport: reconnect.New(transport), CheckRedirect: func(*http.Request, []*http.Request) error {
-			return errors.New("it redirects to another address, which is not followed: give --address")
+			return errors.New("the server redirects to another address, and redirects are not followed: pass --address")
 		},
 	}, CheckRetry: isUnavailable, MaxRetries: sealedRetries, MinRetryWait: sealedPause, MaxRetryWait: sealedPause})
 	if err != nil {
@@ -90,7 +90,7 @@ func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault
 		return nil, nil, err
 	}
 	if at.serviceAccount == "" || at.role == "" || at.method != "kubernetes" && at.method != "jwt" {
-		return nil, nil, errors.New("only logins with a service account can be tried from here")
+		return nil, nil, errors.New("this command can only test logins that use a service account")
 	}
 	wish := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "metadata": map[string]any{"name": at.serviceAccount},
@@ -104,9 +104,9 @@ func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault
 	answer, err := c.kube.Resource(core("serviceaccounts")).Namespace(namespace).Create(ctx, wish, metav1.CreateOptions{}, "token")
 	switch {
 	case apierrors.IsForbidden(err):
-		return nil, nil, fmt.Errorf("you may not create tokens of service account %s/%s", namespace, at.serviceAccount)
+		return nil, nil, fmt.Errorf("you are not allowed to create tokens for service account %s/%s", namespace, at.serviceAccount)
 	case err != nil:
-		return nil, nil, fmt.Errorf("create a token of service account %s/%s: %w", namespace, at.serviceAccount, err)
+		return nil, nil, fmt.Errorf("create a token for service account %s/%s: %w", namespace, at.serviceAccount, err)
 	}
 	body := map[string]any{"role": at.role, "jwt": text(answer.Object, "status", "token")}
 	login, err := client.Logical().WriteWithContext(ctx, "auth/"+at.mount+"/login", body)
@@ -114,7 +114,7 @@ func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault
 		return nil, nil, fmt.Errorf("log in with role %s at auth/%s: %s", at.role, at.mount, says(err))
 	}
 	if login == nil || login.Auth == nil {
-		return nil, nil, fmt.Errorf("auth/%s answers no token", at.mount)
+		return nil, nil, fmt.Errorf("auth/%s returned no token", at.mount)
 	}
 	client.SetToken(login.Auth.ClientToken)
 	return client, login.Auth, nil
@@ -146,7 +146,7 @@ func (w *walk) try(ctx context.Context, at *account) {
 		return
 	}
 	defer leave(ctx, client)
-	w.says[atLogin] += ": tried just now, policies " + strings.Join(auth.TokenPolicies, ", ")
+	w.says[atLogin] += ": login succeeded, policies " + strings.Join(auth.TokenPolicies, ", ")
 	need := "read"
 	if w.object.GetKind() == "VaultPushSecret" {
 		need = "update"
@@ -157,12 +157,12 @@ func (w *walk) try(ctx context.Context, at *account) {
 		able, err := client.Sys().CapabilitiesSelfWithContext(ctx, path)
 		switch {
 		case err != nil:
-			w.note(fmt.Sprintf("what the login may do with %s is not known: %s", path, says(err)))
+			w.note(fmt.Sprintf("cannot check the login's capabilities on %s: %s", path, says(err)))
 		case !slices.Contains(able, need) && !slices.Contains(able, "root"):
 			w.haltDenied(ctx, client, at, path, need,
 				fmt.Sprintf("role %s has [%s] on %s: attach a policy with path %q { capabilities = [%q] }", at.role, strings.Join(able, ", "), path, path, need))
 		default:
-			w.says[atPolicy] = fmt.Sprintf("%s on %s: asked just now", strings.Join(able, ", "), path)
+			w.says[atPolicy] = fmt.Sprintf("%s on %s: verified", strings.Join(able, ", "), path)
 		}
 		w.tryGenerate(ctx, client, at, name, path)
 	}
@@ -196,7 +196,7 @@ func read(ctx context.Context, client *vault.Client, object *unstructured.Unstru
 	var refused *vault.ResponseError
 	switch {
 	case errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden:
-		return nil, fmt.Errorf("the login may not read %s", path)
+		return nil, fmt.Errorf("the login is not allowed to read %s", path)
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %s", path, says(err))
 	case answer == nil:

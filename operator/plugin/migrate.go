@@ -42,12 +42,12 @@ func migrate(ctx context.Context, c *call) error {
 		case "SealedSecret":
 			m.sealed(each)
 		default:
-			m.print(nil, fmt.Sprintf("%s %s is left out: only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret are carried over",
+			m.print(nil, fmt.Sprintf("%s %s was skipped: only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret are carried over",
 				text(each, "kind"), text(each, "metadata", "name")))
 		}
 	}
 	if m.out.Len() == 0 {
-		return errors.New("there is nothing to carry over")
+		return errors.New("there is nothing to migrate")
 	}
 	_, err = m.out.WriteTo(c.Stdout)
 	return err
@@ -164,7 +164,7 @@ func (c *call) installed(ctx context.Context) ([]object, error) {
 			list, err := scoped.List(ctx, metav1.ListOptions{})
 			if err != nil {
 				if !strings.Contains(err.Error(), "could not find the requested resource") {
-					fmt.Fprintf(c.Stderr, "left out: list %s: %v\n", from.resource, err)
+					fmt.Fprintf(c.Stderr, "skipped: list %s: %v\n", from.resource, err)
 				}
 				continue
 			}
@@ -209,15 +209,15 @@ func (m *migration) sealed(each object) {
 	}
 	option := in(namespace)
 	comments := []string{
-		"SealedSecret " + name + ". Its values are for the cluster's eyes only; carry them to the server first:",
+		"SealedSecret " + name + ". Only the cluster can decrypt its values, so copy them to the server first:",
 		fmt.Sprintf("  kubectl get secret %s%s -o json | jq '.data | map_values(@base64d)' | vault kv put %s -", name, option, path),
-		"(values that are no text must be written one by one, as base64, with a template that decodes them: {{ .KEY | b64dec }})",
-		"Then leave the Secret in place and let go of it: kubectl delete sealedsecret " + name + option + " --cascade=orphan",
+		"(write binary values one by one as base64, and decode them with a template: {{ .KEY | b64dec }})",
+		"Then delete the SealedSecret but keep its Secret: kubectl delete sealedsecret " + name + option + " --cascade=orphan",
 	}
 	if data, _, _ := unstructured.NestedStringMap(template, "data"); len(data) > 0 {
 		shape["stringData"] = data
 		target["template"] = shape
-		comments = append(comments, "CHECK spec.target.template: with templates the Secret has only the keys that they name")
+		comments = append(comments, "CHECK spec.target.template: with templates the Secret has only the keys that the templates define")
 	}
 	m.print(made("VaultSecret", namespace, name, object{"vaultAuthRef": "default", "source": object{"kv": object{"path": path}}, "target": target}), comments...)
 }

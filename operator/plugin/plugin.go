@@ -38,10 +38,10 @@ func kinds() []string {
 
 const usage = `Usage: kubectl strongroom COMMAND [options]
 
-  sync NAME       have the operator look at a resource now, and say what came of it
-  explain NAME    walk from the connection to the target, and say where it stops and how to cure it
-  diff NAME       compare the keys of the source with those of the Secret; no value is shown
-  migrate         print manifests in place of ExternalSecrets, SecretStores, PushSecrets and SealedSecrets
+  sync NAME       make the operator sync a resource now, and print the result
+  explain NAME    check each step from the connection to the target, and show which one fails and how to fix it
+  diff NAME       compare the keys of the source with those of the Secret; values are never shown
+  migrate         print manifests that replace ExternalSecrets, SecretStores, PushSecrets and SealedSecrets
   export          print a server's ACL policies and auth roles as manifests, without secrets
 
 NAME may be KIND/NAME. kubectl strongroom COMMAND --help lists the options.
@@ -64,7 +64,7 @@ func Main(ctx context.Context, args []string, sys IO) int {
 	}
 	run := commands[args[0]]
 	if run == nil {
-		fmt.Fprintf(sys.Stderr, "%q is no command.\n\n%s", args[0], usage)
+		fmt.Fprintf(sys.Stderr, "unknown command %q.\n\n%s", args[0], usage)
 		return 2
 	}
 	c := &call{IO: sys, command: args[0]}
@@ -110,35 +110,35 @@ type call struct {
 func (c *call) exportFlags(flags *flag.FlagSet) {
 	flags.StringVar(&c.namespace, "n", "", "Kubernetes `namespace` to write into the manifests (default none)")
 	flags.StringVar(&c.namespace, "namespace", "", "same as -n")
-	flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth to write into the manifests (default none: the operator's default)")
+	flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth to write into the manifests (default: none, so the operator's default applies)")
 	flags.StringVar(&c.serverNamespace, "server-namespace", "", "`namespace` of the server to export (default $VAULT_NAMESPACE, or the root)")
 	flags.StringVar(&c.address, "address", "", "`URL` of the server (default $VAULT_ADDR)")
-	flags.DurationVar(&c.timeout, "timeout", 5*time.Minute, "`time` that the export may take")
+	flags.DurationVar(&c.timeout, "timeout", 5*time.Minute, "maximum `time` for the export")
 }
 
 // clusterFlags defines the options of the other commands.
 func (c *call) clusterFlags(flags *flag.FlagSet) {
-	flags.StringVar(&c.kubeconfig, "kubeconfig", "", "`file` that says which cluster (default $KUBECONFIG, or ~/.kube/config)")
+	flags.StringVar(&c.kubeconfig, "kubeconfig", "", "kubeconfig `file` (default $KUBECONFIG, or ~/.kube/config)")
 	flags.StringVar(&c.context, "context", "", "`name` of the kubeconfig's context to use")
-	flags.StringVar(&c.namespace, "n", "", "`namespace` (default the context's)")
+	flags.StringVar(&c.namespace, "n", "", "`namespace` (default: the namespace of the context)")
 	flags.StringVar(&c.namespace, "namespace", "", "same as -n")
 	if c.command == "migrate" {
-		flags.Func("f", "`file` of manifests, - for stdin; may be repeated (default: what the cluster has)", func(name string) error {
+		flags.Func("f", "`file` of manifests, - for stdin; may be repeated (default: the resources in the cluster)", func(name string) error {
 			c.files = append(c.files, name)
 			return nil
 		})
-		flags.BoolVar(&c.all, "A", false, "of all namespaces")
-		flags.StringVar(&c.mount, "mount", "secret", "`mount` of the KV engine that takes what SealedSecrets hold")
-		flags.StringVar(&c.operatorNamespace, "operator-namespace", "vault-secrets-operator", "`namespace` for what ClusterSecretStores become")
+		flags.BoolVar(&c.all, "A", false, "read resources from all namespaces")
+		flags.StringVar(&c.mount, "mount", "secret", "`mount` of the KV engine that will store the values of SealedSecrets")
+		flags.StringVar(&c.operatorNamespace, "operator-namespace", "vault-secrets-operator", "`namespace` for the resources that replace ClusterSecretStores")
 	} else {
-		flags.StringVar(&c.kind, "kind", "", "`kind` of the resource, where several have the name")
-		flags.DurationVar(&c.timeout, "timeout", 30*time.Second, "`time` that all of it may take")
+		flags.StringVar(&c.kind, "kind", "", "`kind` of the resource, if several have the same name")
+		flags.DurationVar(&c.timeout, "timeout", 30*time.Second, "maximum `time` for the command")
 	}
 	if c.command == "explain" || c.command == "diff" {
-		flags.StringVar(&c.address, "address", "", "`URL` at which the server answers from here (default the resource's)")
+		flags.StringVar(&c.address, "address", "", "`URL` at which this machine reaches the server (default: the resource's address)")
 	}
 	if c.command == "explain" {
-		flags.BoolVar(&c.login, "login", false, "log in as the resource does, and ask the server; needs the right to create tokens of its service account")
+		flags.BoolVar(&c.login, "login", false, "test the resource's login against the server; requires permission to create tokens for its service account")
 	}
 }
 
@@ -209,7 +209,7 @@ func (c *call) find(ctx context.Context) (*unstructured.Unstructured, error) {
 		}
 	}
 	if len(among) == 0 {
-		return nil, fmt.Errorf("%q is none of %s", kind, strings.Join(kinds(), ", "))
+		return nil, fmt.Errorf("%q is not one of %s", kind, strings.Join(kinds(), ", "))
 	}
 	var matches []*unstructured.Unstructured
 	for _, each := range among {
@@ -225,13 +225,13 @@ func (c *call) find(ctx context.Context) (*unstructured.Unstructured, error) {
 	case 1:
 		return matches[0], nil
 	case 0:
-		return nil, fmt.Errorf("namespace %s has no %s that you may see called %s", c.namespace, strings.Join(among, ", "), name)
+		return nil, fmt.Errorf("namespace %s has no %s named %s that you can read", c.namespace, strings.Join(among, ", "), name)
 	}
 	found2 := make([]string, len(matches))
 	for i, object := range matches {
 		found2[i] = object.GetKind()
 	}
-	return nil, fmt.Errorf("%s are called %s: say --kind", strings.Join(found2, " and "), name)
+	return nil, fmt.Errorf("%s are each named %s: pass --kind", strings.Join(found2, " and "), name)
 }
 
 // text is a string of an object; empty if there is none.

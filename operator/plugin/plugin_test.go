@@ -110,7 +110,7 @@ func TestMigrateReadsLists(t *testing.T) {
 	if code != 0 || !strings.Contains(stdout, "path: kv/NAMESPACE/a") {
 		t.Errorf("exit %d:\n%s", code, stdout)
 	}
-	if code, _, stderr := run(t, "", "migrate", "-f", "-"); code != 1 || !strings.Contains(stderr, "nothing to carry over") {
+	if code, _, stderr := run(t, "", "migrate", "-f", "-"); code != 1 || !strings.Contains(stderr, "nothing to migrate") {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
 }
@@ -123,7 +123,7 @@ func TestUsage(t *testing.T) {
 	}{
 		{nil, 0, ""},
 		{[]string{"--help"}, 0, ""},
-		{[]string{"dance"}, 2, `"dance" is no command`},
+		{[]string{"dance"}, 2, `unknown command "dance"`},
 		{[]string{"sync"}, 2, "takes 1 name(s), not 0"},
 		{[]string{"sync", "a", "b"}, 2, "not 2"},
 		{[]string{"sync", "a", "--kubeconfig", "testdata/none"}, 1, "read the kubeconfig"},

@@ -15,13 +15,13 @@ func (m *migration) store(each object) {
 	title := kind + " " + name
 	if kind == "ClusterSecretStore" {
 		namespace, auth = m.operatorNamespace, object{"allowedNamespaces": []any{"*"}}
-		title += ". CHECK allowedNamespaces of the VaultAuth: list the namespaces that may use it"
+		title += ". CHECK allowedNamespaces of the VaultAuth: list the namespaces that are allowed to use it"
 	} else {
 		auth = object{}
 	}
 	vault, found, _ := unstructured.NestedMap(each, "spec", "provider", "vault")
 	if !found {
-		m.print(nil, title+" is left out: its provider is not vault")
+		m.print(nil, title+" was skipped: its provider is not vault")
 		return
 	}
 	comments := append([]string{title}, lost("spec.provider.vault", vault, "server", "path", "version", "namespace", "caBundle", "caProvider", "auth", "headers")...)
@@ -81,7 +81,7 @@ func (m *migration) login(auth, vault object) []string {
 		auth["appRole"] = settings(object{"roleId": text(way, "roleId"), "secretRef": secret}, nil)
 		return append(key(secret, text(way, "secretRef", "key"), "id"), lost("auth.appRole", way, "path", "roleId", "secretRef")...)
 	}
-	return []string{fmt.Sprintf("NOT CARRIED OVER: logins by %s; this operator logs in by kubernetes, jwt or appRole", strings.Join(sortedKeys(ways), ", "))}
+	return []string{fmt.Sprintf("NOT CARRIED OVER: auth method %s; this operator supports only kubernetes, jwt or appRole", strings.Join(sortedKeys(ways), ", "))}
 }
 
 // settings are those that are not empty.
@@ -99,7 +99,7 @@ func settings(all object, audiences any) object {
 
 func elsewhere(account object) []string {
 	if namespace := text(account, "namespace"); namespace != "" {
-		return []string{fmt.Sprintf("NOT CARRIED OVER: service account of namespace %s: each resource logs in with one of its own namespace; give the role on the server those", namespace)}
+		return []string{fmt.Sprintf("NOT CARRIED OVER: service account of namespace %s: each resource logs in with a service account in its own namespace; bind those to the server's role", namespace)}
 	}
 	return nil
 }
@@ -108,5 +108,5 @@ func key(secret, has, wants string) []string {
 	if secret == "" || has == wants {
 		return nil
 	}
-	return []string{fmt.Sprintf("CHECK Secret %s: the credential must be its key %s, not %s", secret, wants, has)}
+	return []string{fmt.Sprintf("CHECK Secret %s: the credential must be in key %s, not %s", secret, wants, has)}
 }

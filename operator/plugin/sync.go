@@ -30,7 +30,7 @@ func syncCommand(ctx context.Context, c *call) error {
 	}
 	resources := c.of(object.GetKind(), object.GetNamespace())
 	if _, err := resources.Patch(ctx, object.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kubectl-strongroom"}); err != nil {
-		return fmt.Errorf("ask for a sync of %s: %w", called(object), err)
+		return fmt.Errorf("request a sync of %s: %w", called(object), err)
 	}
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
@@ -41,7 +41,7 @@ func syncCommand(ctx context.Context, c *call) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the operator did not look at %s within %s: %s", called(object), c.timeout, unservedHint(object))
+			return fmt.Errorf("the operator did not process %s within %s: %s", called(object), c.timeout, unservedHint(object))
 		case <-ticker.C:
 		}
 	}

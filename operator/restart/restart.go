@@ -151,7 +151,7 @@ func (w Workloads) names(ctx context.Context, gvk schema.GroupVersionKind, names
 	if target.Selector == nil {
 		// The client that patches by metadata puts a name into its URL as it is: ../../NAMESPACE/KIND/NAME is another's.
 		if wrong := content.IsPathSegmentName(target.Name); len(wrong) > 0 {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rolloutRestartTargets: %q is not the name of a workload of this namespace: %s", target.Name, wrong[0])
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rolloutRestartTargets: %q is not the name of a workload in this namespace: %s", target.Name, wrong[0])
 		}
 		return []string{target.Name}, nil
 	}
@@ -195,10 +195,10 @@ func change(gvk schema.GroupVersionKind, at time.Time) map[string]any {
 }
 
 func failed(kind, name string, err error) error {
-	why, cure := string(apierrors.ReasonForError(err)), "see that the operator may patch it"
+	why, cure := string(apierrors.ReasonForError(err)), "check that the operator has permission to patch it"
 	switch {
 	case meta.IsNoMatchError(err):
-		why, cure = "the cluster has no workloads of this kind", "correct rolloutRestartTargets, or install what brings it"
+		why, cure = "the cluster has no workloads of this kind", "correct rolloutRestartTargets, or install the CRD for this kind"
 	case apierrors.IsNotFound(err):
 		cure = "correct rolloutRestartTargets, or create it"
 	}

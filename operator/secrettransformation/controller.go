@@ -59,7 +59,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil && !known {
 		return reconcile.Result{}, err
 	}
-	if err := r.Reporter.Report(ctx, before, shared, "Check", problem, "all templates and filters can be read"); err != nil {
+	if err := r.Reporter.Report(ctx, before, shared, "Check", problem, "all templates and filters are valid"); err != nil {
 		return reconcile.Result{}, err
 	}
 	return reconcile.Result{RequeueAfter: r.Watcher.Next(request, problem, checkEvery)}, nil

@@ -29,13 +29,13 @@ func CleanPath(path string) (string, error) {
 func CheckConfigPath(path string) error {
 	switch {
 	case strings.HasPrefix(path, "v1/"):
-		return errors.New("write the path without /v1/")
+		return errors.New("specify the path without /v1/")
 	case strings.HasPrefix(path, "sys/policy/"):
 		return errors.New("use a VaultPolicy for an ACL policy")
 	case isMount(path) && strings.HasSuffix(path, "/tune"), strings.HasPrefix(path, "sys/mounts/auth/"):
-		return errors.New("name the mount itself, as sys/mounts/NAME or sys/auth/NAME, and put its settings into data.config")
+		return errors.New("use the path of the mount, sys/mounts/NAME or sys/auth/NAME, and put its settings into data.config")
 	case strings.Contains(path, "/sys/mounts/"), strings.Contains(path, "/sys/auth/"), strings.Contains(path, "/sys/polic"):
-		return errors.New("put the server's namespace into spec.namespace, not into the path")
+		return errors.New("set the server's namespace in spec.namespace, not in the path")
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ type Schema struct {
 
 // Errors of [ParseHelp].
 var (
-	ErrNoSchema    = errors.New("the server's help has no OpenAPI description")
+	ErrNoSchema    = errors.New("the server's help response has no OpenAPI description")
 	ErrNotReadable = errors.New("the path cannot be both written and read back")
 )
 

@@ -74,7 +74,7 @@ type state struct {
 func New(options Options) *Set {
 	return &Set{
 		Options: options, times: timesOf(options.Lease), shards: make([]state, options.Count),
-		held: prometheus.NewGauge(prometheus.GaugeOpts{Name: "strongroom_operator_shards_held", Help: "Shards of namespaces that this replica works on."}),
+		held: prometheus.NewGauge(prometheus.GaugeOpts{Name: "strongroom_operator_shards_held", Help: "Number of namespace shards that this replica owns."}),
 	}
 }
 
@@ -189,7 +189,7 @@ func (s *Set) one(ctx context.Context, i int) error {
 		lease.Annotations = map[string]string{wishAnnotation: s.Identity}
 		_, err = s.Leases.Update(bounded, lease, metav1.UpdateOptions{})
 	case giveUp:
-		s.Logger.Info("a shard goes to another replica", "shard", i, "to", view.wish)
+		s.Logger.Info("handing a shard over to another replica", "shard", i, "to", view.wish)
 		if s.drop(ctx, i, fair, s.times.look) {
 			return nil
 		}
@@ -272,7 +272,7 @@ func (s *Set) keep(ctx context.Context, i int, lease *coordinationv1.Lease) erro
 	s.mu.Unlock()
 	if !owned {
 		s.held.Inc()
-		s.Logger.Info("works on a shard", "shard", i, "of", s.Count)
+		s.Logger.Info("acquired a shard", "shard", i, "of", s.Count)
 	}
 	if gained {
 		s.Gained(i)
@@ -328,7 +328,7 @@ func (s *Set) drop(ctx context.Context, i, least int, patience time.Duration) bo
 		_, err = s.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	}
 	if err != nil {
-		s.Logger.Info("a shard's Lease is not given up, and runs out", "shard", i, "why", err.Error())
+		s.Logger.Info("cannot release a shard's Lease; it will expire instead", "shard", i, "why", err.Error())
 	}
 	return true
 }

@@ -42,7 +42,7 @@ func ParseFind(spec v1beta1.FindSource) (Find, error) {
 	find := Find{KV: KV{Path: path, Version: version}}
 	if spec.Match != "" {
 		if find.Match, err = regexp.Compile(spec.Match); err != nil {
-			return Find{}, condition.Problemf(v1beta1.ReasonInvalidSpec, "find.match %q is no regular expression: %v", spec.Match, err)
+			return Find{}, condition.Problemf(v1beta1.ReasonInvalidSpec, "find.match %q is not a valid regular expression: %v", spec.Match, err)
 		}
 	}
 	return find, nil
@@ -104,7 +104,7 @@ func (w *walk) folder(ctx context.Context, prefix, below string, depth int) erro
 		path := joined(below, strings.TrimSuffix(name, "/"))
 		if strings.HasSuffix(name, "/") {
 			if depth >= maxDepth {
-				return condition.Problemf(v1beta1.ReasonInvalidSpec, "find.path %s has more than %d folders one in another", w.find.Path, maxDepth)
+				return condition.Problemf(v1beta1.ReasonInvalidSpec, "find.path %s has folders nested more than %d levels deep", w.find.Path, maxDepth)
 			}
 			if err := w.folder(ctx, prefix, path, depth+1); err != nil {
 				return err

@@ -21,12 +21,12 @@ func ParseKV(spec v1beta1.KVSource) (KV, error) {
 	kv := KV{Path: strings.Trim(spec.Path, "/")}
 	if !strings.Contains(kv.Path, "/") {
 		return KV{}, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"source.kv.path %q names a mount only: write MOUNT/KEY, such as secret/myapp", spec.Path)
+			"source.kv.path %q names only a mount: use MOUNT/KEY, such as secret/myapp", spec.Path)
 	}
 	for segment := range strings.SplitSeq(kv.Path, "/") {
 		if segment == "" || segment == "." || segment == ".." || strings.ContainsFunc(segment, control) {
 			return KV{}, condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"source.kv.path %q has an empty part, a . or .. or a control character", spec.Path)
+				"source.kv.path %q contains an empty segment, a . or .. segment, or a control character", spec.Path)
 		}
 	}
 	version, err := engineVersion(spec.Version)
@@ -47,7 +47,7 @@ func engineVersion(version *intstr.IntOrString) (int, error) {
 		return 2, nil
 	}
 	return 0, condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"source.kv.version %q is not the version of a KV engine: 1 or 2 (also v1, v2, kv-v1, kv-v2)", version.String())
+		"source.kv.version %q is not a KV engine version: use 1 or 2 (also v1, v2, kv-v1, kv-v2)", version.String())
 }
 
 // mount is where an engine is on a server.
@@ -74,7 +74,7 @@ func guess(kv KV) mount {
 func (m mount) locate(kv KV) (api, name string, err error) {
 	if kv.Version != 0 && kv.Version != m.version {
 		return "", "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"source.kv.version is %d, but %s on the server is a KV engine of version %d: write %d, or leave version out",
+			"source.kv.version is %d, but %s on the server is a KV engine of version %d: set it to %d, or omit it",
 			kv.Version, m.path, m.version, m.version)
 	}
 	key := strings.TrimPrefix(kv.Path, m.path)
@@ -93,7 +93,7 @@ func parseMount(kv KV, data map[string]any) (mount, error) {
 	found := mount{path: strings.Trim(path, "/") + "/", version: 1}
 	if !found.covers(kv.Path) {
 		return mount{}, condition.Problemf(v1beta1.ReasonMountNotFound,
-			"the server says that %q is mounted at %q, which holds no key of source.kv.path: write MOUNT/KEY", kv.Path, path)
+			"the server reports that %q is mounted at %q, so source.kv.path names no key in that mount: use MOUNT/KEY", kv.Path, path)
 	}
 	switch kind, _ := data["type"].(string); kind {
 	case "kv", "generic":

@@ -182,7 +182,7 @@ func readAt(ctx context.Context, client *vaultclient.Client, login vaultclient.L
 		}
 	}
 	if len(secret.Data) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s holds no keys: write some with `vault kv put %s KEY=VALUE`",
+		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s has no keys: write some with `vault kv put %s KEY=VALUE`",
 			secret, name)
 	}
 	return secret, nil
@@ -221,7 +221,7 @@ func refusal(login vaultclient.Login, at mount, path, name string, answer *vault
 		problem.Message = missing(at, name, answer)
 	default:
 		problem.Reason = v1beta1.ReasonInvalidSpec
-		problem.Message = fmt.Sprintf("the server does not take the path %s: %s", path, refused)
+		problem.Message = fmt.Sprintf("the server rejected the path %s: %s", path, refused)
 	}
 	return problem
 }

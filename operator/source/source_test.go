@@ -95,7 +95,7 @@ func TestRefusals(t *testing.T) {
 	check("secret/app", v1beta1.ReasonNotFound, "there is no secret secret/app on the server", "vault kv put secret/app KEY=VALUE")
 	check("secret/gone", v1beta1.ReasonNotFound, "version 1 of secret/gone was deleted at 2026-01-02T03:04:05Z", "vault kv undelete -versions=1 secret/gone")
 	check("nowhere/x", v1beta1.ReasonMountNotFound, "no secrets engine at nowhere/", "vault secrets enable -path=nowhere kv-v2")
-	check("old/empty", v1beta1.ReasonNotFound, "holds no keys")
+	check("old/empty", v1beta1.ReasonNotFound, "has no keys")
 	vault.KV.Delete("secret/gone", true)
 	check("secret/gone", v1beta1.ReasonNotFound, "version 1 of secret/gone was destroyed")
 	vault.SetSealed(true)

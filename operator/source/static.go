@@ -51,7 +51,7 @@ func (r *Reader) ReadStatic(ctx context.Context, login vaultclient.Login, s Stat
 func CheckPath(field, path string) error {
 	for segment := range strings.SplitSeq(strings.Trim(path, "/"), "/") {
 		if segment == "" || segment == "." || segment == ".." || strings.ContainsFunc(segment, control) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "%s %q is empty, or has an empty part, a . or .. or a control character", field, path)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "%s %q is empty, or contains an empty segment, a . or .. segment, or a control character", field, path)
 		}
 	}
 	return nil
@@ -75,7 +75,7 @@ func (r *Reader) ReadPath(ctx context.Context, login vaultclient.Login, path str
 		}
 		if answer != nil && answer.LeaseID != "" {
 			return condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"%s makes leased credentials at every read: use a VaultDynamicSecret, which keeps and revokes them", path)
+				"%s issues leased credentials on every read: use a VaultDynamicSecret, which renews and revokes them", path)
 		}
 		return nil
 	})
@@ -83,7 +83,7 @@ func (r *Reader) ReadPath(ctx context.Context, login vaultclient.Login, path str
 		return nil, err
 	}
 	if len(secret.Data) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s answers no data", path)
+		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s returned no data", path)
 	}
 	return secret, nil
 }
@@ -104,5 +104,5 @@ func Refusal(login vaultclient.Login, capability, path string, err error) error 
 	case refused.Status == http.StatusNotFound:
 		return &condition.Problem{Reason: v1beta1.ReasonNotFound, Cause: refused, Message: "there is nothing at " + path + " on the server"}
 	}
-	return &condition.Problem{Reason: v1beta1.ReasonInvalidSpec, Cause: refused, Message: "the server refuses " + path + ": " + refused.Error()}
+	return &condition.Problem{Reason: v1beta1.ReasonInvalidSpec, Cause: refused, Message: "the server rejected the request for " + path + ": " + refused.Error()}
 }

@@ -62,7 +62,7 @@ func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV
 			return nil
 		}
 		if response == nil || !version.parse(response.Data, body) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the response of %s has no version: generate needs a KV engine of version 2", path)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the response of %s has no version: generate needs a KV version 2 engine", path)
 		}
 		return nil
 	})
@@ -178,7 +178,7 @@ func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, l
 	var refused *vaultclient.Refused
 	if errors.As(err, &refused) || err == nil && response == nil {
 		return &condition.Problem{Reason: v1beta1.ReasonMountNotFound, Cause: err, Message: fmt.Sprintf(
-			"%s does not confirm a KV engine of version 2, so nothing is generated: check the mount, and that no proxy blocks this path", lookup)}
+			"%s did not confirm that the engine is KV version 2, so nothing is generated: check the mount, and that no proxy blocks this path", lookup)}
 	}
 	if err != nil {
 		return err

@@ -182,7 +182,7 @@ func (e *Engine) copiers(ctx context.Context, _ client.Object) []reconcile.Reque
 func (e *Engine) list(ctx context.Context, selected client.MatchingFields) []reconcile.Request {
 	resources, err := e.all(ctx, e.Name, selected)
 	if err != nil {
-		log.FromContext(ctx).Error(err, "list the resources of a change")
+		log.FromContext(ctx).Error(err, "list the resources that a change affects")
 		return nil
 	}
 	chosen := make([]reconcile.Request, len(resources))
@@ -207,7 +207,7 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 	}
 	before, ok := resource.DeepCopyObject().(Object)
 	if !ok {
-		return reconcile.Result{}, fmt.Errorf("%s copies to something else", e.Name)
+		return reconcile.Result{}, fmt.Errorf("the deep copy of %s has a different type", e.Name)
 	}
 	at, woken := e.Watcher.Woken(request)
 	if woken {

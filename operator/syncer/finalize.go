@@ -77,14 +77,14 @@ func (e *Engine) finalize(ctx context.Context, request reconcile.Request, resour
 		return reconcile.Result{}, err
 	case known && condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable) &&
 		time.Since(resource.GetDeletionTimestamp().Time) < releaseFor:
-		problem = &condition.Problem{Reason: problem.Reason, Message: "waits to be deleted until what it holds is revoked: " + problem.Message, Cause: problem.Cause}
+		problem = &condition.Problem{Reason: problem.Reason, Message: "deletion is waiting until the credentials are revoked: " + problem.Message, Cause: problem.Cause}
 		if err := e.Reporter.Report(ctx, before, resource, "Release", problem, ""); err != nil {
 			return reconcile.Result{}, err
 		}
 		return reconcile.Result{RequeueAfter: e.Watcher.Next(request, problem, time.Minute)}, nil
 	case known:
 		// Whoever took the login away as well, as in a namespace that is deleted, must not be stuck with the resource.
-		e.Reporter.Events.Eventf(resource, nil, corev1.EventTypeWarning, "RevokeFailed", "Release", "not revoked, and left to its own end: %s", problem.Message)
+		e.Reporter.Events.Eventf(resource, nil, corev1.EventTypeWarning, "RevokeFailed", "Release", "the credentials were not revoked, and stay valid until they expire: %s", problem.Message)
 	}
 	resource.SetFinalizers(slices.DeleteFunc(resource.GetFinalizers(), isReleaseFinalizer))
 	return reconcile.Result{}, client.IgnoreNotFound(e.Targets.Client.Patch(ctx, resource, client.MergeFrom(before)))

@@ -124,7 +124,7 @@ func Duration(field, text string, otherwise time.Duration) (time.Duration, error
 	}
 	every, err := time.ParseDuration(text)
 	if err != nil || every < time.Second {
-		return otherwise, condition.Problemf(v1beta1.ReasonInvalidSpec, "%s %q is not a duration of 1s or more", field, text)
+		return otherwise, condition.Problemf(v1beta1.ReasonInvalidSpec, "%s %q is not a duration of at least 1s", field, text)
 	}
 	return every, nil
 }

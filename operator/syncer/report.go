@@ -20,9 +20,9 @@ func (r *syncRun) tellRepair(step target.Step) {
 	what := ""
 	switch {
 	case r.known.live == nil:
-		what = "was deleted, and is back"
+		what = "was deleted and has been recreated"
 	case r.known.live.ResourceVersion != last:
-		what = "was edited, and is restored"
+		what = "was edited and has been restored"
 	default:
 		return
 	}
@@ -71,7 +71,7 @@ func (r *syncRun) kept() string {
 	case status.TargetResourceVersion == "" || want.DataOnly:
 		return ""
 	case r.known.asked && live == nil && r.known.held == nil:
-		return fmt.Sprintf("; %s is gone and comes back when this is cured", want.Called())
+		return fmt.Sprintf("; %s was deleted and will be recreated when this is fixed", want.Called())
 	case r.known.asked && live != nil:
 		if !target.Owned(live, r.resource.GetUID()) {
 			return ""
@@ -84,9 +84,9 @@ func (r *syncRun) kept() string {
 	}
 	switch {
 	case version != status.TargetResourceVersion:
-		return fmt.Sprintf("; %s was edited meanwhile and is restored when this is cured", want.Called())
+		return fmt.Sprintf("; %s was edited and will be restored when this is fixed", want.Called())
 	case status.SecretVersion != "":
 		return fmt.Sprintf("; %s keeps version %s", want.Called(), status.SecretVersion)
 	}
-	return fmt.Sprintf("; %s keeps what it holds", want.Called())
+	return fmt.Sprintf("; %s keeps its current data", want.Called())
 }

@@ -37,7 +37,7 @@ func (r *syncRun) alone(ctx context.Context) error {
 		for _, other := range others {
 			if elder(other, r.resource) {
 				return condition.Problemf(v1beta1.ReasonTargetConflict,
-					"Secret %s is filled by %s %s, which is older: choose another destination.name, or delete that", want.Name, kind, other.GetName())
+					"Secret %s is managed by %s %s, which is older: choose another destination.name, or delete that resource", want.Name, kind, other.GetName())
 			}
 		}
 	}
@@ -61,7 +61,7 @@ func (e *Engine) all(ctx context.Context, kind string, options ...client.ListOpt
 	}
 	list, ok := made.(client.ObjectList)
 	if !ok {
-		return nil, fmt.Errorf("%T is no list", made)
+		return nil, fmt.Errorf("%T is not a list", made)
 	}
 	if err := e.Targets.Client.List(ctx, list, options...); err != nil {
 		return nil, err

@@ -99,7 +99,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 		return err
 	}
 	if r.dry() && r.spec.Costly {
-		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: nothing is asked of the server, as each answer is a new credential; Secret %s is not touched", r.spec.Want.Name)
+		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: no request is sent, because each one would generate a new credential; Secret %s is not changed", r.spec.Want.Name)
 	}
 	content, err := r.Kind.Read(ctx, r.resource, Held{
 		Intact: intact, Live: r.ours, Existing: r.liveTarget, Store: r.store, Issue: r.limits.issue, SaltKey: r.known.saltKey(r.spec.Want.Owner),
@@ -233,7 +233,7 @@ func (r *syncRun) store(ctx context.Context) error {
 	sent, ok := r.resource.DeepCopyObject().(Object)
 	before, ok2 := r.resource.DeepCopyObject().(Object)
 	if !ok || !ok2 {
-		return fmt.Errorf("%s copies to something else", r.Name)
+		return fmt.Errorf("the deep copy of %s has a different type", r.Name)
 	}
 	if err := r.Targets.Client.Status().Patch(ctx, sent, client.MergeFrom(r.before)); err != nil {
 		return fmt.Errorf("store status: %w", err)
@@ -273,7 +273,7 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	want := r.spec.Want
 	if want.Data = content.Data; want.Data == nil {
 		if live == nil {
-			return "", "", fmt.Errorf("%s %s went while it was looked at", want.Kind, want.Name)
+			return "", "", fmt.Errorf("%s %s was deleted during the sync", want.Kind, want.Name)
 		}
 		want.Data = live.Data
 	}

@@ -67,7 +67,7 @@ func (t typed[R, T]) Release(ctx context.Context, resource Object) error {
 func of[T Object](resource runtime.Object) (T, error) {
 	own, ok := resource.(T)
 	if !ok {
-		return own, fmt.Errorf("%T is no %T", resource, own)
+		return own, fmt.Errorf("%T is not a %T", resource, own)
 	}
 	return own, nil
 }

@@ -61,7 +61,7 @@ func Next(live *Live, want Want, again bool) (Step, error) {
 			return Keep, nil
 		case live.Immutable:
 			return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-				"Secret %s is immutable and not ours to replace: delete it, and set destination.create: true", want.Name)
+				"Secret %s is immutable and this resource does not own it: delete it, and set destination.create: true", want.Name)
 		}
 		return Apply, nil
 	}
@@ -103,15 +103,15 @@ func Conflict(live metav1.Object, want Want) error {
 		return nil
 	case owner != nil:
 		return condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s %s is controlled by %s %s: choose another %s, or delete that first",
+			"%s %s is controlled by %s %s: choose another %s, or delete that owner first",
 			want.kind(), want.Name, owner.Kind, owner.Name, want.spelled("name"))
 	case orphan || want.Overwrite:
 		return nil
 	case managed:
-		return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s is filled by %s: choose another %s, or %s",
+		return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s is managed by %s: choose another %s, or %s",
 			want.kind(), want.Name, from, want.spelled("name"), want.takeover(managed))
 	}
-	return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s exists and no %s made it: choose another %s, delete it, or %s",
+	return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s exists and was not created by a %s: choose another %s, delete it, or %s",
 		want.kind(), want.Name, want.Owner.Kind, want.spelled("name"), want.takeover(managed))
 }
 
@@ -120,9 +120,9 @@ func Conflict(live metav1.Object, want Want) error {
 func (w Want) takeover(managed bool) string {
 	switch {
 	case w.copied && managed:
-		return "delete it there"
+		return "delete it in that namespace"
 	case w.copied:
-		return "have it taken over there by the label " + ManagedByLabel + "=" + ManagedBy
+		return "let the operator take it over by adding the label " + ManagedByLabel + "=" + ManagedBy
 	case w.DataOnly:
 		return fmt.Sprintf("set %s: true and %s: true to take it over", w.spelled("create"), w.spelled("overwrite"))
 	}

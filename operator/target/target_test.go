@@ -69,7 +69,7 @@ func TestNext(t *testing.T) {
 		{"to be immutable", nil, func(w *Want) { w.Immutable = true }, false, Apply, ""},
 		{"to be retained", nil, func(w *Want) { w.Retain = true }, false, Apply, ""},
 		{"retained", func(l *Live) { l.OwnerReferences = nil }, func(w *Want) { w.Retain = true }, false, Keep, ""},
-		{"foreign", nobody, nil, false, "", "no VaultSecret made it"},
+		{"foreign", nobody, nil, false, "", "was not created by a VaultSecret"},
 		{"foreign, overwrite", nobody, func(w *Want) { w.Overwrite = true }, false, Apply, ""},
 		{"controlled, overwrite", func(l *Live) { l.OwnerReferences[0] = theirs }, func(w *Want) { w.Overwrite = true }, false, "", "controlled by SealedSecret s"},
 		{"another VaultSecret's", func(l *Live) { l.OwnerReferences[0].UID = "other" }, nil, false, "", "controlled by VaultSecret vs"},
@@ -80,7 +80,7 @@ func TestNext(t *testing.T) {
 				l.Labels[v1beta1.OwnerLabel] = "other"
 				l.Annotations[v1beta1.SourceAnnotation] = "VaultSecret/other/vs"
 			},
-			nil, false, "", "is filled by VaultSecret/other/vs",
+			nil, false, "", "is managed by VaultSecret/other/vs",
 		},
 		{"an orphan of the same name", func(l *Live) { l.OwnerReferences = nil; l.Labels[v1beta1.OwnerLabel] = "former" }, nil, false, Apply, ""},
 		{"kept by another operator for us", func(l *Live) { nobody(l); l.OwnerReferences = []metav1.OwnerReference{{UID: "uid-vs"}} }, nil, false, Apply, ""},
@@ -93,17 +93,17 @@ func TestNext(t *testing.T) {
 				nobody(l)
 				l.Labels, l.Annotations = map[string]string{ManagedByLabel: ManagedBy}, map[string]string{v1beta1.SourceAnnotation: "VaultSecret/other/vs"}
 			},
-			func(w *Want) { w.DataOnly, w.field = true, "destination" }, false, "", "is filled by VaultSecret/other/vs: choose another destination.name, or set destination.create: true and destination.overwrite: true",
+			func(w *Want) { w.DataOnly, w.field = true, "destination" }, false, "", "is managed by VaultSecret/other/vs: choose another destination.name, or set destination.create: true and destination.overwrite: true",
 		},
 		{"data only, once ours", func(l *Live) { l.Data["A"] = nil }, func(w *Want) { w.DataOnly = true }, false, Apply, ""},
-		{"copy, foreign, overwrite", nobody, func(w *Want) { w.Overwrite = true; *w = w.In("there") }, false, "", "have it taken over there by the label " + ManagedByLabel},
+		{"copy, foreign, overwrite", nobody, func(w *Want) { w.Overwrite = true; *w = w.In("there") }, false, "", "let the operator take it over by adding the label " + ManagedByLabel},
 		{"copy, labelled there", func(l *Live) { nobody(l); l.Labels = map[string]string{ManagedByLabel: ManagedBy} }, func(w *Want) { *w = w.In("there") }, false, Apply, ""},
 		{"copy, another's copy", func(l *Live) {
 			nobody(l)
 			l.Labels, l.Annotations = map[string]string{ManagedByLabel: ManagedBy}, map[string]string{v1beta1.SourceAnnotation: "VaultSecret/other/vs"}
-		}, func(w *Want) { w.Overwrite = true; *w = w.In("there") }, false, "", "is filled by VaultSecret/other/vs: choose another target.name, or delete it there"},
+		}, func(w *Want) { w.Overwrite = true; *w = w.In("there") }, false, "", "is managed by VaultSecret/other/vs: choose another target.name, or delete it in that namespace"},
 		{"data only, same", nobody, func(w *Want) { w.DataOnly = true }, true, Keep, ""},
-		{"data only, immutable", func(l *Live) { nobody(l); l.Immutable = true; l.Data["A"] = nil }, func(w *Want) { w.DataOnly = true }, false, "", "is immutable and not ours"},
+		{"data only, immutable", func(l *Live) { nobody(l); l.Immutable = true; l.Data["A"] = nil }, func(w *Want) { w.DataOnly = true }, false, "", "is immutable and this resource does not own it"},
 	} {
 		want := wanted()
 		live := asWritten(want)

@@ -99,7 +99,7 @@ func (w Want) At(namespace, ref string) Want {
 func (w Want) Check() error {
 	if w.kind() == Secret && w.Type == corev1.SecretTypeServiceAccountToken {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"Secret %s is to have the type %s, which Kubernetes fills itself: the two would rewrite it forever; name another type", w.Name, w.Type)
+			"Secret %s cannot have the type %s, because Kubernetes and the operator would keep overwriting each other's data: choose another type", w.Name, w.Type)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func CheckKeys(data map[string][]byte, cure string) error {
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		if wrong := validation.IsConfigMapKey(key); len(wrong) > 0 {
 			return condition.Problemf(v1beta1.ReasonTemplateError,
-				"key %q cannot be a key of a Secret (letters, digits, -, _ and . only): %s", key, cure)
+				"key %q is not a valid Secret key (letters, digits, -, _ and . only): %s", key, cure)
 		}
 	}
 	return nil

@@ -87,7 +87,7 @@ func (s Store) Written(ctx context.Context, want Want) ([]string, error) {
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(kind + "List"))
 		err := s.Client.List(ctx, list, client.InNamespace(want.Namespace), client.MatchingLabels{v1beta1.OwnerLabel: string(want.Owner.UID)})
 		if err != nil {
-			return nil, fmt.Errorf("list what %s has written: %w", want.Owner, err)
+			return nil, fmt.Errorf("list the objects that %s has written: %w", want.Owner, err)
 		}
 		for i := range list.Items {
 			found := &metav1.PartialObjectMetadata{}
@@ -287,7 +287,7 @@ func (s Store) Drop(ctx context.Context, want Want) error {
 		err = s.delete(ctx, &Live{ObjectMeta: found.ObjectMeta, Kind: want.kind()})
 	}
 	if apierrors.IsForbidden(err) {
-		return condition.Problemf(v1beta1.ReasonTargetRefused, "%s %s in namespace %s is to go, and the API server does not let the operator delete it: delete it there",
+		return condition.Problemf(v1beta1.ReasonTargetRefused, "%s %s in namespace %s must be deleted, but the operator lacks permission: delete it manually",
 			want.kind(), want.Name, want.Namespace)
 	}
 	return client.IgnoreNotFound(err)
@@ -335,10 +335,10 @@ func refused(want Want, err error) error {
 		for _, cause := range status.Status().Details.Causes {
 			fields[cause.Field+" ("+string(cause.Type)+")"] = true
 		}
-		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server does not take %s %s: see %s of %s",
+		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server rejected %s %s: see %s of %s",
 			want.kind(), want.Name, strings.Join(slices.Sorted(maps.Keys(fields)), ", "), want.spelled("template"))
 	case apierrors.IsForbidden(err), apierrors.IsRequestEntityTooLargeError(err):
-		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server does not take %s %s: %v", want.kind(), want.Name, err)
+		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server rejected %s %s: %v", want.kind(), want.Name, err)
 	}
 	return fmt.Errorf("write %s %s: %w", want.kind(), want.Name, err)
 }

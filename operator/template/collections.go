@@ -29,7 +29,7 @@ func collections(budget *budget) texttemplate.FuncMap {
 	pretty := func(v any) (string, error) {
 		text, err := json.MarshalIndent(v, "", "  ")
 		if err != nil {
-			return "", errors.New("the value cannot be JSON")
+			return "", errors.New("the value cannot be encoded as JSON")
 		}
 		return bounded(string(text))
 	}
@@ -99,7 +99,7 @@ func (b *budget) set(m map[string]any, key string, v any) (map[string]any, error
 		return nil, err
 	}
 	if err != nil || holds(v, m) {
-		return nil, errors.New("set needs text, a number, a list or a map that does not hold itself")
+		return nil, errors.New("set needs a string, a number, a list or a map that does not contain itself")
 	}
 	if err := atMost(len(m)); err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func dig(arguments ...any) (any, error) {
 	return current, nil
 }
 
-var errTooLarge = fmt.Errorf("lists and maps are made of more than %d KiB", maxMade>>10)
+var errTooLarge = fmt.Errorf("lists and maps exceed %d KiB", maxMade>>10)
 
 // pay takes what an element of a list or map costs: its text, and the place for it.
 func (b *budget) pay(text string) error {
@@ -204,7 +204,7 @@ func (b *budget) pay(text string) error {
 // clone copies maps and lists, however deep, up to depth.
 func (b *budget) clone(v any, depth int) (any, error) {
 	if depth == 0 {
-		return nil, fmt.Errorf("more than %d lists and maps in one another", maxDeep)
+		return nil, fmt.Errorf("lists and maps are nested more than %d levels deep", maxDeep)
 	}
 	switch v := v.(type) {
 	case map[string]any:

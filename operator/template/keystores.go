@@ -88,13 +88,13 @@ func blocks(text, kind string) []*pem.Block {
 func certificatesOf(text string) ([]*x509.Certificate, error) {
 	found := blocks(text, "CERTIFICATE")
 	if len(found) == 0 || len(found) > maxCertificates {
-		return nil, errors.New("the value holds no PEM certificate, or more than 512")
+		return nil, errors.New("the value contains no PEM certificate, or more than 512")
 	}
 	certificates := make([]*x509.Certificate, len(found))
 	for i, block := range found {
 		certificate, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, errors.New("the value holds a PEM certificate that cannot be read")
+			return nil, errors.New("the value contains an invalid PEM certificate")
 		}
 		certificates[i] = certificate
 	}
@@ -114,7 +114,7 @@ func privateKey(text string) (any, error) {
 			return key, nil
 		}
 	}
-	return nil, errors.New("the value holds no PEM private key that can be read")
+	return nil, errors.New("the value contains no valid PEM private key")
 }
 
 func makePKCS12(password, certificates, key string) (string, error) {
@@ -128,7 +128,7 @@ func makePKCS12(password, certificates, key string) (string, error) {
 	}
 	out, err := pkcs12.Modern.WithRand(drawn("pkcs12", password, certificates, key)).Encode(private, chain[0], chain[1:], password)
 	if err != nil {
-		return "", errors.New("key and certificates do not make a PKCS#12 file")
+		return "", errors.New("cannot encode the key and certificates as PKCS#12")
 	}
 	return bounded(string(out))
 }
@@ -140,7 +140,7 @@ func makePKCS12Trust(password, certificates string) (string, error) {
 	}
 	out, err := pkcs12.Modern.WithRand(drawn("trust", password, certificates)).EncodeTrustStore(chain, password)
 	if err != nil {
-		return "", errors.New("the certificates do not make a PKCS#12 file")
+		return "", errors.New("cannot encode the certificates as PKCS#12")
 	}
 	return bounded(string(out))
 }
@@ -152,7 +152,7 @@ func makeJKS(password, certificates, key string) (string, error) {
 		return "", err
 	}
 	if len(password) < 6 {
-		return "", errors.New("a JKS password has six characters or more")
+		return "", errors.New("a JKS password must have at least six characters")
 	}
 	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCustomRandomNumberGenerator(drawn("jks", password, certificates, key)))
 	entries := make([]keystore.Certificate, len(chain))
@@ -164,7 +164,7 @@ func makeJKS(password, certificates, key string) (string, error) {
 		for i, entry := range entries {
 			alias := "ca" + textOf(jsonOf(i))
 			if err := store.SetTrustedCertificateEntry(alias, keystore.TrustedCertificateEntry{CreationTime: made, Certificate: entry}); err != nil {
-				return "", errors.New("the certificates do not make a JKS file")
+				return "", errors.New("cannot encode the certificates as JKS")
 			}
 		}
 	} else {
@@ -174,16 +174,16 @@ func makeJKS(password, certificates, key string) (string, error) {
 		}
 		encoded, err := x509.MarshalPKCS8PrivateKey(private)
 		if err != nil {
-			return "", errors.New("the private key cannot be PKCS#8")
+			return "", errors.New("cannot encode the private key as PKCS#8")
 		}
 		entry := keystore.PrivateKeyEntry{CreationTime: made, PrivateKey: encoded, CertificateChain: entries}
 		if err := store.SetPrivateKeyEntry("certificate", entry, []byte(password)); err != nil {
-			return "", errors.New("key and certificates do not make a JKS file")
+			return "", errors.New("cannot encode the key and certificates as JKS")
 		}
 	}
 	var out bytes.Buffer
 	if err := store.Store(&out, []byte(password)); err != nil {
-		return "", errors.New("key and certificates do not make a JKS file")
+		return "", errors.New("cannot encode the key and certificates as JKS")
 	}
 	return bounded(out.String())
 }
@@ -192,12 +192,12 @@ func makeJKS(password, certificates, key string) (string, error) {
 func pemOnly(text, kind string) (string, error) {
 	found := blocks(text, kind)
 	if len(found) == 0 {
-		return "", errors.New("the value holds no PEM block of type " + kind)
+		return "", errors.New("the value contains no PEM block of type " + kind)
 	}
 	var out bytes.Buffer
 	for _, block := range found {
 		if err := pem.Encode(&out, block); err != nil {
-			return "", errors.New("the value holds a PEM block that cannot be written")
+			return "", errors.New("the value contains a PEM block that cannot be encoded")
 		}
 	}
 	return bounded(out.String())
@@ -206,7 +206,7 @@ func pemOnly(text, kind string) (string, error) {
 func pemLeaf(v any) (string, error) {
 	found := blocks(textOf(v), "CERTIFICATE")
 	if len(found) == 0 {
-		return "", errors.New("the value holds no PEM certificate")
+		return "", errors.New("the value contains no PEM certificate")
 	}
 	return string(pem.EncodeToMemory(found[0])), nil
 }
@@ -215,7 +215,7 @@ func pemLeaf(v any) (string, error) {
 func pemChain(v any) (string, error) {
 	found := blocks(textOf(v), "CERTIFICATE")
 	if len(found) == 0 {
-		return "", errors.New("the value holds no PEM certificate")
+		return "", errors.New("the value contains no PEM certificate")
 	}
 	var out bytes.Buffer
 	for _, block := range found[1:] {

@@ -189,21 +189,21 @@ type budget struct {
 // step fails when the time is up.
 func (b *budget) step() (string, error) {
 	if time.Now().After(b.deadline) {
-		return "", fmt.Errorf("takes longer than %s", maxTime)
+		return "", fmt.Errorf("rendering takes longer than %s", maxTime)
 	}
 	return "", nil
 }
 
 func (b *budget) turn() (string, error) {
 	if b.turns++; b.turns > maxTurns {
-		return "", fmt.Errorf("loops take more than %d turns", maxTurns)
+		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
 	}
 	return b.step()
 }
 
 func (b *budget) call() (string, error) {
 	if b.calls++; b.calls > maxCalls {
-		return "", fmt.Errorf("templates call templates more than %d times", maxCalls)
+		return "", fmt.Errorf("templates call other templates more than %d times", maxCalls)
 	}
 	return b.step()
 }

@@ -61,11 +61,11 @@ func texts() texttemplate.FuncMap {
 
 func compiled(pattern string) (*regexp.Regexp, error) {
 	if len(pattern) > 1024 {
-		return nil, errors.New("a regular expression of more than 1024 bytes")
+		return nil, errors.New("the regular expression is longer than 1024 bytes")
 	}
 	expression, err := regexp.Compile(pattern)
 	if err != nil {
-		return nil, errors.New("not a regular expression")
+		return nil, errors.New("not a valid regular expression")
 	}
 	return expression, nil
 }

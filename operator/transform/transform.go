@@ -177,7 +177,7 @@ func Patterns(texts []string) ([]*regexp.Regexp, error) {
 	for _, text := range texts {
 		pattern, err := regexp.Compile(text)
 		if err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "%q of includes or excludes is no regular expression: %v", text, err)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "%q in includes or excludes is not a valid regular expression: %v", text, err)
 		}
 		patterns = append(patterns, pattern)
 	}
@@ -210,7 +210,7 @@ func (r *Rules) Apply(resource metav1.Object, input Input) (map[string][]byte, e
 	if !r.excludeRaw && Passes(RawKey, r.includes, r.excludes) {
 		raw, err := json.Marshal(input.Raw)
 		if err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonTemplateError, "the server's answer cannot be JSON: set transformation.excludeRaw: true")
+			return nil, condition.Problemf(v1beta1.ReasonTemplateError, "the server's response cannot be encoded as JSON: set transformation.excludeRaw: true")
 		}
 		data[RawKey] = raw
 	}

@@ -112,7 +112,7 @@ func (r *Reconciler) check(ctx context.Context, auth *v1beta1.VaultAuth) (string
 		return "", condition.Problemf(ready.Reason, "VaultConnection %s: %s", connection.Name, ready.Message)
 	}
 	if len(auth.Spec.AllowedNamespaces) > 0 {
-		return "offered to other namespaces, whose resources log in themselves", nil
+		return "available to other namespaces, where each resource logs in separately", nil
 	}
 	if err := r.Pool.Check(ctx, login); err != nil {
 		return "", err

@@ -160,10 +160,10 @@ func (r Resolver) global(ctx context.Context, auth *v1beta1.VaultAuth) (*v1beta1
 		candidates = append(candidates, types.NamespacedName{Namespace: cmp.Or(ref.Namespace, auth.Namespace), Name: ref.Name})
 	case ref.AllowDefault == nil || !*ref.AllowDefault:
 		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"VaultAuth %s/%s has spec.vaultAuthGlobalRef without a name: give one, or set allowDefault: true", auth.Namespace, auth.Name)
+			"VaultAuth %s/%s has spec.vaultAuthGlobalRef without a name: set the name, or set allowDefault: true", auth.Namespace, auth.Name)
 	case !r.AllowDefaultGlobals:
 		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"VaultAuth %s/%s asks for the default VaultAuthGlobal, which this operator does not allow: give spec.vaultAuthGlobalRef.name, "+
+			"VaultAuth %s/%s requests the default VaultAuthGlobal, which this operator does not allow: set spec.vaultAuthGlobalRef.name, "+
 				"or start the operator with --global-vault-auth-options=allow-default-globals", auth.Namespace, auth.Name)
 	case ref.Namespace != "":
 		candidates = append(candidates, types.NamespacedName{Namespace: ref.Namespace, Name: defaultName})
@@ -200,7 +200,7 @@ func (r Resolver) connection(ctx context.Context, name types.NamespacedName, nam
 		allowed = []string{"*"} // as documented: it is there for all
 		if err == nil && !found {
 			return nil, condition.Problemf(v1beta1.ReasonConnectionNotFound,
-				"there is no VaultConnection default in the operator's namespace %s: create it, or give spec.vaultConnectionRef", name.Namespace)
+				"there is no VaultConnection default in the operator's namespace %s: create it, or set spec.vaultConnectionRef", name.Namespace)
 		}
 	}
 	switch {
@@ -258,7 +258,7 @@ func (r Resolver) tenant(ctx context.Context, namespace string) (types.UID, erro
 }
 
 // errMethod says that a method is not supported; other errors of credential are about the spec.
-var errMethod = errors.New("and this operator logs in with kubernetes, jwt or appRole only")
+var errMethod = errors.New("but this operator supports only kubernetes, jwt and appRole")
 
 func reason(err error) string {
 	if errors.Is(err, errMethod) {
@@ -275,7 +275,7 @@ func credential(spec v1beta1.VaultAuthSpec, namespace, account string) (vaultcli
 	}
 	within := func(name string) types.NamespacedName { return types.NamespacedName{Namespace: namespace, Name: name} }
 	needs := func(field string) error {
-		return fmt.Errorf("has method %s, and needs spec.%s.%s", spec.Method, spec.Method, field)
+		return fmt.Errorf("uses method %s, which requires spec.%s.%s", spec.Method, spec.Method, field)
 	}
 	switch spec.Method {
 	case v1beta1.MethodKubernetes:
@@ -303,7 +303,7 @@ func credential(spec v1beta1.VaultAuthSpec, namespace, account string) (vaultcli
 			return login, needs("roleId")
 		}
 		if own.SecretIDPath != "" {
-			return login, errors.New("has spec.appRole.secretIDPath, a file, and this operator reads none that a resource names: put the secret id into a Secret as key id, and name it in secretRef")
+			return login, errors.New("sets spec.appRole.secretIDPath, but this operator does not read files that a resource names: store the secret ID in a Secret under the key id, and set secretRef")
 		}
 		login.Role = own.RoleID
 		if own.SecretRef != "" {

@@ -177,7 +177,7 @@ func TestLoginRefusals(t *testing.T) {
 		{"b/none", v1beta1.ReasonNamespaceNotAllowed, "VaultAuth b/none does not allow namespace a", nil},
 		{"b/closed", v1beta1.ReasonNamespaceNotAllowed, "VaultAuth b/closed does not allow namespace a", nil},
 		{"b/all", v1beta1.ReasonNamespaceNotAllowed, "VaultAuth b/all does not allow namespace a", func(r *vaultauth.Resolver, _ *objects) { r.Namespaces = []string{"a"} }},
-		{"norole", v1beta1.ReasonInvalidSpec, "needs spec.kubernetes.role", nil},
+		{"norole", v1beta1.ReasonInvalidSpec, "requires spec.kubernetes.role", nil},
 		{"far", v1beta1.ReasonNamespaceNotAllowed, "VaultConnection b/default does not allow namespace a", nil},
 		{"own", v1beta1.ReasonMethodNotSupported, `method "aws"`, func(_ *vaultauth.Resolver, has *objects) { has.auths[0].Spec.Method = "aws" }},
 		{"own", v1beta1.ReasonAuthGlobalNotFound, "no VaultAuthGlobal g in namespace a: create it", func(_ *vaultauth.Resolver, has *objects) {

@@ -74,7 +74,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil && !known {
 		return reconcile.Result{}, err
 	}
-	if err := r.Reporter.Report(ctx, before, global, "Check", problem, "VaultAuths that it allows inherit from it"); err != nil {
+	if err := r.Reporter.Report(ctx, before, global, "Check", problem, "VaultAuths in the allowed namespaces can inherit from it"); err != nil {
 		return reconcile.Result{}, err
 	}
 	return reconcile.Result{RequeueAfter: r.Watcher.Next(request, problem, checkEvery)}, nil

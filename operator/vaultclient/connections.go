@@ -148,7 +148,7 @@ func (c *connections) closeIdle(all bool) {
 // elsewhere refuses a redirect. To follow one would let whoever answers choose where the token goes, and have the operator
 // ask addresses that a tenant cannot reach.
 func elsewhere(*http.Request, []*http.Request) error {
-	return errors.New("it redirects to another address, which the operator does not follow: give the address that answers")
+	return errors.New("it redirects to another address, which the operator does not follow: use the final address")
 }
 
 // client returns a client without a token. Nothing of the operator's own environment reaches it: the VAULT_
@@ -171,7 +171,7 @@ func (c *connections) client(server Server, namespace string, headers map[string
 	}
 	client, err := vault.NewClient(config)
 	if err != nil {
-		return nil, fmt.Errorf("make a client: %w", err)
+		return nil, fmt.Errorf("create a client: %w", err)
 	}
 	client.ClearToken()
 	client.ClearNamespace()
@@ -180,7 +180,7 @@ func (c *connections) client(server Server, namespace string, headers map[string
 	for _, some := range []map[string]string{server.Headers, headers} {
 		for name, value := range some {
 			if strings.HasPrefix(http.CanonicalHeaderKey(name), "X-Vault-") {
-				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the header %s cannot be set by hand", name)
+				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the header %s cannot be set manually", name)
 			}
 			all.Set(name, value)
 		}
@@ -233,7 +233,7 @@ func (c *connections) probe(ctx context.Context, server Server) (Health, error) 
 	case err != nil:
 		return health, err
 	case leader.HAEnabled && !leader.IsSelf && leader.LeaderAddress == "":
-		return health, unreachable(server.Address, "no node of its cluster leads: see that most of them run and are unsealed")
+		return health, unreachable(server.Address, "its cluster has no leader: check that a majority of the nodes are running and unsealed")
 	}
 	return health, nil
 }

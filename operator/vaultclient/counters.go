@@ -22,7 +22,7 @@ func newCounters() *counters {
 		}, []string{"result"}),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "strongroom_operator_server_requests_total",
-			Help: "Requests to servers, by the class of the answer (2xx to 5xx), or none.",
+			Help: "Requests to servers, by response class (2xx to 5xx, or none).",
 		}, []string{"answer"}),
 	}
 }
@@ -51,10 +51,10 @@ func (p *Pool) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		p.counters.logins, p.counters.requests,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "strongroom_operator_sessions", Help: "Logins that are held.",
+			Name: "strongroom_operator_sessions", Help: "Number of cached logins.",
 		}, func() float64 { return float64(p.sessions.count()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "strongroom_operator_servers_out", Help: "Servers that are sealed or unreachable: probed a few times a minute, and not asked for anything else.",
+			Name: "strongroom_operator_servers_out", Help: "Servers that are sealed or unreachable. They are probed a few times a minute and get no other requests.",
 		}, func() float64 { return float64(p.breakers.countOut()) }),
 	}
 }

@@ -69,15 +69,15 @@ func classify(address string, err error) error {
 	text := oneLine(answer.Errors)
 	switch {
 	case answer.RawError:
-		return unreachable(address, fmt.Sprintf("it answers HTTP %d, which is not a Vault error", answer.StatusCode))
+		return unreachable(address, fmt.Sprintf("it returned HTTP %d, which is not a Vault error", answer.StatusCode))
 	case strings.Contains(text, "not initialized"), strings.Contains(text, "not yet initialized"):
 		return uninitialised(address)
 	case answer.StatusCode == http.StatusServiceUnavailable && strings.Contains(strings.ToLower(text), "sealed"):
 		return sealed(address)
 	case answer.StatusCode == http.StatusPreconditionFailed:
-		return unreachable(address, "the node that answers lacks the latest writes (HTTP 412)")
+		return unreachable(address, "the node that responded has not applied the latest writes yet (HTTP 412)")
 	case answer.StatusCode >= 500, answer.StatusCode == http.StatusTooManyRequests:
-		return unreachable(address, fmt.Sprintf("it answers HTTP %d: %s", answer.StatusCode, text))
+		return unreachable(address, fmt.Sprintf("it returned HTTP %d: %s", answer.StatusCode, text))
 	}
 	return &Refused{Status: answer.StatusCode, Text: text}
 }
@@ -107,23 +107,23 @@ func cause(err error) string {
 	)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return "no answer in time"
+		return "the request timed out"
 	case errors.As(err, &dns):
 		return fmt.Sprintf("no such host %s", dns.Name)
 	case errors.As(err, &authority):
-		return "its certificate is signed by an unknown authority: give the CA (caCert, or caCertSecretRef of the VaultConnection)"
+		return "its certificate is signed by an unknown authority: set caCert, or caCertSecretRef in the VaultConnection"
 	case errors.As(err, &verify):
 		return verify.Err.Error()
 	case errors.As(err, &operation):
 		text := fmt.Sprintf("%s: %v", operation.Op, operation.Err)
 		if operation.Timeout() {
-			text = operation.Op + ": no answer in time"
+			text = operation.Op + ": the request timed out"
 		}
 		return text
 	case errors.As(err, &link):
 		return oneLine([]string{link.Err.Error()})
 	}
-	return "it does not answer as a Vault server does"
+	return "its response does not look like a Vault response"
 }
 
 // oneLine joins a server's errors, without the layout of its multi-errors.

@@ -42,7 +42,7 @@ func Credentials(kube client.Client, live client.Reader) TokenSource {
 			return "", nil // an AppRole that asks for no secret id
 		case len(content.IsPathSegmentName(login.ServiceAccount.Name)) > 0:
 			return "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"the service account %q is not a name in namespace %s: one of another namespace cannot be used", login.ServiceAccount.Name, login.ServiceAccount.Namespace)
+				"%q is not a valid name for a service account in namespace %s: service accounts in other namespaces cannot be used", login.ServiceAccount.Name, login.ServiceAccount.Namespace)
 		}
 		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{
 			Namespace: login.ServiceAccount.Namespace, Name: login.ServiceAccount.Name,
@@ -58,13 +58,13 @@ func Credentials(kube client.Client, live client.Reader) TokenSource {
 				"there is no service account %s in namespace %s: create it, or name another", account.Name, account.Namespace)
 		case apierrors.IsForbidden(err): // for good: a namespace that is deleted, or no right
 			return "", condition.Problemf(v1beta1.ReasonLoginFailed,
-				"the API server refuses the operator a token of service account %s/%s: %v; see that controller.rbac.serviceAccountNames of its chart is empty or names the account",
+				"the operator is not allowed to create a token for service account %s/%s: %v; check that the chart value controller.rbac.serviceAccountNames is empty or lists the account",
 				account.Namespace, account.Name, err)
 		case apierrors.IsInvalid(err):
 			return "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"the API server issues no such token of service account %s/%s: %v", account.Namespace, account.Name, err)
+				"the API server rejected the token request for service account %s/%s: %v", account.Namespace, account.Name, err)
 		case err != nil:
-			return "", fmt.Errorf("request a token of service account %s: %w", login.ServiceAccount, err)
+			return "", fmt.Errorf("request a token for service account %s: %w", login.ServiceAccount, err)
 		}
 		return request.Status.Token, nil
 	}
@@ -79,7 +79,7 @@ func fromSecret(ctx context.Context, live client.Reader, login Login) (string, e
 	value := strings.TrimSpace(string(secret.Data[login.SecretKey]))
 	if value == "" {
 		return "", condition.Problemf(v1beta1.ReasonCredentialNotFound,
-			"the login takes its credential from key %s of Secret %s, which namespace %s lacks: create it", login.SecretKey, login.Secret.Name, login.Secret.Namespace)
+			"the login reads its credential from key %s of Secret %s, which is missing in namespace %s: create it", login.SecretKey, login.Secret.Name, login.Secret.Namespace)
 	}
 	return value, nil
 }
@@ -126,7 +126,7 @@ func (a authenticator) try(ctx context.Context, login Login) (*session, error) {
 		return nil, loginProblem(login, mount, err)
 	}
 	if auth.ClientToken == "" {
-		return nil, unreachable(login.Address, "its answer to the login holds no token")
+		return nil, unreachable(login.Address, "its login response contains no token")
 	}
 	client.SetToken(auth.ClientToken)
 	ttl := throttle.Seconds(auth.LeaseDuration)
@@ -181,15 +181,15 @@ func loginProblem(login Login, mount string, err error) error {
 	switch {
 	case login.Method == v1beta1.MethodAppRole:
 		return condition.Problemf(v1beta1.ReasonLoginFailed,
-			"the AppRole %q cannot log in at auth/%s with %s: %s; see that the role id and the secret id are right and not used up",
+			"the AppRole %q cannot log in at auth/%s with %s: %s; check that the role ID and secret ID are correct and that the secret ID has uses left",
 			login.Role, mount, login.Who(), refused)
 	case login.Method == v1beta1.MethodJWT:
 		return condition.Problemf(v1beta1.ReasonLoginFailed,
-			"%s cannot log in with role %q at auth/%s: %s; see what `vault read auth/%s/role/%s` binds", login.Who(), login.Role, mount, refused, mount, login.Role)
+			"%s cannot log in with role %q at auth/%s: %s; check the bindings with `vault read auth/%s/role/%s`", login.Who(), login.Role, mount, refused, mount, login.Role)
 	}
 	return condition.Problemf(v1beta1.ReasonLoginFailed,
-		"service account %s of namespace %s cannot log in with role %q at auth/%s: %s; "+
-			"see that `vault read auth/%s/role/%s` shows bound_service_account_names with %s and bound_service_account_namespaces with %s",
+		"service account %s in namespace %s cannot log in with role %q at auth/%s: %s; "+
+			"check that `vault read auth/%s/role/%s` shows bound_service_account_names with %s and bound_service_account_namespaces with %s",
 		account.Name, account.Namespace, login.Role, mount, refused, mount, login.Role, account.Name, account.Namespace)
 }
 

@@ -56,7 +56,7 @@ func (l Login) Who() string {
 	case l.ServiceAccount.Name != "":
 		return "service account " + l.ServiceAccount.Name
 	}
-	return "the role alone"
+	return "a client without credentials"
 }
 
 // LoginKey identifies a login: who shares it shares the token.

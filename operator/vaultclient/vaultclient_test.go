@@ -294,13 +294,13 @@ func TestProblems(t *testing.T) {
 		{"unavailable", "auth/kubernetes/login", 503, `{"errors":["overloaded"]}`, v1beta1.ReasonServerUnreachable, "HTTP 503: overloaded"},
 		{"limited", "auth/kubernetes/login", 429, `{"errors":["too many"]}`, v1beta1.ReasonServerUnreachable, "HTTP 429"},
 		{"a proxy", "auth/kubernetes/login", 502, `<html>internal data</html>`, v1beta1.ReasonServerUnreachable, "HTTP 502, which is not a Vault error"},
-		{"a web server", "auth/kubernetes/login", 404, `<html>internal data</html>`, v1beta1.ReasonServerUnreachable, "does not answer as a Vault server does"},
-		{"another service", "auth/kubernetes/login", 200, `internal data`, v1beta1.ReasonServerUnreachable, "does not answer as a Vault server does"},
-		{"no token", "auth/kubernetes/login", 200, `{"auth":null}`, v1beta1.ReasonServerUnreachable, "holds no token"},
+		{"a web server", "auth/kubernetes/login", 404, `<html>internal data</html>`, v1beta1.ReasonServerUnreachable, "does not look like a Vault response"},
+		{"another service", "auth/kubernetes/login", 200, `internal data`, v1beta1.ReasonServerUnreachable, "does not look like a Vault response"},
+		{"no token", "auth/kubernetes/login", 200, `{"auth":null}`, v1beta1.ReasonServerUnreachable, "contains no token"},
 		{"no role", "auth/kubernetes/login", 400, `{"errors":["invalid role name \"app\""]}`, v1beta1.ReasonLoginFailed,
-			`service account default of namespace shop cannot log in with role "app" at auth/kubernetes: HTTP 400: invalid role name "app"`},
+			`service account default in namespace shop cannot log in with role "app" at auth/kubernetes: HTTP 400: invalid role name "app"`},
 		{"namespace", "auth/kubernetes/login", 403, `{"errors":["namespace not authorized"]}`, v1beta1.ReasonLoginFailed,
-			"namespace not authorized; see that `vault read auth/kubernetes/role/app`"},
+			"namespace not authorized; check that `vault read auth/kubernetes/role/app`"},
 		{"no mount", "auth/kubernetes/login", 404, `{"errors":["no handler for route \"auth/kubernetes/login\""]}`, v1beta1.ReasonMountNotFound,
 			"vault auth enable -path=kubernetes kubernetes"},
 	} {
@@ -351,7 +351,7 @@ func TestASlowServerIsGivenUp(t *testing.T) {
 		}
 		start := time.Now()
 		_, err := vaultclient.NewPool(token, stuck).Probe(t.Context(), vaultclient.Server{Address: "http://vault:8200", Timeout: 2 * time.Second})
-		if !condition.Is(err, v1beta1.ReasonServerUnreachable) || !strings.Contains(err.Error(), "no answer in time") {
+		if !condition.Is(err, v1beta1.ReasonServerUnreachable) || !strings.Contains(err.Error(), "the request timed out") {
 			t.Error(err)
 		}
 		if took := time.Since(start); took != 2*time.Second {
@@ -388,7 +388,7 @@ func TestTLS(t *testing.T) {
 		server       vaultclient.Server
 		reason, says string
 	}{
-		{"unknown CA", vaultclient.Server{Address: address, TLSServerName: "example.com"}, v1beta1.ReasonServerUnreachable, "signed by an unknown authority: give the CA"},
+		{"unknown CA", vaultclient.Server{Address: address, TLSServerName: "example.com"}, v1beta1.ReasonServerUnreachable, "signed by an unknown authority: set caCert"},
 		{"skipped", vaultclient.Server{Address: address, SkipTLSVerify: true}, "", ""},
 		{"wrong name", vaultclient.Server{Address: address, CACert: ca}, v1beta1.ReasonServerUnreachable, "certificate is valid for"},
 		{"CA and name", vaultclient.Server{Address: address, CACert: ca, TLSServerName: "example.com"}, "", ""},

@@ -63,7 +63,7 @@ func (c *Client) parse(body []byte, problem error) (*vault.Secret, error) {
 	}
 	secret, err := vault.ParseSecret(bytes.NewReader(body))
 	if problem == nil && err != nil {
-		return nil, unreachable(c.login.Address, "its answer is not JSON, or too long")
+		return nil, unreachable(c.login.Address, "its response is not JSON, or is too long")
 	}
 	return secret, problem
 }

@@ -39,15 +39,15 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 	if known {
 		if run.canRetry(ctx, problem) {
 			waiting := &condition.Problem{Reason: problem.Reason, Cause: problem.Cause,
-				Message: "waits until " + run.status.Claim.Path + " is deleted; spec.deletionPolicy: Retain skips that: " + problem.Message}
+				Message: "deletion is waiting until " + run.status.Claim.Path + " is deleted (set spec.deletionPolicy: Retain to skip this): " + problem.Message}
 			if err := c.Reporter.Report(ctx, run.stored, object, action, waiting, ""); err != nil {
 				return reconcile.Result{}, err
 			}
 			return reconcile.Result{RequeueAfter: c.watcher.Next(request, waiting, defaultInterval)}, nil
 		}
 		// A namespace that is being deleted takes no events, so the log has it too.
-		log.FromContext(ctx).Error(problem, "the path stays on the server: delete it by hand", "path", run.status.Claim.Path)
-		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it by hand: %s", run.status.Claim.Path, problem.Message)
+		log.FromContext(ctx).Error(problem, "the path stays on the server: delete it manually", "path", run.status.Claim.Path)
+		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually: %s", run.status.Claim.Path, problem.Message)
 	}
 	controllerutil.RemoveFinalizer(object, syncer.Finalizer)
 	return reconcile.Result{}, client.IgnoreNotFound(c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{})))
@@ -92,7 +92,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 			return err
 		}
 		if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "it is on %s, and the login now leads to another server or namespace", claim.Address)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "it is on %s, and the login now points to another server or namespace", claim.Address)
 		}
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})

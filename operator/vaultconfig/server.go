@@ -57,7 +57,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	switch {
 	case errors.Is(err, serverconfig.ErrNotReadable):
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"%s cannot be both written and read back, so the operator cannot manage it: run it once by hand, or in an initialize block", s.path)
+			"%s cannot be both written and read back, so the operator cannot manage it: run it once manually, or in an initialize block", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
 			"%s does not describe the parameters of %s: correct the path, or upgrade the server to the operator's version", s.login.Address, s.path)
@@ -112,7 +112,7 @@ func (s server) problem(err error, path, capabilities string) error {
 		problem = condition.Problemf(v1beta1.ReasonMountNotFound, "nothing is mounted at %s on %s: create the mount, for example with a VaultConfig, or correct the spec",
 			path, s.login.Address)
 	default:
-		problem = condition.Problemf(v1beta1.ReasonWriteRefused, "the server refuses the request for %s: %s", path, refused)
+		problem = condition.Problemf(v1beta1.ReasonWriteRefused, "the server rejected the request for %s: %s", path, refused)
 	}
 	problem.Cause = refused
 	return problem

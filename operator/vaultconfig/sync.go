@@ -96,7 +96,7 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 		if isDryRun(s.object) {
 			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and use another server or namespace")
 		}
-		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on %s, because the login now leads to another server or namespace", old.Path, old.Address)
+		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on %s, because the login now points to another server or namespace", old.Path, old.Address)
 		s.status.Applied = nil
 	}
 	s.status.Claim = claim
@@ -191,7 +191,7 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	case adopted:
 		s.event(corev1.EventTypeNormal, "Adopted", "%s already existed, and now matches the spec", s.want.Path)
 	case applied != nil && state == nil:
-		s.event(corev1.EventTypeWarning, "Repaired", "%s was deleted on the server, and is created again", s.want.Path)
+		s.event(corev1.EventTypeWarning, "Repaired", "%s was deleted on the server, and has been recreated", s.want.Path)
 	case len(drift) > 0:
 		s.event(corev1.EventTypeWarning, "Repaired", "%s was changed on the server; restored %s", s.want.Path, strings.Join(drift, ", "))
 	}
@@ -229,7 +229,7 @@ func (s *syncRun) verify(ctx context.Context, object *serverconfig.Object, versi
 	}
 	state := object.State(data)
 	if state == nil {
-		return condition.Problemf(v1beta1.ReasonDrift, "the server accepted %s, but a read finds nothing there: check the path", s.want.Path)
+		return condition.Problemf(v1beta1.ReasonDrift, "the server accepted %s, but the path cannot be read back: check the path", s.want.Path)
 	}
 	if newBaseline {
 		baseline := object.Baseline(state)
@@ -270,7 +270,7 @@ func (s *syncRun) driftProblem(fields []string) error {
 }
 
 func (s *syncRun) dryRun(change string) error {
-	return condition.Problemf(v1beta1.ReasonDryRun, "would %s: remove the annotation %s to do so", change, v1beta1.DryRunAnnotation)
+	return condition.Problemf(v1beta1.ReasonDryRun, "would %s: remove the annotation %s to apply the change", change, v1beta1.DryRunAnnotation)
 }
 
 func (s *syncRun) markSynced(written bool) {

@@ -65,7 +65,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil && !known {
 		return reconcile.Result{}, err
 	}
-	if err := r.Reporter.Report(ctx, before, connection, "Probe", problem, server.Address+" answers and is unsealed"); err != nil {
+	if err := r.Reporter.Report(ctx, before, connection, "Probe", problem, server.Address+" is reachable and unsealed"); err != nil {
 		return reconcile.Result{}, err
 	}
 	return reconcile.Result{RequeueAfter: r.Watcher.Next(request, problem, probeEvery)}, nil

@@ -40,18 +40,18 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 		timeout, err := time.ParseDuration(spec.Timeout)
 		if err != nil || timeout < minTimeout {
 			return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"timeout %q of VaultConnection %s is not a duration of %s or more", spec.Timeout, connection.Name, minTimeout)
+				"timeout %q of VaultConnection %s is not a duration of at least %s", spec.Timeout, connection.Name, minTimeout)
 		}
 		server.Timeout = min(timeout, maxTimeout)
 	}
 	if spec.CACertPath != "" {
 		return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"caCertPath of VaultConnection %s is a file, and this operator reads none that a resource names: put the certificates into a Secret of namespace %s as key %s, and name it in caCertSecretRef",
+			"VaultConnection %s sets caCertPath, but this operator does not read files that a resource names: store the certificates in a Secret in namespace %s under the key %s, and set caCertSecretRef",
 			connection.Name, connection.Namespace, caKey)
 	}
 	if len(content.IsPathSegmentName(spec.CACertSecretRef)) > 0 {
 		return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"caCertSecretRef %q of VaultConnection %s is not the name of a Secret in namespace %s: one of another namespace cannot be used",
+			"caCertSecretRef %q of VaultConnection %s is not the name of a Secret in namespace %s: Secrets in other namespaces cannot be used",
 			spec.CACertSecretRef, connection.Name, connection.Namespace)
 	}
 	if spec.CACertSecretRef != "" {

@@ -225,7 +225,7 @@ func (k *Kind) giveBack(ctx context.Context, login vaultclient.Login, vds *v1bet
 	case condition.Is(err, v1beta1.ReasonPermissionDenied):
 		retire(&vds.Status, id, maxFormer)
 		k.Events.Eventf(vds, nil, corev1.EventTypeWarning, "RevokeFailed", "Issue",
-			"lease %s, which nobody got, is not revoked, and left to its own end: %v", id, err)
+			"unused lease %s was not revoked, and stays valid until it expires: %v", id, err)
 	case err != nil:
 		return err
 	}
@@ -260,7 +260,7 @@ func (k *Kind) request(ctx context.Context, login vaultclient.Login, vds *v1beta
 		return nil, by, source.Refusal(login, capability, path, err)
 	}
 	if answer == nil || len(answer.Data) == 0 {
-		return nil, by, condition.Problemf(v1beta1.ReasonNotFound, "%s answers no data: see whether it makes credentials by another method (requestHTTPMethod)", path)
+		return nil, by, condition.Problemf(v1beta1.ReasonNotFound, "%s returned no data: check whether it needs another HTTP method (requestHTTPMethod)", path)
 	}
 	return answer, by, nil
 }

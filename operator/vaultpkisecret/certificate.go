@@ -102,7 +102,7 @@ func parse(data map[string]any) (*issued, error) {
 	}
 	if found.serial == "" || found.certificate == "" || found.key == "" || found.expiration == 0 {
 		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the server's answer lacks serial_number, certificate, private_key or expiration: see that spec.mount is a PKI engine and spec.role issues")
+			"the server's response lacks serial_number, certificate, private_key or expiration: check that spec.mount is a PKI engine and that spec.role can issue certificates")
 	}
 	return found, nil
 }

@@ -83,7 +83,7 @@ func (k *Kind) Read(ctx context.Context, pki *v1beta1.VaultPKISecret, held synce
 		return nil, source.Refusal(login, "update", path, err)
 	}
 	if answer == nil {
-		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s answers no certificate", path)
+		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s returned no certificate", path)
 	}
 	issued, err := parse(answer.Data)
 	if err != nil {

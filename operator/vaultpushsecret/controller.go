@@ -105,7 +105,7 @@ func (r *Reconciler) pushers(ctx context.Context, secret client.Object) []reconc
 func (r *Reconciler) list(ctx context.Context, wanted func(*v1beta1.VaultPushSecret) bool, options ...client.ListOption) []reconcile.Request {
 	list := &v1beta1.VaultPushSecretList{}
 	if err := r.Client.List(ctx, list, options...); err != nil {
-		log.FromContext(ctx).Error(err, "list the VaultPushSecrets of a change")
+		log.FromContext(ctx).Error(err, "list the VaultPushSecrets that a change affects")
 		return nil
 	}
 	var requests []reconcile.Request
@@ -204,7 +204,7 @@ func (r *Reconciler) push(ctx context.Context, push, before *v1beta1.VaultPushSe
 	err = r.Live.Get(ctx, types.NamespacedName{Namespace: push.Namespace, Name: push.Spec.SecretRef.Name}, secret)
 	switch {
 	case apierrors.IsNotFound(err):
-		return "", false, condition.Problemf(v1beta1.ReasonSourceNotFound, "there is no Secret %s in namespace %s: create it, or correct secretRef; the server keeps what it holds", push.Spec.SecretRef.Name, push.Namespace)
+		return "", false, condition.Problemf(v1beta1.ReasonSourceNotFound, "there is no Secret %s in namespace %s: create it, or correct secretRef; the secret on the server is unchanged", push.Spec.SecretRef.Name, push.Namespace)
 	case err != nil:
 		return "", false, fmt.Errorf("read Secret %s: %w", push.Spec.SecretRef.Name, err)
 	}
@@ -252,12 +252,12 @@ func (r *Reconciler) push(ctx context.Context, push, before *v1beta1.VaultPushSe
 	if err := r.clear(ctx, push); err != nil {
 		return "", soon, err
 	}
-	says = fmt.Sprintf("%s holds Secret %s", where.path, secret.Name)
+	says = fmt.Sprintf("%s matches Secret %s", where.path, secret.Name)
 	if where.meta != "" {
 		says = fmt.Sprintf("version %d of %s", version, says)
 	}
 	if former := push.Status.Former; len(former) > 0 {
-		says += fmt.Sprintf("; %s/%s, where it was before, is given back when its server answers", former[0].Mount, former[0].Path)
+		says += fmt.Sprintf("; the previous path %s/%s will be released when its server responds", former[0].Mount, former[0].Path)
 	}
 	return says, soon, nil
 }
@@ -291,6 +291,6 @@ func (r *Reconciler) note(push *v1beta1.VaultPushSecret, secret *corev1.Secret, 
 	status.SyncedGeneration = push.Generation
 	status.SourcePath, status.SourceResourceVersion, status.SecretVersion = where.data, secret.ResourceVersion, where.called(version)
 	if done == restore {
-		r.Reporter.Events.Eventf(push, nil, corev1.EventTypeNormal, "Repaired", "Push", "someone else wrote %s: the Secret's values are there again", where.path)
+		r.Reporter.Events.Eventf(push, nil, corev1.EventTypeNormal, "Repaired", "Push", "someone else wrote %s: the Secret's values have been restored", where.path)
 	}
 }

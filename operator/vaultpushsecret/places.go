@@ -113,7 +113,7 @@ func (r *Reconciler) clear(ctx context.Context, push *v1beta1.VaultPushSecret) e
 }
 
 func (r *Reconciler) tellLeft(push *v1beta1.VaultPushSecret, where v1beta1.PushedPlace, err error) {
-	r.Reporter.Events.Eventf(push, nil, corev1.EventTypeWarning, "ReleaseFailed", "Release", "%s/%s is left on the server as it is: %v", where.Mount, where.Path, err)
+	r.Reporter.Events.Eventf(push, nil, corev1.EventTypeWarning, "ReleaseFailed", "Release", "%s/%s is left unchanged on the server: %v", where.Mount, where.Path, err)
 }
 
 // finalize takes back what a resource pushed, or its mark, and lets the resource go. What that is the API server tells, as in
@@ -143,7 +143,7 @@ func (r *Reconciler) finalize(ctx context.Context, request reconcile.Request, pu
 			return reconcile.Result{}, err
 		case known && push.Spec.DeletionPolicy == v1beta1.DeletionDelete && time.Since(push.DeletionTimestamp.Time) < releaseFor &&
 			condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable):
-			problem = &condition.Problem{Reason: problem.Reason, Message: "waits until what it pushed is deleted: " + problem.Message, Cause: problem.Cause}
+			problem = &condition.Problem{Reason: problem.Reason, Message: "deletion is waiting until the pushed secret is deleted: " + problem.Message, Cause: problem.Cause}
 			if err := r.Reporter.Report(ctx, before, push, "Release", problem, ""); err != nil {
 				return reconcile.Result{}, err
 			}
@@ -167,7 +167,7 @@ func (r *Reconciler) release(ctx context.Context, push *v1beta1.VaultPushSecret,
 		return err
 	}
 	if from.Address != "" && login.Address != from.Address {
-		return condition.Problemf(v1beta1.ReasonInvalidSpec, "it is on %s, and the login is for %s", from.Address, login.Address)
+		return condition.Problemf(v1beta1.ReasonInvalidSpec, "it is on %s, and the login now points to %s", from.Address, login.Address)
 	}
 	who := r.self(push, where)
 	where.login, who.claim = login, from.Claim

@@ -157,20 +157,20 @@ func next(now remote, want map[string]string, s self) (step, error) {
 		return mark, nil
 	case !same && ours && drifted && s.report:
 		return "", condition.Problemf(v1beta1.ReasonDrift,
-			"someone else wrote %s, and driftPolicy is Report: change the Secret to what it should be and set driftPolicy: Restore, or write the Secret's values there", s.path)
+			"someone else wrote %s, and driftPolicy is Report: correct the Secret and set driftPolicy: Restore, or write the Secret's values to the server", s.path)
 	case !same && ours && drifted:
 		return restore, nil
 	case !same && (ours || s.overwrite || now.version == 0 && now.data == nil && owner == ""):
 		return write, nil
 	case lost:
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server was taken over by %s (its custom_metadata %s): choose another path, or delete that resource", s.path, printable(owner), ownerMark)
+			"%s on the server was taken over by %s (see its custom_metadata %s): choose another path, or delete that resource", s.path, printable(owner), ownerMark)
 	case owner != "":
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server is kept by %s (its custom_metadata %s): choose another path, delete that resource, or set overwrite: true to take it over", s.path, printable(owner), ownerMark)
+			"%s on the server is managed by %s (see its custom_metadata %s): choose another path, delete that resource, or set overwrite: true to take it over", s.path, printable(owner), ownerMark)
 	}
 	return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-		"%s is on the server and no VaultPushSecret wrote it: choose another path, delete it with `vault kv metadata delete %s`, or set overwrite: true to take it over", s.path, s.path)
+		"%s already exists on the server, and no VaultPushSecret wrote it: choose another path, delete it with `vault kv metadata delete %s`, or set overwrite: true to take it over", s.path, s.path)
 }
 
 // printable bounds what others wrote.
@@ -212,7 +212,7 @@ func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string
 	rules := make([]*regexp.Regexp, len(spec.Rewrite))
 	for i, rule := range spec.Rewrite {
 		if rules[i], err = regexp.Compile(rule.Pattern); err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rewrite.pattern %q is no regular expression: %v", rule.Pattern, err)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rewrite.pattern %q is not a valid regular expression: %v", rule.Pattern, err)
 		}
 	}
 	want, from := make(map[string]string, len(data)), make(map[string]string, len(data))
@@ -234,13 +234,13 @@ func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string
 		case spec.Encoding == v1beta1.EncodingBase64:
 			want[name] = base64.StdEncoding.EncodeToString(data[key])
 		case !utf8.Valid(data[key]):
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the value of key %q is no text, as the server's are: exclude it, or set encoding: Base64", key)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the value of key %q is binary, but the server stores only strings: exclude it, or set encoding: Base64", key)
 		default:
 			want[name] = string(data[key])
 		}
 	}
 	if len(want) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonSourceNotFound, "none of the %d keys of Secret %s is chosen by includes and excludes: correct them, or fill the Secret; the server keeps what it holds", len(data), spec.SecretRef.Name)
+		return nil, condition.Problemf(v1beta1.ReasonSourceNotFound, "none of the %d keys of Secret %s passes includes and excludes: correct them, or add keys to the Secret; the secret on the server is unchanged", len(data), spec.SecretRef.Name)
 	}
 	return want, nil
 }

@@ -34,7 +34,7 @@ func at(spec v1beta1.VaultPushSecretSpec) (place, error) {
 	for field, path := range map[string]string{"spec.mount": mount, "spec.path": key} {
 		for segment := range strings.SplitSeq(path, "/") {
 			if segment == "" || segment == "." || segment == ".." || strings.ContainsFunc(segment, func(r rune) bool { return r < ' ' || r == 0x7f }) {
-				return place{}, condition.Problemf(v1beta1.ReasonInvalidSpec, "%s %q is empty, or has an empty part, a . or .. or a control character", field, path)
+				return place{}, condition.Problemf(v1beta1.ReasonInvalidSpec, "%s %q is empty, or contains an empty segment, a . or .. segment, or a control character", field, path)
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func (p place) marks(ctx context.Context) (now remote, found bool, err error) {
 	if number, ok := answer.Data["current_version"].(json.Number); ok {
 		version, err := number.Int64()
 		if err != nil {
-			return now, false, condition.Problemf(v1beta1.ReasonInvalidSpec, "%s answers a current_version that is no number: is it of a KV engine of version 2?", p.meta)
+			return now, false, condition.Problemf(v1beta1.ReasonInvalidSpec, "%s returned a current_version that is not a number: check that the engine is KV version 2", p.meta)
 		}
 		now.version = int(version)
 	}
@@ -124,7 +124,7 @@ func (p place) write(ctx context.Context, now remote, want map[string]string) (i
 
 // raced says that somebody else was at it too.
 func (p place) raced(cause error) error {
-	return &condition.Problem{Reason: v1beta1.ReasonDrift, Cause: cause, Message: "someone else wrote " + p.path + " at the same moment: it is looked at again"}
+	return &condition.Problem{Reason: v1beta1.ReasonDrift, Cause: cause, Message: "someone else wrote " + p.path + " at the same time; retrying"}
 }
 
 // noting stores in the resource's status the HMAC of what is about to be written, and the version of its own that this

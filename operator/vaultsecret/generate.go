@@ -108,7 +108,7 @@ func (g *generator) read(ctx context.Context) (*gathered, error) {
 			return g.gather(ctx, g.login, g.vs, g.known())
 		case round == maxWrites:
 			return nil, condition.Problemf(v1beta1.ReasonThrottled,
-				"%s changed each time the operator tried to add generated keys: it tries again shortly", incomplete[0].latest.Name)
+				"%s changed each time the operator tried to add generated keys; retrying shortly", incomplete[0].latest.Name)
 		}
 		if err := g.generate(ctx, incomplete); err != nil {
 			return nil, err
@@ -152,7 +152,7 @@ func (g *generator) generate(ctx context.Context, incomplete []*generatedSecret)
 		return err
 	}
 	if g.vs.Annotations[v1beta1.DryRunAnnotation] == "true" {
-		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: would generate %s, then fill %s; nothing is written", strings.Join(plan, " and "), g.targetName())
+		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: would generate %s, then write %s; nothing is written", strings.Join(plan, " and "), g.targetName())
 	}
 	for i, s := range incomplete {
 		switch err := g.Source.AddKeys(ctx, g.login, s.latest, s.added); {

@@ -82,7 +82,7 @@ func (k *Kind) Read(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.He
 		if !made.complete(vs, live) {
 			return nil, made.lacking
 		}
-		content.Partly = &condition.Problem{Reason: made.lacking.Reason, Message: fmt.Sprintf("%s; %s in Secret %s keeps its last value, all else is of %s",
+		content.Partly = &condition.Problem{Reason: made.lacking.Reason, Message: fmt.Sprintf("%s; %s in Secret %s keeps its last value, and the other keys come from %s",
 			made.lacking.Message, strings.Join(made.lacks, ", "), vs.Spec.Target.Name, read.says)}
 	}
 	content.Data = made.data
@@ -101,7 +101,7 @@ func (k *Kind) login(ctx context.Context, vs *v1beta1.VaultSecret) (vaultclient.
 		return k.Auths.Inline(ctx, vs.Namespace, spec.Vault, spec.ServiceAccount)
 	}
 	return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"give spec.vault (server and login inline) or spec.vaultAuthRef (the name of a VaultAuth)")
+		"set spec.vault (server and login inline) or spec.vaultAuthRef (the name of a VaultAuth)")
 }
 
 // gathered is what was read, of one place or several. It must not be logged.
@@ -147,7 +147,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 		}, nil
 	}
 	if len(vs.Spec.Sources) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "give spec.source or spec.sources: what to read")
+		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "set spec.source or spec.sources to specify what to read")
 	}
 	all := &gathered{data: map[string]any{}, parts: map[string]any{}}
 	from := make(map[string]string)
@@ -176,7 +176,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 			for _, key := range slices.Sorted(maps.Keys(keys)) {
 				if other, taken := from[key]; taken {
 					return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-						"%s and %s both give key %q: rewrite or exclude it in one of them", other, secret.Name, key)
+						"%s and %s both provide key %q: rewrite or exclude it in one of them", other, secret.Name, key)
 				}
 				from[key] = secret.Name
 				all.data[key], named[key] = keys[key], keys[key]
@@ -222,7 +222,7 @@ func (k *Kind) part(ctx context.Context, login vaultclient.Login, part v1beta1.V
 		secret, err := k.Source.ReadPath(ctx, login, part.Path)
 		return []*source.Secret{secret}, err
 	case part.Find == nil:
-		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "one of spec.sources names nothing: give kv, find or path")
+		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "an entry of spec.sources is empty: set kv, find or path")
 	}
 	find, err := source.ParseFind(*part.Find)
 	if err != nil {
@@ -240,7 +240,7 @@ func (k *Kind) part(ctx context.Context, login vaultclient.Login, part v1beta1.V
 			secret.Data[asKey(each.Below+"_"+key)] = value
 		}
 		if len(secret.Data) != len(each.Data) {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "two keys of %s are the same once _ stands for what a Secret's key cannot have", each.Name)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "two keys of %s collide after characters that are invalid in a Secret key are replaced with _", each.Name)
 		}
 		secrets[i] = &secret
 	}

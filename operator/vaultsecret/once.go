@@ -58,7 +58,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 			return err
 		}
 		if i := slices.IndexFunc(missing, earlier.Has); i >= 0 {
-			return refuse(s, missing[i], "version %d has a value for it: read that with `vault kv get -version=%[1]d -field=%s %s`, and write it with %s",
+			return refuse(s, missing[i], "version %d has a value for it: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it with %s",
 				n, missing[i], latest.Name, writeCommand(latest, missing[i]))
 		}
 		if earlier.Number == 0 || latest.Number-n == maxHistory && n > 1 { // the server drops the oldest versions first

@@ -42,7 +42,7 @@ func rename(part v1beta1.VaultSecretPart, secret *source.Secret) (map[string]any
 	rules := make([]*regexp.Regexp, len(part.Rewrite))
 	for i, rule := range part.Rewrite {
 		if rules[i], err = regexp.Compile(rule.Pattern); err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rewrite.pattern %q is no regular expression: %v", rule.Pattern, err)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rewrite.pattern %q is not a valid regular expression: %v", rule.Pattern, err)
 		}
 	}
 	renamed := make(map[string]any, len(secret.Data))
@@ -95,7 +95,7 @@ func shape(vs *v1beta1.VaultSecret, read *gathered) (*shaped, error) {
 		for key, value := range read.data {
 			made.data[key] = []byte(template.Text(value))
 		}
-		return made, target.CheckKeys(made.data, "name it anew in target.template.stringData")
+		return made, target.CheckKeys(made.data, "rename it in target.template.stringData")
 	}
 	rendered, err := template.Set{Keys: form.StringData, SaltKey: read.saltKey}.Render(input(vs, read), read.data)
 	if err != nil {
@@ -122,7 +122,7 @@ func shape(vs *v1beta1.VaultSecret, read *gathered) (*shaped, error) {
 			}
 		}
 	}
-	return made, target.CheckKeys(made.data, "name it anew in target.template.stringData")
+	return made, target.CheckKeys(made.data, "rename it in target.template.stringData")
 }
 
 // input is what templates see: the source's keys, and beside them, where no key has the name, Secrets, Sources, Metadata,

@@ -144,8 +144,8 @@ func TestRename(t *testing.T) {
 		{v1beta1.VaultSecretPart{Includes: []string{"^DB_"}, Rewrite: []v1beta1.KeyRewrite{{Pattern: "^DB_(.*)$", Replacement: "pg.$1"}}}, "map[pg.PASS:p pg.USER:u]", ""},
 		{v1beta1.VaultSecretPart{Excludes: []string{"DB"}}, "map[OTHER:o]", ""},
 		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: ".*", Replacement: "x"}}}, "", `keys "DB_PASS" and "DB_USER" of secret/app both become "x"`},
-		{v1beta1.VaultSecretPart{Includes: []string{"("}}, "", "is no regular expression"},
-		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: "(", Replacement: "x"}}}, "", "is no regular expression"},
+		{v1beta1.VaultSecretPart{Includes: []string{"("}}, "", "is not a valid regular expression"},
+		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: "(", Replacement: "x"}}}, "", "is not a valid regular expression"},
 	} {
 		got, err := rename(test.part, secret)
 		if test.says != "" {

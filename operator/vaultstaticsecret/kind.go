@@ -54,7 +54,7 @@ func (k *Kind) Read(ctx context.Context, vss *v1beta1.VaultStaticSecret, held sy
 	if vss.Spec.Type == "kv-v1" {
 		engine = 1
 		if vss.Spec.Version > 0 {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "spec.version is for type kv-v2 only: remove it")
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "spec.version applies only to type kv-v2: remove it")
 		}
 	}
 	rules, err := k.Shapes.Resolve(ctx, vss.Namespace, vss.Spec.Destination.Transformation)

@@ -137,7 +137,7 @@ func (r *Remover) neededForRevocation(ctx context.Context, object client.Object)
 	leases, certificates := &v1beta1.VaultDynamicSecretList{}, &v1beta1.VaultPKISecretList{}
 	for _, list := range []client.ObjectList{leases, certificates} {
 		if err := r.Client.List(ctx, list, client.UnsafeDisableDeepCopy); err != nil {
-			return false, fmt.Errorf("list the resources that have yet to revoke: %w", err)
+			return false, fmt.Errorf("list the resources with pending revocations: %w", err)
 		}
 	}
 	return slices.ContainsFunc(leases.Items, func(vds v1beta1.VaultDynamicSecret) bool {

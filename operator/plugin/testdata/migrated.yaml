@@ -33,7 +33,7 @@ spec:
   namespace: team
   vaultConnectionRef: vault
 ---
-# ClusterSecretStore shared. CHECK allowedNamespaces of the VaultAuth: list the namespaces that may use it
+# ClusterSecretStore shared. CHECK allowedNamespaces of the VaultAuth: list the namespaces that are allowed to use it
 # NOT CARRIED OVER: caProvider: put key root.pem of ConfigMap ca into a Secret as key ca.crt, and name it in caCertSecretRef
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConnection
@@ -43,7 +43,7 @@ metadata:
 spec:
   address: http://vault.vault:8200
 ---
-# CHECK Secret cred: the credential must be its key id, not secret-id
+# CHECK Secret cred: the credential must be in key id, not secret-id
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultAuth
 metadata:
@@ -59,17 +59,17 @@ spec:
   mount: approle
   vaultConnectionRef: shared
 ---
-# SecretStore cloud is left out: its provider is not vault
+# SecretStore cloud was skipped: its provider is not vault
 ---
-# ExternalSecret app. Leave the Secret in place and let go of it before this is applied: kubectl delete externalsecret app -n shop --cascade=orphan
+# ExternalSecret app. Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret app -n shop --cascade=orphan
 # CHECK property pass.word of secret/data/shop/db: a dot is part of a key's name here; for a value within JSON use a template: '{{ dig … (fromJson .KEY) }}'
 # NOT CARRIED OVER: decodingStrategy Base64 of secret/data/shop/db: use a template: '{{ .KEY | b64dec }}'
 # NOT CARRIED OVER: key all, which held all of secret/shop/whole as JSON: add it as a template: '{{ toJson .Secrets }}'
-# NOT CARRIED OVER: version 3 of shop/more: a VaultSecret follows the latest; a VaultStaticSecret has a version
+# NOT CARRIED OVER: version 3 of shop/more: a VaultSecret reads the latest version; use a VaultStaticSecret to pin one
 # NOT CARRIED OVER: dataFrom.rewrite.merge
-# CHECK find in secret/shop/keys: keys are named PATH_KEY here, one for each key of each secret, not one JSON for each secret
+# CHECK find in secret/shop/keys: each key of each secret becomes a key named PATH_KEY, instead of one JSON value per secret
 # NOT CARRIED OVER: find.tags
-# CHECK the functions in spec.target.template: docs/guides/operator.md lists those that there are
+# CHECK the functions in spec.target.template: docs/guides/operator.md lists the supported ones
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
@@ -117,10 +117,10 @@ spec:
       type: kubernetes.io/basic-auth
   vaultAuthRef: vault
 ---
-# ExternalSecret once. Leave the Secret in place and let go of it before this is applied: kubectl delete externalsecret once -n shop --cascade=orphan
-# NOT CARRIED OVER: refreshInterval 0s: a Secret is always kept true
-# NOT CARRIED OVER: creationPolicy Merge: a VaultSecret owns all of its Secret
-# NOT CARRIED OVER: deletionPolicy Delete: when the source goes, the last good Secret stays, and the status says so
+# ExternalSecret once. Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret once -n shop --cascade=orphan
+# NOT CARRIED OVER: refreshInterval 0s: the Secret is always kept in sync
+# NOT CARRIED OVER: creationPolicy Merge: a VaultSecret owns its whole Secret
+# NOT CARRIED OVER: deletionPolicy Delete: if the source is deleted, the Secret keeps its last values and the status reports the problem
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
@@ -170,10 +170,10 @@ spec:
   type: kv-v2
   vaultAuthRef: vault
 ---
-# SealedSecret sealed. Its values are for the cluster's eyes only; carry them to the server first:
+# SealedSecret sealed. Only the cluster can decrypt its values, so copy them to the server first:
 #   kubectl get secret sealed -n shop -o json | jq '.data | map_values(@base64d)' | vault kv put secret/shop/sealed -
-# (values that are no text must be written one by one, as base64, with a template that decodes them: {{ .KEY | b64dec }})
-# Then leave the Secret in place and let go of it: kubectl delete sealedsecret sealed -n shop --cascade=orphan
+# (write binary values one by one as base64, and decode them with a template: {{ .KEY | b64dec }})
+# Then delete the SealedSecret but keep its Secret: kubectl delete sealedsecret sealed -n shop --cascade=orphan
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
@@ -193,4 +193,4 @@ spec:
       type: kubernetes.io/dockerconfigjson
   vaultAuthRef: default
 ---
-# ConfigMap other is left out: only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret are carried over
+# ConfigMap other was skipped: only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret are carried over
