@@ -5,7 +5,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Destination is the Secret that a VaultStaticSecret, VaultDynamicSecret or VaultPKISecret fills.
+// Destination is the Secret that a VaultStaticSecret, VaultDynamicSecret or VaultPKISecret writes to.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.immutable) || !self.immutable || (has(self.create) && self.create)",message="immutable needs create: true"
 type Destination struct {
@@ -14,36 +14,36 @@ type Destination struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Create makes the Secret, and keeps it: it goes with the resource. Without it the Secret must be there, and only
-	// its data is filled.
+	// Create makes the operator create and own the Secret, which is deleted with the resource. Otherwise the Secret must already
+	// exist, and only its data is written.
 	// +optional
 	// +kubebuilder:default=false
 	Create bool `json:"create,omitempty"`
-	// Overwrite takes over a Secret of that name which nobody controls. Needs create.
+	// Overwrite takes over an existing Secret of that name if it has no controller. Requires create.
 	// +optional
 	// +kubebuilder:default=false
 	Overwrite bool `json:"overwrite,omitempty"`
-	// Labels of the Secret. Needs create.
+	// Labels to set on the Secret. Requires create.
 	// +optional
 	Labels map[string]string `json:"labels,omitempty"`
-	// Annotations of the Secret. Needs create.
+	// Annotations to set on the Secret. Requires create.
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
-	// Type of the Secret. Needs create. Default: Opaque.
+	// Type of the Secret. Requires create. Default: Opaque.
 	// +optional
 	Type corev1.SecretType `json:"type,omitempty"`
-	// Transformation shapes the data.
+	// Transformation applies templates and filters to the data.
 	// +optional
 	Transformation Transformation `json:"transformation,omitempty"`
-	// Immutable makes an immutable Secret; a change replaces it. Needs create.
+	// Immutable marks the Secret as immutable. When the data changes, the Secret is replaced. Requires create.
 	// +optional
 	Immutable bool `json:"immutable,omitempty"`
-	// DeletionPolicy says what becomes of the Secret when the resource is deleted. Default: Delete.
+	// DeletionPolicy specifies what happens to the Secret when the resource is deleted. Default: Delete.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
 
-// DeletionPolicy says what becomes of a target when its resource is deleted: Delete or Retain.
+// DeletionPolicy specifies what happens to a target when its resource is deleted: Delete or Retain.
 //
 // +kubebuilder:validation:Enum=Delete;Retain
 type DeletionPolicy string
@@ -54,27 +54,27 @@ const (
 	DeletionRetain DeletionPolicy = "Retain"
 )
 
-// Transformation shapes the data of a Secret: templates add keys, filters choose among the source's.
+// Transformation defines the data of a Secret. Templates add keys, and filters select keys from the source.
 type Transformation struct {
-	// Templates maps keys of the Secret to templates. They are always rendered, and win over those of a
+	// Templates maps keys of the Secret to templates. They are always rendered, and take precedence over the templates of a
 	// SecretTransformation.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	Templates map[string]Template `json:"templates,omitempty"`
-	// TransformationRefs names SecretTransformations whose templates and filters count here too.
+	// TransformationRefs lists SecretTransformations whose templates and filters also apply.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	TransformationRefs []TransformationRef `json:"transformationRefs,omitempty"`
-	// Includes are regular expressions; only keys of the source that match one stay. Applied after excludes, and not
-	// to what templates make.
+	// Includes are regular expressions. Only source keys that match one are kept. They are applied after excludes, and do not
+	// affect keys from templates.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions; keys of the source that match one go. ".*" leaves the templates only.
+	// Excludes are regular expressions. Source keys that match one are dropped. Use ".*" to keep only the keys from templates.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Excludes []string `json:"excludes,omitempty"`
-	// ExcludeRaw leaves out the key _raw, which holds the server's whole answer.
+	// ExcludeRaw omits the key _raw, which contains the server's full response.
 	// +optional
 	ExcludeRaw bool `json:"excludeRaw,omitempty"`
 }
@@ -90,37 +90,37 @@ type Template struct {
 
 // TransformationRef names a SecretTransformation.
 type TransformationRef struct {
-	// Namespace of the SecretTransformation. Default: the resource's. Another's must allow it
-	// (spec.allowedNamespaces there).
+	// Namespace of the SecretTransformation. Default: the namespace of this resource. A SecretTransformation in another
+	// namespace must list this namespace in its spec.allowedNamespaces.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Name of the SecretTransformation.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// TemplateRefs chooses templates. Default: all.
+	// TemplateRefs selects the templates to use. Default: all.
 	// +optional
 	TemplateRefs []TemplateRef `json:"templateRefs,omitempty"`
-	// IgnoreIncludes leaves the SecretTransformation's includes aside.
+	// IgnoreIncludes ignores the includes of the SecretTransformation.
 	// +optional
 	IgnoreIncludes bool `json:"ignoreIncludes,omitempty"`
-	// IgnoreExcludes leaves the SecretTransformation's excludes aside.
+	// IgnoreExcludes ignores the excludes of the SecretTransformation.
 	// +optional
 	IgnoreExcludes bool `json:"ignoreExcludes,omitempty"`
 }
 
-// TemplateRef chooses a template of a SecretTransformation.
+// TemplateRef selects a template of a SecretTransformation.
 type TemplateRef struct {
 	// Name of the template: its key in spec.templates, or its name.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// KeyOverride is the key of the Secret. Default: the template's key.
+	// KeyOverride is the key of the Secret that receives the result. Default: the template's key.
 	// +optional
 	KeyOverride string `json:"keyOverride,omitempty"`
 }
 
-// RolloutRestartTarget is a workload to restart, as `kubectl rollout restart` does, when the Secret's data changed.
+// RolloutRestartTarget is a workload to restart, as `kubectl rollout restart` does, when the Secret's data changes.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.selector)",message="give exactly one of name and selector"
+// +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.selector)",message="set exactly one of name and selector"
 type RolloutRestartTarget struct {
 	// Kind of the workload.
 	// +kubebuilder:validation:Enum=Deployment;DaemonSet;StatefulSet;argo.Rollout
@@ -131,75 +131,76 @@ type RolloutRestartTarget struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name,omitempty"`
-	// Selector chooses workloads of the kind by their labels.
+	// Selector selects workloads of this kind by their labels.
 	// +optional
 	Selector *metav1.LabelSelector `json:"selector,omitempty"`
 }
 
-// RestartPolicy says when rolloutRestartTargets are restarted.
+// RestartPolicy controls when rolloutRestartTargets are restarted.
 type RestartPolicy struct {
-	// Keys of the Secret whose change restarts. Default: all.
+	// Keys lists the keys of the Secret that trigger a restart when they change. Default: all.
 	// +optional
 	// +kubebuilder:validation:MaxItems=512
 	Keys []string `json:"keys,omitempty"`
-	// MinInterval is the least time between two restarts; changes within it are answered by one restart at its end.
+	// MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart when it ends.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
 	MinInterval string `json:"minInterval,omitempty"`
 }
 
-// SyncConfig says how changes on the server are noticed.
+// SyncConfig controls how changes on the server are detected.
 type SyncConfig struct {
-	// InstantUpdates follows the server's events, beside polling.
+	// InstantUpdates subscribes to the server's events, in addition to polling.
 	// +optional
 	InstantUpdates bool `json:"instantUpdates,omitempty"`
 }
 
-// SyncStatus is what every kind that fills a Secret reports. It never holds a value.
+// SyncStatus is the status shared by all kinds that write a Secret. It never contains a secret value.
 type SyncStatus struct {
 	Status `json:",inline"`
-	// LastSyncTime is when the target was last known to equal the source. To spare the API server it moves at once
-	// when something changed, and otherwise every five minutes.
+	// LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
+	// every five minutes, to reduce load on the API server.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
-	// NextSyncTime is when the source is looked at again, if that is more than a minute off.
+	// NextSyncTime is when the source will be checked next. It is set only if that is more than a minute away.
 	// +optional
 	NextSyncTime *metav1.Time `json:"nextSyncTime,omitempty"`
-	// Updates says how changes are learned of: Events (at once) or Polling (the login may not subscribe to the
-	// server's events, or the server has none).
+	// Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
+	// subscribe to events, or if the server does not support them.
 	// +optional
 	Updates string `json:"updates,omitempty"`
-	// SecretVersion is the version that the target holds; empty where the engine has none.
+	// SecretVersion is the version of the secret in the target. It is empty if the engine has no versions.
 	// +optional
 	SecretVersion string `json:"secretVersion,omitempty"`
 	// SourcePath is the path on the server's API that was read, such as secret/data/longhorn-r2.
 	// +optional
 	SourcePath string `json:"sourcePath,omitempty"`
-	// SyncedGeneration is the generation of the spec that the target was last filled by.
+	// SyncedGeneration is the generation of the spec that was last synced to the target.
 	// +optional
 	SyncedGeneration int64 `json:"syncedGeneration,omitempty"`
-	// Targets are what the resource fills or filled, and has yet to delete: KIND/NAME, such as Secret/app, in its namespace
-	// and in those of copies. What is not among them is not deleted, whatever labels it bears.
+	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
+	// the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
+	// their labels.
 	// +optional
 	Targets []string `json:"targets,omitempty"`
 	// TargetResourceVersion is the resourceVersion of the target after the last sync.
 	// +optional
 	TargetResourceVersion string `json:"targetResourceVersion,omitempty"`
-	// SecretMAC is an HMAC-SHA-256 of the target's data, by which it is known to be as it was left without reading the
-	// server. Its key is in the target.
+	// SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
+	// HMAC key is stored in the target.
 	// +optional
 	SecretMAC string `json:"secretMAC,omitempty"`
-	// LastSyncRequest is the annotation secrets.hashicorp.com/sync-now as it was when the resource was last looked at.
+	// LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now that the operator has handled.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
 	// RestartedMAC is an HMAC-SHA-256 of the watched keys at the last restart of rolloutRestartTargets.
 	// +optional
 	RestartedMAC string `json:"restartedMAC,omitempty"`
-	// RestartingMAC is that of a restart which has not reached all workloads yet. It is tried again with the same
-	// lastRestartTime, so that those which were reached are not restarted once more.
+	// RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
+	// lastRestartTime, so that no workload restarts twice.
 	// +optional
 	RestartingMAC string `json:"restartingMAC,omitempty"`
-	// RestartedVersion is secretVersion at that restart.
+	// RestartedVersion is the secretVersion at the last restart.
 	// +optional
 	RestartedVersion string `json:"restartedVersion,omitempty"`
 	// LastRestartTime is when rolloutRestartTargets were last restarted.
@@ -207,20 +208,20 @@ type SyncStatus struct {
 	LastRestartTime *metav1.Time `json:"lastRestartTime,omitempty"`
 }
 
-// Reasons of the kinds that fill a Secret, beside those of every kind.
+// Reasons of the kinds that write a Secret, in addition to the common reasons.
 const (
-	ReasonDryRun        = "DryRun"        // the annotation asks for a plan only
-	ReasonRestartFailed = "RestartFailed" // the Secret is true, but a workload could not be restarted
+	ReasonDryRun        = "DryRun"        // the annotation requests a dry run
+	ReasonRestartFailed = "RestartFailed" // the Secret is in sync, but a workload could not be restarted
 )
 
 // Names of annotations and labels.
 const (
-	// DryRunAnnotation on a resource, with value "true", makes the operator say what it would do, and do nothing.
+	// DryRunAnnotation, set to "true" on a resource, makes the operator report what it would do without doing it.
 	DryRunAnnotation = Group + "/dry-run"
-	// SyncNowAnnotation on a resource makes the operator look at it at once whenever its value changes; the value is then
-	// in status.lastSyncRequest.
+	// SyncNowAnnotation on a resource triggers an immediate sync whenever its value changes. The operator then copies the value
+	// to status.lastSyncRequest.
 	SyncNowAnnotation = Group + "/sync-now"
-	// AcceptAnnotation on a Namespace lists the namespaces, by commas, whose resources may fill Secrets there.
+	// AcceptAnnotation on a Namespace is a comma-separated list of the namespaces whose resources may write Secrets to it.
 	AcceptAnnotation = Group + "/accept-from"
 	// SourceAnnotation on a target names its resource: KIND/NAMESPACE/NAME.
 	SourceAnnotation = Group + "/source"

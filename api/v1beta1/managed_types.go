@@ -9,23 +9,24 @@ const (
 	ReasonWriteRefused  = "WriteRefused"  // the server rejects the values
 )
 
-// ManagedSpec is what VaultPolicy, VaultAuthRole and VaultConfig have in common.
+// ManagedSpec contains the fields that VaultPolicy, VaultAuthRole and VaultConfig share.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.__namespace__) ? has(oldSelf.__namespace__) && self.__namespace__ == oldSelf.__namespace__ : !has(oldSelf.__namespace__)",message="namespace cannot be changed: create another resource instead"
 type ManagedSpec struct {
-	// VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME where that VaultAuth allows it. Default: the one
-	// called default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+	// the VaultAuth named default in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the server (X-Vault-Namespace), not of Kubernetes. Default: the login's. It cannot be changed.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login. It
+	// cannot be changed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// Adopt takes over what already exists on the server. Without it, the status is AlreadyExists and nothing is written.
+	// Adopt takes over a path that already exists on the server. Without it, the status is AlreadyExists and nothing is written.
 	// +optional
 	Adopt bool `json:"adopt,omitempty"`
-	// DeletionPolicy says whether deleting this resource deletes its path on the server. Default: Delete for policies and
+	// DeletionPolicy specifies whether deleting this resource deletes its path on the server. Default: Delete for policies and
 	// roles, Retain for everything else.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
@@ -59,16 +60,17 @@ type SecretKeyRef struct {
 	Key string `json:"key"`
 }
 
-// ManagedStatus says whether the server matches a VaultPolicy, VaultAuthRole or VaultConfig.
+// ManagedStatus reports whether the server matches a VaultPolicy, VaultAuthRole or VaultConfig.
 type ManagedStatus struct {
 	Status `json:",inline"`
-	// LastSyncTime is when the server was last known to match. It moves after a write, and otherwise every five minutes.
+	// LastSyncTime is when the server was last known to match the spec. It is updated after a write, and otherwise every five
+	// minutes.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
 	// LastSyncRequest is the last value of the annotation sync-now that the operator has handled.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// Claim is the path that this resource wants. It is set only if the login may write there.
+	// Claim is the path that this resource claims. It is set only if the login is allowed to write to that path.
 	// +optional
 	Claim *PathClaim `json:"claim,omitempty"`
 	// Applied describes the last successful write.
@@ -80,10 +82,10 @@ type ManagedStatus struct {
 type PathClaim struct {
 	// Address of the server.
 	Address string `json:"address"`
-	// ClusterID of the server, which is the same under all its addresses.
+	// ClusterID identifies the server, regardless of which address is used to reach it.
 	// +optional
 	ClusterID string `json:"clusterID,omitempty"`
-	// Namespace of the server.
+	// Namespace on the server.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Path of the API, without /v1/.
@@ -96,20 +98,21 @@ type PathClaim struct {
 	AccessRule bool `json:"accessRule,omitempty"`
 }
 
-// AppliedWrite is what the operator needs to recognize later changes. It has no value from a Secret, nor a hash of one.
+// AppliedWrite records what the operator needs to detect later changes. It contains neither values from Secrets nor their
+// hashes.
 type AppliedWrite struct {
 	// Generation of the spec that was written.
 	Generation int64 `json:"generation"`
 	// SecretVersions maps each Secret that was used to its UID and resourceVersion.
 	// +optional
 	SecretVersions map[string]string `json:"secretVersions,omitempty"`
-	// Fields that the spec set. One that is removed from the spec is reset to its default.
+	// Fields lists the fields that the spec set. A field that is removed from the spec is reset to its default.
 	// +optional
 	Fields []string `json:"fields,omitempty"`
 	// WriteOnlyFields are fields of the spec that the server does not return. Changes to them cannot be detected.
 	// +optional
 	WriteOnlyFields []string `json:"writeOnlyFields,omitempty"`
-	// ServerFields maps fields that the spec omits, and that are not at their default, to a hash of their value.
+	// ServerFields contains a hash of each field that the spec omits and that has a non-default value on the server.
 	// +optional
 	ServerFields map[string]string `json:"serverFields,omitempty"`
 }

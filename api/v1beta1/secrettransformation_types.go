@@ -8,33 +8,34 @@ type SecretTransformationSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	Templates map[string]Template `json:"templates,omitempty"`
-	// SourceTemplates define what templates may call; they make no keys.
+	// SourceTemplates are helper templates that other templates can call. They do not produce keys.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	SourceTemplates []SourceTemplate `json:"sourceTemplates,omitempty"`
-	// Includes are regular expressions; only keys of the source that match one stay.
+	// Includes are regular expressions. Only source keys that match one are kept.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions; keys of the source that match one go.
+	// Excludes are regular expressions. Source keys that match one are dropped.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Excludes []string `json:"excludes,omitempty"`
-	// AllowedNamespaces may refer to this one; * is all. Default: its own only.
+	// AllowedNamespaces lists the namespaces whose resources may refer to this SecretTransformation; "*" allows all. Default:
+	// only its own namespace.
 	// +optional
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 }
 
-// SourceTemplate is a text with {{ define }}s.
+// SourceTemplate is a helper template, which can contain {{ define }} blocks.
 type SourceTemplate struct {
-	// Name by which {{ template "NAME" . }} calls the whole text.
+	// Name of the template. Other templates call it with {{ template "NAME" . }}.
 	// +optional
 	Name string `json:"name,omitempty"`
 	// Text of the template.
 	Text string `json:"text"`
 }
 
-// SecretTransformationStatus says whether all templates and filters can be read.
+// SecretTransformationStatus reports whether all templates and filters are valid.
 type SecretTransformationStatus struct {
 	Status `json:",inline"`
 }

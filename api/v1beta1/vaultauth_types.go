@@ -2,39 +2,40 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// The methods of a login. MethodAWS and MethodGCP are accepted by the schema and refused with MethodNotSupported.
+// The auth methods. MethodAWS and MethodGCP are accepted by the schema, but fail with MethodNotSupported.
 const (
 	MethodKubernetes = "kubernetes" // a short-lived token of a service account
 	MethodJWT        = "jwt"        // the same, or a token kept in a Secret
-	MethodAppRole    = "appRole"    // a role id, and a secret id kept in a Secret
+	MethodAppRole    = "appRole"    // a role ID, and a secret ID stored in a Secret
 	MethodAWS        = "aws"
 	MethodGCP        = "gcp"
 )
 
-// VaultAuthSpec says how to log in. What it leaves out is inherited where vaultAuthGlobalRef names a VaultAuthGlobal.
+// VaultAuthSpec specifies how to log in. If vaultAuthGlobalRef is set, omitted fields are inherited from that
+// VaultAuthGlobal.
 type VaultAuthSpec struct {
-	// VaultConnectionRef names a VaultConnection of the same namespace, or NAMESPACE/NAME where that one allows it.
-	// Default: what the VaultAuthGlobal names, else the one named default in the operator's namespace.
+	// VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for one in another namespace that allows
+	// it. Default: the VaultAuthGlobal's connection, or else the one named default in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultConnectionRef string `json:"vaultConnectionRef,omitempty"`
 	// VaultAuthGlobalRef names a VaultAuthGlobal to inherit from.
 	// +optional
 	VaultAuthGlobalRef *VaultAuthGlobalRef `json:"vaultAuthGlobalRef,omitempty"`
-	// Method of the login. Default: the VaultAuthGlobal's defaultAuthMethod, else kubernetes. aws and gcp are accepted,
-	// and refused with a condition.
+	// Method is the auth method. Default: the VaultAuthGlobal's defaultAuthMethod, or else kubernetes. The schema accepts aws
+	// and gcp, but the operator reports them as MethodNotSupported.
 	// +optional
 	// +kubebuilder:validation:Enum=kubernetes;jwt;appRole;aws;gcp
 	Method string `json:"method,omitempty"`
-	// Mount is the path of the auth method on the server. Default: the VaultAuthGlobal's, else the method's name.
+	// Mount is the path of the auth method on the server. Default: the VaultAuthGlobal's mount, or else the name of the method.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Mount string `json:"mount,omitempty"`
-	// Namespace of the server (X-Vault-Namespace), not of Kubernetes.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// Params are sent with the login, beside the method's own.
+	// Params are additional parameters for the login request.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Params map[string]string `json:"params,omitempty"`
@@ -56,13 +57,13 @@ type VaultAuthSpec struct {
 	// AppRole holds the settings of method appRole.
 	// +optional
 	AppRole *AppRoleAuth `json:"appRole,omitempty"`
-	// AWS holds the settings of method aws, which this operator refuses.
+	// AWS holds the settings of method aws, which this operator does not support.
 	// +optional
 	AWS *AWSAuth `json:"aws,omitempty"`
-	// GCP holds the settings of method gcp, which this operator refuses.
+	// GCP holds the settings of method gcp, which this operator does not support.
 	// +optional
 	GCP *GCPAuth `json:"gcp,omitempty"`
-	// StorageEncryption is accepted and without effect: this operator never stores a login.
+	// StorageEncryption is accepted but has no effect, because this operator keeps tokens only in memory.
 	// +optional
 	StorageEncryption *StorageEncryption `json:"storageEncryption,omitempty"`
 }
@@ -77,60 +78,61 @@ type KubernetesAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Audiences of the token. Default: the API server's own.
+	// Audiences of the token. Default: the API server's audience.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
-	// TokenExpirationSeconds of the service account's token; it is used once, for the login. Default 600.
+	// TokenExpirationSeconds is the lifetime of the service account token, which is used only once, to log in. Default: 600.
 	// +optional
 	// +kubebuilder:validation:Minimum=600
 	TokenExpirationSeconds int64 `json:"tokenExpirationSeconds,omitempty"`
 }
 
-// JWTAuth logs in with a token of a service account, or with one kept in a Secret.
+// JWTAuth logs in with a service account token, or with a token stored in a Secret.
 type JWTAuth struct {
 	// Role on the server.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Role string `json:"role,omitempty"`
-	// SecretRef names a Secret, in the namespace of the resource that uses this VaultAuth, whose key jwt holds the token.
+	// SecretRef names a Secret that contains the token under the key jwt. The Secret must be in the namespace of the resource
+	// that uses this VaultAuth.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	SecretRef string `json:"secretRef,omitempty"`
-	// ServiceAccount whose token is presented where secretRef is empty, in the namespace of the resource that uses
-	// this VaultAuth. Default: default.
+	// ServiceAccount to log in as if secretRef is empty. It must be in the namespace of the resource that uses this VaultAuth.
+	// Default: default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Audiences of the service account's token. Default: the API server's own.
+	// Audiences of the service account token. Default: the API server's audience.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
-	// TokenExpirationSeconds of the service account's token. Default 600.
+	// TokenExpirationSeconds is the lifetime of the service account token. Default: 600.
 	// +optional
 	// +kubebuilder:validation:Minimum=600
 	TokenExpirationSeconds int64 `json:"tokenExpirationSeconds,omitempty"`
 }
 
-// AppRoleAuth logs in with a role id and a secret id.
+// AppRoleAuth logs in with a role ID and a secret ID.
 type AppRoleAuth struct {
 	// RoleID of the role.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	RoleID string `json:"roleId,omitempty"`
-	// SecretIDPath is accepted and refused with a condition: this operator reads no file that a resource names. Put the
-	// secret id into a Secret, and name it in secretRef.
+	// SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files that a
+	// resource names. Store the secret ID in a Secret and set secretRef instead.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	SecretIDPath string `json:"secretIDPath,omitempty"`
-	// SecretRef names a Secret, in the namespace of the resource that uses this VaultAuth, whose key id holds the
-	// secret id. Without it none is sent.
+	// SecretRef names a Secret that contains the secret ID under the key id. The Secret must be in the namespace of the resource
+	// that uses this VaultAuth. If secretRef is empty, no secret ID is sent.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	SecretRef string `json:"secretRef,omitempty"`
 }
 
-// AWSAuth is accepted so that manifests apply; the login is refused with MethodNotSupported.
+// AWSAuth is accepted so that existing manifests can be applied. The login fails with MethodNotSupported.
 type AWSAuth struct {
 	// +optional
 	Role string `json:"role,omitempty"`
@@ -150,7 +152,7 @@ type AWSAuth struct {
 	IRSAServiceAccount string `json:"irsaServiceAccount,omitempty"`
 }
 
-// GCPAuth is accepted so that manifests apply; the login is refused with MethodNotSupported.
+// GCPAuth is accepted so that existing manifests can be applied. The login fails with MethodNotSupported.
 type GCPAuth struct {
 	// +optional
 	Role string `json:"role,omitempty"`
@@ -164,7 +166,7 @@ type GCPAuth struct {
 	ProjectID string `json:"projectID,omitempty"`
 }
 
-// StorageEncryption is accepted and without effect: logins are kept in memory only.
+// StorageEncryption is accepted but has no effect, because tokens are kept only in memory.
 type StorageEncryption struct {
 	// +optional
 	Mount string `json:"mount,omitempty"`
@@ -172,12 +174,12 @@ type StorageEncryption struct {
 	KeyName string `json:"keyName,omitempty"`
 }
 
-// VaultAuthStatus says whether the login works.
+// VaultAuthStatus reports whether the login works.
 type VaultAuthStatus struct {
 	Status `json:",inline"`
 }
 
-// VaultAuth is a login that VaultSecrets use.
+// VaultAuth defines how other resources log in to a server.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

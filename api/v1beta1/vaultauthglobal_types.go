@@ -2,11 +2,11 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// The ways to merge a VaultAuth's headers or params with its VaultAuthGlobal's.
+// Strategies for merging the headers or params of a VaultAuth with those of its VaultAuthGlobal.
 const (
-	MergeNone    = "none"    // the VaultAuth's only; the default
-	MergeUnion   = "union"   // both; where both have a key, the VaultAuth's
-	MergeReplace = "replace" // the first that has any: the VaultAuth's, the global's for the method, the global's own
+	MergeNone    = "none"    // use only the VaultAuth's values (the default)
+	MergeUnion   = "union"   // use both; the VaultAuth's values take precedence
+	MergeReplace = "replace" // use the first non-empty set: the VaultAuth's, the global one for the method, the global default
 )
 
 // VaultAuthGlobalRef names the VaultAuthGlobal that a VaultAuth inherits from.
@@ -15,50 +15,50 @@ type VaultAuthGlobalRef struct {
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([a-z0-9.-]{1,253})$`
 	Name string `json:"name,omitempty"`
-	// Namespace of the VaultAuthGlobal, which must allow that of the VaultAuth. Default: the VaultAuth's.
+	// Namespace of the VaultAuthGlobal, which must allow the VaultAuth's namespace. Default: the VaultAuth's namespace.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([a-z0-9-]{1,63})$`
 	Namespace string `json:"namespace,omitempty"`
-	// MergeStrategy of headers and params.
+	// MergeStrategy specifies how headers and params are merged.
 	// +optional
 	MergeStrategy *MergeStrategy `json:"mergeStrategy,omitempty"`
-	// AllowDefault takes the VaultAuthGlobal named default where name is empty: the one of namespace if given, else
-	// that of the VaultAuth's namespace, else that of the operator's. The operator must allow it
-	// (--global-vault-auth-options=allow-default-globals).
+	// AllowDefault uses the VaultAuthGlobal named default if name is empty. The operator looks for it in namespace, if that is
+	// set. Otherwise it looks in the VaultAuth's namespace and then in its own. Requires the operator option
+	// --global-vault-auth-options=allow-default-globals.
 	// +optional
 	AllowDefault *bool `json:"allowDefault,omitempty"`
 }
 
-// MergeStrategy says how headers and params are merged. Default of both: none.
+// MergeStrategy specifies how headers and params are merged. Both default to none.
 type MergeStrategy struct {
-	// Headers: union, replace or none.
+	// Headers is the merge strategy for headers: union, replace or none.
 	// +optional
 	// +kubebuilder:validation:Enum=union;replace;none
 	Headers string `json:"headers,omitempty"`
-	// Params: union, replace or none.
+	// Params is the merge strategy for params: union, replace or none.
 	// +optional
 	// +kubebuilder:validation:Enum=union;replace;none
 	Params string `json:"params,omitempty"`
 }
 
-// VaultAuthGlobalSpec is what VaultAuths inherit that refer to it. A VaultAuth's own settings win, then those for its
-// method, then the defaults.
+// VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence, followed by
+// the settings for its method, and then the defaults.
 type VaultAuthGlobalSpec struct {
 	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultAuthGlobal; "*" allows
 	// all. Its own namespace and the operator's are always allowed.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
-	// VaultConnectionRef names a VaultConnection of this namespace, or NAMESPACE/NAME. It is used by VaultAuths that
-	// name none themselves, and must allow their namespace too.
+	// VaultConnectionRef names a VaultConnection in this namespace, or NAMESPACE/NAME. It applies to VaultAuths that do not name
+	// a connection. The VaultConnection must also allow their namespaces.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultConnectionRef string `json:"vaultConnectionRef,omitempty"`
-	// DefaultVaultNamespace of the server (X-Vault-Namespace), not of Kubernetes.
+	// DefaultVaultNamespace is the default namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	DefaultVaultNamespace string `json:"defaultVaultNamespace,omitempty"`
-	// DefaultAuthMethod of VaultAuths that name none.
+	// DefaultAuthMethod applies to VaultAuths that do not set a method.
 	// +optional
 	// +kubebuilder:validation:Enum=kubernetes;jwt;appRole;aws;gcp
 	DefaultAuthMethod string `json:"defaultAuthMethod,omitempty"`
@@ -66,11 +66,11 @@ type VaultAuthGlobalSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	DefaultMount string `json:"defaultMount,omitempty"`
-	// Params sent with logins, where the VaultAuth's merge strategy takes them.
+	// Params are sent with login requests, if the VaultAuth's merge strategy includes them.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Params map[string]string `json:"params,omitempty"`
-	// Headers sent with requests, where the VaultAuth's merge strategy takes them.
+	// Headers are sent with requests, if the VaultAuth's merge strategy includes them.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Headers map[string]string `json:"headers,omitempty"`
@@ -80,17 +80,17 @@ type VaultAuthGlobalSpec struct {
 	JWT *GlobalJWTAuth `json:"jwt,omitempty"`
 	// +optional
 	AppRole *GlobalAppRoleAuth `json:"appRole,omitempty"`
-	// AWS is accepted; logins by it are refused.
+	// AWS is accepted, but this operator does not support the method.
 	// +optional
 	AWS *GlobalAWSAuth `json:"aws,omitempty"`
-	// GCP is accepted; logins by it are refused.
+	// GCP is accepted, but this operator does not support the method.
 	// +optional
 	GCP *GlobalGCPAuth `json:"gcp,omitempty"`
 }
 
-// GlobalAuth is what every method of a VaultAuthGlobal may set for itself.
+// GlobalAuth contains the settings that a VaultAuthGlobal can set separately for each method.
 type GlobalAuth struct {
-	// Namespace of the server (X-Vault-Namespace), not of Kubernetes.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
@@ -124,19 +124,19 @@ type GlobalAppRoleAuth struct {
 	GlobalAuth  `json:",inline"`
 }
 
-// GlobalAWSAuth is accepted, and without use.
+// GlobalAWSAuth is accepted but unused.
 type GlobalAWSAuth struct {
 	AWSAuth    `json:",inline"`
 	GlobalAuth `json:",inline"`
 }
 
-// GlobalGCPAuth is accepted, and without use.
+// GlobalGCPAuth is accepted but unused.
 type GlobalGCPAuth struct {
 	GCPAuth    `json:",inline"`
 	GlobalAuth `json:",inline"`
 }
 
-// VaultAuthGlobalStatus says whether the settings make sense by themselves.
+// VaultAuthGlobalStatus reports whether the settings are valid, independently of any VaultAuth.
 type VaultAuthGlobalStatus struct {
 	Status `json:",inline"`
 }

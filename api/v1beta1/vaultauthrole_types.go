@@ -24,10 +24,10 @@ type VaultAuthRoleSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Mount string `json:"mount,omitempty"`
-	// Policies that a login with this role gets.
+	// Policies to attach to the tokens that this role issues.
 	// +optional
 	Policies []string `json:"policies,omitempty"`
-	// TTL of the role's tokens, such as 24h. Default: the mount's.
+	// TTL of the role's tokens, such as 24h. Default: the mount's default TTL.
 	// +optional
 	TTL string `json:"ttl,omitempty"`
 	// ServiceAccounts that may log in, for the method kubernetes.
@@ -36,11 +36,11 @@ type VaultAuthRoleSpec struct {
 	// ServiceAccountNamespaces are the namespaces of these service accounts. Default: the namespace of the resource.
 	// +optional
 	ServiceAccountNamespaces []string `json:"serviceAccountNamespaces,omitempty"`
-	// Data are further parameters of the role, with the names of the server's API.
+	// Data contains additional parameters of the role, named as in the server's API.
 	// +optional
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Data *runtime.RawExtension `json:"data,omitempty"`
-	// SecretData are parameters whose values come from Secrets of this namespace.
+	// SecretData lists parameters whose values come from Secrets in this namespace.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	SecretData []SecretField `json:"secretData,omitempty"`

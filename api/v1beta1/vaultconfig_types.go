@@ -13,11 +13,11 @@ type VaultConfigSpec struct {
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="path cannot be changed: create another resource instead"
 	Path string `json:"path"`
-	// Data are the parameters to write, with the names of the server's API.
+	// Data contains the parameters to write, named as in the server's API.
 	// +optional
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Data *runtime.RawExtension `json:"data,omitempty"`
-	// SecretData are parameters whose values come from Secrets of this namespace.
+	// SecretData lists parameters whose values come from Secrets in this namespace.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	SecretData []SecretField `json:"secretData,omitempty"`

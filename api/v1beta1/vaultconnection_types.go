@@ -2,7 +2,7 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// VaultConnectionSpec says where a server is and how to trust it.
+// VaultConnectionSpec specifies the address of a server and its TLS settings.
 type VaultConnectionSpec struct {
 	// Address of the server: http://HOST:PORT or https://HOST:PORT.
 	// +kubebuilder:validation:Pattern=`^https?://[^\s?#@]+$`
@@ -11,16 +11,16 @@ type VaultConnectionSpec struct {
 	// SkipTLSVerify accepts any certificate. Use it for tests only; it has no effect on http addresses.
 	// +optional
 	SkipTLSVerify bool `json:"skipTLSVerify,omitempty"`
-	// CACertSecretRef names a Secret of the same namespace whose key ca.crt holds the PEM certificates to trust.
+	// CACertSecretRef names a Secret in this namespace that contains the trusted PEM certificates under the key ca.crt.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	CACertSecretRef string `json:"caCertSecretRef,omitempty"`
-	// CACertPath is accepted and refused with a condition: this operator reads no file that a resource names. Put the
-	// certificates into a Secret, and name it in caCertSecretRef.
+	// CACertPath is not supported, and setting it causes an error in the status. This operator does not read files that a
+	// resource names. Store the certificates in a Secret and set caCertSecretRef instead.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	CACertPath string `json:"caCertPath,omitempty"`
-	// TLSServerName is the name to expect in the server's certificate, where it differs from the address.
+	// TLSServerName is the name to expect in the server's certificate, if it differs from the address.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	TLSServerName string `json:"tlsServerName,omitempty"`
@@ -28,19 +28,19 @@ type VaultConnectionSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Headers map[string]string `json:"headers,omitempty"`
-	// Timeout of one request, at least 100ms; more than 1m counts as 1m. Default 10s.
+	// Timeout of each request, at least 100ms. Values above 1m are capped at 1m. Default: 10s.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	Timeout string `json:"timeout,omitempty"`
-	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as
-	// NAMESPACE/NAME; "*" allows all. Its own namespace and the operator's are always allowed. The VaultConnection
-	// named default in the operator's namespace serves all namespaces, unless this lists some.
+	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
+	// "*" allows all. Its own namespace and the operator's are always allowed. For the VaultConnection named default in the
+	// operator's namespace, an empty list allows all namespaces.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 }
 
-// VaultConnectionStatus says whether the server answers.
+// VaultConnectionStatus reports whether the server is reachable.
 type VaultConnectionStatus struct {
 	Status `json:",inline"`
 	// ServerVersion as the server reports it.
@@ -48,7 +48,7 @@ type VaultConnectionStatus struct {
 	ServerVersion string `json:"serverVersion,omitempty"`
 }
 
-// VaultConnection is a server, for the VaultAuths of its namespace and of allowedNamespaces.
+// VaultConnection defines how to reach a server. VaultAuths in its namespace and in allowedNamespaces can use it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

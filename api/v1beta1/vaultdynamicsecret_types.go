@@ -2,28 +2,29 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// VaultDynamicSecretSpec says which credentials, made on request by an engine of the server, fill which Secret.
+// VaultDynamicSecretSpec specifies which dynamic credentials to request and which Secret to write them to.
 type VaultDynamicSecretSpec struct {
-	// VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME. Default: the operator's default.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+	// the VaultAuth named default in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the engine on the server. Default: that of the VaultAuth.
+	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Mount of the engine.
 	// +kubebuilder:validation:MinLength=1
 	Mount string `json:"mount"`
-	// RequestHTTPMethod of the request for credentials. Default: GET, or PUT with params.
+	// RequestHTTPMethod is the HTTP method used to request credentials. Default: GET, or PUT if params is set.
 	// +optional
 	// +kubebuilder:validation:Enum=GET;POST;PUT
 	RequestHTTPMethod string `json:"requestHTTPMethod,omitempty"`
 	// Path of the credentials within the engine, such as creds/app.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
-	// Params are sent with the request; they make it a PUT.
+	// Params are sent with the request. Setting them changes the method to PUT.
 	// +optional
 	Params map[string]string `json:"params,omitempty"`
-	// RenewalPercent is the part of the lease's time after which it is renewed, plus a little at random.
+	// RenewalPercent is the percentage of the lease duration after which the lease is renewed. A small random jitter is added.
 	// +optional
 	// +kubebuilder:default=67
 	// +kubebuilder:validation:Minimum=0
@@ -32,25 +33,26 @@ type VaultDynamicSecretSpec struct {
 	// Revoke the lease when the resource is deleted.
 	// +optional
 	Revoke bool `json:"revoke,omitempty"`
-	// AllowStaticCreds is for credentials that the server rotates by itself (static-creds): they are read again when
-	// the server says that they rotate.
+	// AllowStaticCreds is for credentials that the server rotates automatically (static-creds). The operator reads them again at
+	// the rotation time that the server reports.
 	// +optional
 	AllowStaticCreds bool `json:"allowStaticCreds,omitempty"`
-	// RolloutRestartTargets are restarted when the data changed.
+	// RolloutRestartTargets lists the workloads to restart when the data changes.
 	// +optional
 	RolloutRestartTargets []RolloutRestartTarget `json:"rolloutRestartTargets,omitempty"`
-	// RestartPolicy says when.
+	// RestartPolicy controls when rolloutRestartTargets are restarted.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
-	// Destination is the Secret to fill.
+	// Destination is the Secret to write to.
 	Destination Destination `json:"destination"`
-	// RefreshAfter is how often credentials without a lease are read again. A lease's time wins over it.
+	// RefreshAfter is how often credentials without a lease are read again. If there is a lease, its duration takes precedence.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
 }
 
-// VaultSecretLease is a lease of the server. No field is required: a patch of the status says only what is new.
+// VaultSecretLease describes a lease on the server. All fields are optional, because a status patch contains only changed
+// fields.
 type VaultSecretLease struct {
 	// ID of the lease.
 	// +optional
@@ -58,30 +60,30 @@ type VaultSecretLease struct {
 	// LeaseDuration in seconds, as last granted.
 	// +optional
 	LeaseDuration int `json:"duration"`
-	// Renewable tells whether the server extends it.
+	// Renewable reports whether the lease can be renewed.
 	// +optional
 	Renewable bool `json:"renewable"`
-	// RequestID of the request that made it.
+	// RequestID identifies the request that created the lease.
 	// +optional
 	RequestID string `json:"requestID"`
 }
 
-// VaultClientMeta names a login, without its token.
+// VaultClientMeta identifies a login. It does not contain the token.
 type VaultClientMeta struct {
 	// CacheKey is unused, and kept for older manifests.
 	// +optional
 	CacheKey string `json:"cacheKey,omitempty"`
-	// ID changes when the login is made anew: what was leased before has ended or is about to.
+	// ID changes when the operator logs in again. Leases from the previous login have then expired or are about to.
 	// +optional
 	ID string `json:"id,omitempty"`
-	// Accessor renews the login after the operator was restarted; it grants nothing else.
+	// Accessor is the token accessor, used to renew the token after the operator restarts. It grants no other access.
 	// +optional
 	Accessor string `json:"accessor,omitempty"`
 }
 
-// VaultStaticCredsMetaData is what the server says of credentials that it rotates.
+// VaultStaticCredsMetaData describes the rotation of static credentials, as reported by the server.
 type VaultStaticCredsMetaData struct {
-	// LastVaultRotation in seconds since 1970.
+	// LastVaultRotation is the time of the last rotation, in Unix seconds.
 	// +optional
 	LastVaultRotation int64 `json:"lastVaultRotation"`
 	// RotationPeriod in seconds.
@@ -90,40 +92,41 @@ type VaultStaticCredsMetaData struct {
 	// RotationSchedule is a cron expression.
 	// +optional
 	RotationSchedule string `json:"rotationSchedule,omitempty"`
-	// TTL is the seconds until the next rotation, when it was read.
+	// TTL is the number of seconds that remained until the next rotation when the credentials were read.
 	// +optional
 	TTL int64 `json:"ttl"`
 }
 
-// VaultDynamicSecretStatus says whether the destination holds credentials that live.
+// VaultDynamicSecretStatus reports whether the destination contains valid credentials.
 type VaultDynamicSecretStatus struct {
 	SyncStatus `json:",inline"`
-	// LastGeneration is observedGeneration, by its older name.
+	// LastGeneration is an older name for observedGeneration.
 	// +optional
 	LastGeneration int64 `json:"lastGeneration,omitempty"`
-	// LastRenewalTime in seconds since 1970: when the lease was made or last renewed.
+	// LastRenewalTime is when the lease was issued or last renewed, in Unix seconds.
 	// +optional
 	LastRenewalTime int64 `json:"lastRenewalTime,omitempty"`
 	// SecretLease is the lease of the credentials in the destination.
 	// +optional
 	SecretLease VaultSecretLease `json:"secretLease,omitempty"`
-	// VaultClientMeta is the login that the lease is of.
+	// VaultClientMeta identifies the login that owns the lease.
 	// +optional
 	VaultClientMeta VaultClientMeta `json:"vaultClientMeta,omitempty"`
-	// MadeLease was made and is not yet in the destination: if it never gets there, it is revoked.
+	// MadeLease is a lease whose credentials have not been written to the destination yet. It is revoked if they never are.
 	// +optional
 	MadeLease string `json:"madeLease,omitempty"`
-	// FormerLeases were replaced and run out by themselves; revoke ends them with the resource.
+	// FormerLeases are leases that were replaced and are left to expire. If revoke is set, they are revoked when the resource is
+	// deleted.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	FormerLeases []string `json:"formerLeases,omitempty"`
-	// StaticCredsMetaData is there with allowStaticCreds.
+	// StaticCredsMetaData is set when allowStaticCreds is true.
 	// +optional
 	StaticCredsMetaData VaultStaticCredsMetaData `json:"staticCredsMetaData,omitempty"`
 }
 
-// VaultDynamicSecret carries credentials that the server makes on request into a Kubernetes Secret, renews their lease,
-// and replaces them in time.
+// VaultDynamicSecret syncs dynamic credentials into a Kubernetes Secret, renews their lease, and replaces them before they
+// expire.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

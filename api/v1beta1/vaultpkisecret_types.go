@@ -2,41 +2,42 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// VaultPKISecretSpec says which certificate, issued by a PKI engine of the server, fills which Secret.
+// VaultPKISecretSpec specifies which certificate to request from a PKI engine and which Secret to write it to.
 type VaultPKISecretSpec struct {
-	// VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME. Default: the operator's default.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+	// the VaultAuth named default in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the engine on the server. Default: that of the VaultAuth.
+	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Mount of the engine.
 	// +kubebuilder:validation:MinLength=1
 	Mount string `json:"mount"`
-	// Role of the engine that issues.
+	// Role is the PKI role that issues the certificate.
 	// +kubebuilder:validation:MinLength=1
 	Role string `json:"role"`
 	// Revoke the certificate when the resource is deleted.
 	// +optional
 	Revoke bool `json:"revoke,omitempty"`
-	// Clear empties the Secret when the resource is deleted and the Secret stays.
+	// Clear empties the Secret when the resource is deleted, if the Secret itself is kept.
 	// +optional
 	Clear bool `json:"clear,omitempty"`
-	// ExpiryOffset is how long before its end the certificate is replaced. Default: a tenth of its time, at least.
+	// ExpiryOffset is how long before its expiry the certificate is replaced. Default: a tenth of its lifetime.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	ExpiryOffset string `json:"expiryOffset,omitempty"`
-	// IssuerRef is the issuer: its identifier, its name, or default.
+	// IssuerRef selects the issuer by ID or name, or is default.
 	// +optional
 	IssuerRef string `json:"issuerRef,omitempty"`
-	// RolloutRestartTargets are restarted when the data changed.
+	// RolloutRestartTargets lists the workloads to restart when the data changes.
 	// +optional
 	RolloutRestartTargets []RolloutRestartTarget `json:"rolloutRestartTargets,omitempty"`
-	// RestartPolicy says when.
+	// RestartPolicy controls when rolloutRestartTargets are restarted.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
-	// Destination is the Secret to fill. With type kubernetes.io/tls it has tls.key, and tls.crt with the certificate
-	// and its chain.
+	// Destination is the Secret to write to. With type kubernetes.io/tls, it contains tls.key and tls.crt, which has the
+	// certificate and its chain.
 	Destination Destination `json:"destination"`
 	// CommonName of the certificate.
 	// +optional
@@ -53,10 +54,10 @@ type VaultPKISecretSpec struct {
 	// OtherSans are of the form OID;TYPE:VALUE.
 	// +optional
 	OtherSans []string `json:"otherSans,omitempty"`
-	// UserIDs go into the subject (OID 0.9.2342.19200300.100.1.1).
+	// UserIDs are added to the subject (OID 0.9.2342.19200300.100.1.1).
 	// +optional
 	UserIDs []string `json:"userIDs,omitempty"`
-	// TTL of the certificate. Default: the role's.
+	// TTL of the certificate. Default: the role's TTL.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h|d))$`
 	TTL string `json:"ttl,omitempty"`
@@ -67,7 +68,7 @@ type VaultPKISecretSpec struct {
 	// PrivateKeyFormat is der or pkcs8. Default: der.
 	// +optional
 	PrivateKeyFormat string `json:"privateKeyFormat,omitempty"`
-	// NotAfter is the end of the certificate: YYYY-MM-ddTHH:MM:SSZ.
+	// NotAfter is the expiry time of the certificate, as YYYY-MM-ddTHH:MM:SSZ.
 	// +optional
 	NotAfter string `json:"notAfter,omitempty"`
 	// ExcludeCNFromSans leaves the common name out of the alternative names.
@@ -75,24 +76,24 @@ type VaultPKISecretSpec struct {
 	ExcludeCNFromSans bool `json:"excludeCNFromSans,omitempty"`
 }
 
-// VaultPKISecretStatus says whether the destination holds a certificate that is good for a while.
+// VaultPKISecretStatus reports whether the destination contains a certificate that is not about to expire.
 type VaultPKISecretStatus struct {
 	SyncStatus `json:",inline"`
-	// LastGeneration is observedGeneration, by its older name.
+	// LastGeneration is an older name for observedGeneration.
 	// +optional
 	LastGeneration int64 `json:"lastGeneration,omitempty"`
 	// SerialNumber of the certificate.
 	// +optional
 	SerialNumber string `json:"serialNumber,omitempty"`
-	// Expiration of the certificate, in seconds since 1970.
+	// Expiration is when the certificate expires, in Unix seconds.
 	// +optional
 	Expiration int64 `json:"expiration,omitempty"`
-	// LastRotation is when the certificate was issued, in seconds since 1970.
+	// LastRotation is when the certificate was issued, in Unix seconds.
 	// +optional
 	LastRotation int64 `json:"lastRotation,omitempty"`
 }
 
-// VaultPKISecret carries a certificate that the server issues into a Kubernetes Secret, and replaces it in time.
+// VaultPKISecret syncs a certificate from a PKI engine into a Kubernetes Secret, and replaces it before it expires.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

@@ -12,11 +12,11 @@ type VaultPolicySpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Name string `json:"name,omitempty"`
-	// Rules of the policy, instead of hcl.
+	// Rules of the policy. Set either rules or hcl.
 	// +optional
 	// +kubebuilder:validation:MinItems=1
 	Rules []PolicyRule `json:"rules,omitempty"`
-	// HCL is the text of the policy, instead of rules.
+	// HCL is the text of the policy. Set either rules or hcl.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	HCL string `json:"hcl,omitempty"`
@@ -24,7 +24,7 @@ type VaultPolicySpec struct {
 
 // PolicyRule is one path block of a policy.
 type PolicyRule struct {
-	// Path of the API, with the wildcards and templates that policies allow. KV version 2 has its values below MOUNT/data/.
+	// Path in the API, which can contain policy wildcards and templates. KV version 2 stores its values under MOUNT/data/.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
 	// Capabilities on the path, such as read, list or deny.
@@ -46,8 +46,8 @@ type PolicyRule struct {
 	DeniedParameters []PolicyParameter `json:"deniedParameters,omitempty"`
 }
 
-// PolicyParameter is a parameter that a rule allows or denies. It is not a key of a map, because Kubernetes silently
-// drops a key that has no value.
+// PolicyParameter is a parameter that a rule allows or denies. Parameters are a list instead of a map, because Kubernetes
+// silently drops map keys that have no value.
 type PolicyParameter struct {
 	// Name of the parameter.
 	// +kubebuilder:validation:MinLength=1

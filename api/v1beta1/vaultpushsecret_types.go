@@ -2,24 +2,25 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// VaultPushSecretSpec says which Secret to write to the server, where, and what may be overwritten there.
+// VaultPushSecretSpec specifies which Secret to write to the server, at which path, and whether to overwrite existing data.
 //
-// +kubebuilder:validation:XValidation:rule="self.type != 'kv-v1' || (has(self.overwrite) && self.overwrite)",message="KV v1 has no place for a mark of ownership: set overwrite: true to say that the path is this resource's alone"
+// +kubebuilder:validation:XValidation:rule="self.type != 'kv-v1' || (has(self.overwrite) && self.overwrite)",message="KV v1 cannot record who owns a path: set overwrite: true to confirm that only this resource writes it"
 type VaultPushSecretSpec struct {
-	// VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME where that VaultAuth allows it. Default: the one
-	// called default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+	// the VaultAuth named default in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount of this namespace to log in as. Default: what the login names, else default.
+	// ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
+	// default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Namespace of the server (X-Vault-Namespace), not of Kubernetes. Default: the login's.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// SecretRef is the Secret to push, of this namespace.
+	// SecretRef names the Secret to push, in this namespace.
 	SecretRef PushedSecretRef `json:"secretRef"`
 	// Mount of the KV engine.
 	// +kubebuilder:validation:MinLength=1
@@ -30,7 +31,7 @@ type VaultPushSecretSpec struct {
 	// +kubebuilder:default=kv-v2
 	// +kubebuilder:validation:Enum=kv-v1;kv-v2
 	Type string `json:"type,omitempty"`
-	// Path of the secret in the engine, without data/. All of its keys are this resource's.
+	// Path of the secret in the engine, without data/. This resource manages all keys at that path.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
@@ -42,28 +43,29 @@ type VaultPushSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
-	// Rewrite names keys anew, one rule after the other.
+	// Rewrite renames keys. The rules are applied in order.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Rewrite []KeyRewrite `json:"rewrite,omitempty"`
-	// Encoding of values on the server: Text, or Base64 where values are no text. Default: Text.
+	// Encoding of the values on the server: Text, or Base64 for binary values. Default: Text.
 	// +optional
 	// +kubebuilder:validation:Enum=Text;Base64
 	Encoding string `json:"encoding,omitempty"`
-	// RefreshAfter is how often the server is looked at, give or take a tenth; at least 1s. Default: 1m, or an hour while
-	// the server tells of all changes.
+	// RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m, or 1h while
+	// the server sends events for all changes.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// Overwrite takes over what is at the path already and not of this resource. Without it that is left alone.
+	// Overwrite takes over an existing secret at the path that this resource did not write. Otherwise that secret is left
+	// unchanged.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
-	// DriftPolicy says what becomes of a value that someone else wrote to the path: Restore writes the Secret's again,
-	// Report says so in the status and leaves it. Default: Restore.
+	// DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
+	// keeps the other values and reports the drift in the status. Default: Restore.
 	// +optional
 	// +kubebuilder:validation:Enum=Restore;Report
 	DriftPolicy string `json:"driftPolicy,omitempty"`
-	// DeletionPolicy says what becomes of the secret on the server when this resource is deleted. In KV v2, Delete deletes
+	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete deletes
 	// the latest version, which can be restored. Default: Retain.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
@@ -85,28 +87,28 @@ const (
 	EngineKVv1     = "kv-v1"
 )
 
-// Reasons of a VaultPushSecret, beside those of every kind.
+// Reasons of a VaultPushSecret, in addition to the common reasons.
 const (
-	ReasonSourceNotFound = "SourceNotFound" // there is no Secret to push, or none of its keys is chosen
-	ReasonDrift          = "Drift"          // someone else wrote to the path, and that is left as it is
+	ReasonSourceNotFound = "SourceNotFound" // there is no Secret to push, or the filters select none of its keys
+	ReasonDrift          = "Drift"          // someone else wrote to the path, and driftPolicy is Report
 )
 
-// VaultPushSecretStatus says whether the server holds what the Secret does.
+// VaultPushSecretStatus reports whether the secret on the server matches the Kubernetes Secret.
 type VaultPushSecretStatus struct {
 	SyncStatus `json:",inline"`
-	// SourceResourceVersion is that of the Secret as it was pushed.
+	// SourceResourceVersion is the resourceVersion of the Secret when it was last pushed.
 	// +optional
 	SourceResourceVersion string `json:"sourceResourceVersion,omitempty"`
-	// Pushed is where this resource pushes to, noted before it does.
+	// Pushed is the location that this resource pushes to. It is recorded before the first write.
 	// +optional
 	Pushed *PushedPlace `json:"pushed,omitempty"`
-	// Former are places that the spec has left, and that are still to be given back as deletionPolicy says.
+	// Former lists previous locations that have not been released yet according to deletionPolicy.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Former []PushedPlace `json:"former,omitempty"`
 }
 
-// PushedPlace is a place on a server, and the login that reaches it, as the spec named them.
+// PushedPlace is a location on a server and the login used to reach it, as given in the spec.
 type PushedPlace struct {
 	// Address of the server.
 	Address string `json:"address"`
@@ -120,13 +122,13 @@ type PushedPlace struct {
 	// +optional
 	Type string `json:"type,omitempty"`
 	Path string `json:"path"`
-	// Claim is an HMAC-SHA-256 over what is about to be written there for the first time. Its key is on the server, in the
-	// custom_metadata of the place. Empty: nothing is.
+	// Claim is an HMAC-SHA-256 of the data that is about to be written to this location for the first time. The HMAC key is
+	// stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
 	// +optional
 	Claim string `json:"claim,omitempty"`
 }
 
-// VaultPushSecret writes a Kubernetes Secret to the server, and keeps it there.
+// VaultPushSecret writes a Kubernetes Secret to the server, and keeps the server's copy in sync.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -148,7 +150,7 @@ type VaultPushSecret struct {
 	Status VaultPushSecretStatus `json:"status,omitempty"`
 }
 
-// CommonStatus gives the part of the status that all kinds share.
+// CommonStatus returns the part of the status that all kinds share.
 func (p *VaultPushSecret) CommonStatus() *Status { return &p.Status.Status }
 
 // VaultPushSecretList is a list of VaultPushSecret.

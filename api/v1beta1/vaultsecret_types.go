@@ -5,48 +5,50 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// VaultSecretSpec says what to read, as whom, and which Secret to fill with it.
+// VaultSecretSpec specifies what to read, how to log in, and which Secret to write to.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.vault) != has(self.vaultAuthRef)",message="give exactly one of spec.vault (server and login inline) and spec.vaultAuthRef (the name of a VaultAuth)"
-// +kubebuilder:validation:XValidation:rule="has(self.source) != has(self.sources)",message="give exactly one of spec.source and spec.sources"
+// +kubebuilder:validation:XValidation:rule="has(self.vault) != has(self.vaultAuthRef)",message="set exactly one of spec.vault (server and login inline) and spec.vaultAuthRef (the name of a VaultAuth)"
+// +kubebuilder:validation:XValidation:rule="has(self.source) != has(self.sources)",message="set exactly one of spec.source and spec.sources"
 type VaultSecretSpec struct {
-	// Vault is the server and the login, inline.
+	// Vault defines the server and the login inline.
 	// +optional
 	Vault *VaultSecretServer `json:"vault,omitempty"`
-	// VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME where that VaultAuth allows it.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount of this namespace to log in as. Default: what the login names, else default.
+	// ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
+	// default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// RefreshAfter is how often the source is read again, give or take a tenth; at least 1s. Default: 30s, or an hour
-	// while the server tells of all changes.
+	// RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s, or 1h while
+	// the server sends events for all changes.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// Source is what to read.
+	// Source is the secret to read.
 	// +optional
 	Source *VaultSecretSource `json:"source,omitempty"`
-	// Sources are several things to read into one Secret. Two that give the same key are refused: rewrite one.
+	// Sources combines several sources in one Secret. It is an error if two sources provide the same key; use rewrite to rename
+	// one.
 	// +optional
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	Sources []VaultSecretPart `json:"sources,omitempty"`
-	// Target is the Secret to fill.
+	// Target is the Secret to write to.
 	Target VaultSecretTarget `json:"target"`
-	// RolloutRestartTargets are restarted when the data changed.
+	// RolloutRestartTargets lists the workloads to restart when the data changes.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	RolloutRestartTargets []RolloutRestartTarget `json:"rolloutRestartTargets,omitempty"`
-	// RestartPolicy says when.
+	// RestartPolicy controls when rolloutRestartTargets are restarted.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 }
 
-// VaultSecretServer is a server and a login, inline.
+// VaultSecretServer defines a server and a login inline.
 type VaultSecretServer struct {
 	// Address of the server: http://HOST:PORT or https://HOST:PORT.
 	// +kubebuilder:validation:Pattern=`^https?://[^\s?#@]+$`
@@ -58,11 +60,11 @@ type VaultSecretServer struct {
 	// CACert holds the PEM certificates to trust.
 	// +optional
 	CACert string `json:"caCert,omitempty"`
-	// Namespace of the server (X-Vault-Namespace), not of Kubernetes.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// Auth is the login.
+	// Auth specifies how to log in.
 	Auth VaultSecretAuth `json:"auth"`
 }
 
@@ -87,17 +89,17 @@ type VaultSecretKubernetesAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Audiences of the token. Default: the API server's own.
+	// Audiences of the token. Default: the API server's audience.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
 }
 
-// VaultSecretSource is what to read.
+// VaultSecretSource is the secret to read.
 type VaultSecretSource struct {
 	// KV is a secret of a KV engine.
 	KV KVSource `json:"kv"`
-	// Generate lists keys of the secret in kv that get a random value if they have never had one. It needs KV version 2.
+	// Generate lists keys of the kv secret that get a random value if they have never had one. It requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -105,7 +107,7 @@ type VaultSecretSource struct {
 	Generate []GeneratedKey `json:"generate,omitempty"`
 }
 
-// GeneratedKey is a key of a KV secret whose first value comes from a password policy. A value is never replaced.
+// GeneratedKey is a key of a KV secret whose first value comes from a password policy. An existing value is never replaced.
 type GeneratedKey struct {
 	// Key in the secret on the server, before any rewrite or template.
 	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z0-9]+$`
@@ -119,23 +121,23 @@ type GeneratedKey struct {
 
 // KVSource is a secret of a KV engine.
 type KVSource struct {
-	// Path is the engine's mount and the key, as in `vault kv get`: secret/longhorn-r2. The server says where the
-	// mount ends.
+	// Path is the mount and the secret's path, as in `vault kv get`, such as secret/longhorn-r2. The operator asks the server
+	// which part is the mount.
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
-	// Version of the KV ENGINE, not of the secret: 1 or 2 (also v1, v2, kv-v1, kv-v2). Default: what the server says.
+	// Version of the KV engine, not of the secret: 1 or 2 (also v1, v2, kv-v1, kv-v2). Default: detected from the server.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == int ? (self == 1 || self == 2) : self in ['1', '2', 'v1', 'v2', 'kv-v1', 'kv-v2']",message="is the version of the KV engine, not of the secret: 1 or 2 (also v1, v2, kv-v1, kv-v2)"
 	Version *intstr.IntOrString `json:"version,omitempty"`
 }
 
-// VaultSecretPart is one of several things to read.
+// VaultSecretPart is one of several sources.
 //
-// +kubebuilder:validation:XValidation:rule="(has(self.kv) ? 1 : 0) + (has(self.find) ? 1 : 0) + (has(self.path) ? 1 : 0) == 1",message="give exactly one of kv, find and path"
+// +kubebuilder:validation:XValidation:rule="(has(self.kv) ? 1 : 0) + (has(self.find) ? 1 : 0) + (has(self.path) ? 1 : 0) == 1",message="set exactly one of kv, find and path"
 // +kubebuilder:validation:XValidation:rule="!has(self.generate) || has(self.kv)",message="generate works only with kv, not with find or path"
 type VaultSecretPart struct {
-	// Name by which templates see this part alone: {{ .Sources.NAME.KEY }}.
+	// Name lets templates refer to this source, as in {{ .Sources.NAME.KEY }}.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^[A-Za-z_][A-Za-z0-9_]*$`
 	// +kubebuilder:validation:MaxLength=63
@@ -143,42 +145,42 @@ type VaultSecretPart struct {
 	// KV is a secret of a KV engine.
 	// +optional
 	KV *KVSource `json:"kv,omitempty"`
-	// Generate lists keys of the secret in kv that get a random value if they have never had one. It needs KV version 2.
+	// Generate lists keys of the kv secret that get a random value if they have never had one. It requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
 	// +listMapKey=key
 	Generate []GeneratedKey `json:"generate,omitempty"`
-	// Find is all secrets of a KV engine under a prefix.
+	// Find reads all secrets under a prefix of a KV engine.
 	// +optional
 	Find *FindSource `json:"find,omitempty"`
-	// Path is what GET of this path on the server's API answers, of any engine: pki/cert/ca, identity/oidc/.well-known/keys.
+	// Path is an API path of any engine to read with GET, such as pki/cert/ca or identity/oidc/.well-known/keys.
 	// +optional
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path,omitempty"`
-	// Includes are regular expressions; only keys that match one stay. Applied before rewrite.
+	// Includes are regular expressions. Only keys that match one are kept. Applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions; keys that match one go. Applied before rewrite.
+	// Excludes are regular expressions. Keys that match one are dropped. Applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
-	// Rewrite names keys anew, one rule after the other.
+	// Rewrite renames keys. The rules are applied in order.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Rewrite []KeyRewrite `json:"rewrite,omitempty"`
 }
 
-// FindSource is all secrets of a KV engine under a prefix. Each key is named PATH_KEY, with the path below the prefix
-// and _ for what a Secret's key cannot have.
+// FindSource selects all secrets under a prefix of a KV engine. Each key is named PATH_KEY, where PATH is relative to the
+// prefix. Characters that are invalid in a Secret key are replaced with _.
 type FindSource struct {
-	// Path is the engine's mount and the prefix: secret/teams/red.
+	// Path is the mount and the prefix, such as secret/teams/red.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
-	// Version of the KV ENGINE. Default: what the server says.
+	// Version of the KV engine, not of a secret. Default: detected from the server.
 	// +optional
 	Version *intstr.IntOrString `json:"version,omitempty"`
 	// Match is a regular expression for paths below the prefix. Default: all.
@@ -187,18 +189,18 @@ type FindSource struct {
 	Match string `json:"match,omitempty"`
 }
 
-// KeyRewrite names keys anew: what Pattern matches becomes Replacement.
+// KeyRewrite renames keys by replacing the matches of Pattern with Replacement.
 type KeyRewrite struct {
 	// Pattern is a regular expression.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	Pattern string `json:"pattern"`
-	// Replacement may have $1 for a group of the pattern.
+	// Replacement can refer to groups of the pattern, such as $1.
 	// +kubebuilder:validation:MaxLength=512
 	Replacement string `json:"replacement"`
 }
 
-// VaultSecretTarget is the Secret to fill.
+// VaultSecretTarget is the Secret to write to.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.kind) || self.kind != 'ConfigMap' || !has(self.template) || !has(self.template.type)",message="a ConfigMap has no type"
 type VaultSecretTarget struct {
@@ -207,33 +209,33 @@ type VaultSecretTarget struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Overwrite takes over a Secret of that name that nobody controls, in the namespace of the VaultSecret. Without it, and
-	// where a copy would go, such a Secret is left alone.
+	// Overwrite takes over an existing Secret of that name if it has no controller. Otherwise that Secret is left unchanged.
+	// Overwrite applies only in the namespace of the VaultSecret, and never to copies.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
-	// Kind of the target: Secret, or ConfigMap for what is not secret. Default: Secret.
+	// Kind of the target: Secret, or ConfigMap for data that is not secret. Default: Secret.
 	// +optional
 	// +kubebuilder:validation:Enum=Secret;ConfigMap
 	Kind string `json:"kind,omitempty"`
-	// Immutable makes an immutable target; a change replaces it.
+	// Immutable marks the target as immutable. When the data changes, the target is replaced.
 	// +optional
 	Immutable bool `json:"immutable,omitempty"`
-	// DeletionPolicy says what becomes of the target when the VaultSecret is deleted. Default: Delete.
+	// DeletionPolicy specifies what happens to the target when the VaultSecret is deleted. Default: Delete.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
-	// NamespaceSelector makes a copy of the target in each namespace with these labels that accepts it, by the
-	// annotation secrets.hashicorp.com/accept-from: NAMESPACE on itself.
+	// NamespaceSelector copies the target to each namespace that has these labels. A namespace must opt in with the annotation
+	// secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
 	// +optional
 	NamespaceSelector *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
-	// Template shapes the Secret. Without it every key of the source becomes a key of the Secret: text as it is,
-	// anything else as JSON.
+	// Template defines the contents of the Secret. Without it, every key of the source becomes a key of the Secret. Strings are
+	// copied unchanged, and other values are encoded as JSON.
 	// +optional
 	Template *SecretTemplate `json:"template,omitempty"`
 }
 
-// SecretTemplate shapes the target Secret.
+// SecretTemplate defines the contents of the target Secret.
 type SecretTemplate struct {
-	// Type of the Secret. Default: Opaque. A change replaces the Secret, as its type cannot be edited.
+	// Type of the Secret. Default: Opaque. Changing it replaces the Secret, because Kubernetes does not allow editing the type.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Type string `json:"type,omitempty"`
@@ -241,17 +243,17 @@ type SecretTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	StringData map[string]string `json:"stringData,omitempty"`
-	// Data maps keys of the Secret to fixed values in base64; these are no templates.
+	// Data maps keys of the Secret to fixed values in base64. They are not rendered as templates.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	Data map[string][]byte `json:"data,omitempty"`
 	// Metadata holds labels and annotations of the Secret.
 	// +optional
 	Metadata SecretTemplateMetadata `json:"metadata,omitempty"`
-	// Labels is the same as metadata.labels; where both name a key, metadata wins.
+	// Labels is the same as metadata.labels. If both set a key, metadata takes precedence.
 	// +optional
 	Labels map[string]string `json:"labels,omitempty"`
-	// Annotations is the same as metadata.annotations; where both name a key, metadata wins.
+	// Annotations is the same as metadata.annotations. If both set a key, metadata takes precedence.
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
@@ -264,17 +266,17 @@ type SecretTemplateMetadata struct {
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
 
-// VaultSecretStatus says whether the target equals the source.
+// VaultSecretStatus reports whether the target matches the source.
 type VaultSecretStatus struct {
 	SyncStatus `json:",inline"`
 	// Copies are the namespaces that have a copy of the target, or are about to get one.
 	// +optional
 	Copies []string `json:"copies,omitempty"`
-	// Generated lists the keys of generate that have had a value. They are never generated again.
+	// Generated lists the keys in generate that have had a value. They are never generated again.
 	// +optional
 	Generated []GeneratedStatus `json:"generated,omitempty"`
-	// StaticRoles has the rotation fields of each source that is a static role, by path. The target keeps this ttl until the
-	// next rotation.
+	// StaticRoles contains the rotation fields of each source that is a static role, by path. The ttl in the target does not
+	// change until the next rotation.
 	// +optional
 	StaticRoles map[string]VaultStaticCredsMetaData `json:"staticRoles,omitempty"`
 }
@@ -287,7 +289,7 @@ type GeneratedStatus struct {
 	Keys []string `json:"keys"`
 	// Version of the secret.
 	Version int64 `json:"version"`
-	// CreatedTime of that version, as the server reports it. It reveals a secret that was restored or created again.
+	// CreatedTime of that version, as the server reports it. It is used to detect a secret that was restored or recreated.
 	// +optional
 	CreatedTime string `json:"createdTime,omitempty"`
 }
@@ -298,7 +300,7 @@ const (
 	ReasonValueConflict   = "ValueConflict"   // a sync would replace a password that may exist only in the target
 )
 
-// VaultSecret carries a secret from the server into a Kubernetes Secret, and keeps it true.
+// VaultSecret copies a secret from the server into a Kubernetes Secret, and keeps it in sync.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

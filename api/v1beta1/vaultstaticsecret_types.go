@@ -2,12 +2,13 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// VaultStaticSecretSpec says which secret of a KV engine fills which Secret.
+// VaultStaticSecretSpec specifies which KV secret to read and which Secret to write it to.
 type VaultStaticSecretSpec struct {
-	// VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME. Default: the operator's default.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+	// the VaultAuth named default in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the engine on the server. Default: that of the VaultAuth.
+	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Mount of the engine.
@@ -16,45 +17,45 @@ type VaultStaticSecretSpec struct {
 	// Path of the secret within the engine.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
-	// Version of the secret to read, of kv-v2 only. Default: the latest.
+	// Version of the secret to read. It applies only to kv-v2. Default: the latest.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Version int `json:"version,omitempty"`
 	// Type of the engine.
 	// +kubebuilder:validation:Enum=kv-v1;kv-v2
 	Type string `json:"type"`
-	// RefreshAfter is how often the source is read again: 30s, 1m, 24h. Default: 1m, or an hour
-	// while the server tells of all changes.
+	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m, or 1h while the server
+	// sends events for all changes.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// HMACSecretData stores a keyed hash of the data in the status, to tell drift and changes. Without it there are no
-	// restarts.
+	// HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If it is false, workloads are not
+	// restarted.
 	// +optional
 	// +kubebuilder:default=true
 	HMACSecretData *bool `json:"hmacSecretData,omitempty"`
-	// RolloutRestartTargets are restarted when the data changed.
+	// RolloutRestartTargets lists the workloads to restart when the data changes.
 	// +optional
 	RolloutRestartTargets []RolloutRestartTarget `json:"rolloutRestartTargets,omitempty"`
-	// RestartPolicy says when.
+	// RestartPolicy controls when rolloutRestartTargets are restarted.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
-	// Destination is the Secret to fill.
+	// Destination is the Secret to write to.
 	Destination Destination `json:"destination"`
-	// SyncConfig says how changes are noticed.
+	// SyncConfig controls how changes are detected.
 	// +optional
 	SyncConfig *SyncConfig `json:"syncConfig,omitempty"`
 }
 
-// VaultStaticSecretStatus says whether the destination equals the source.
+// VaultStaticSecretStatus reports whether the destination matches the source.
 type VaultStaticSecretStatus struct {
 	SyncStatus `json:",inline"`
-	// LastGeneration is observedGeneration, by its older name.
+	// LastGeneration is an older name for observedGeneration.
 	// +optional
 	LastGeneration int64 `json:"lastGeneration,omitempty"`
 }
 
-// VaultStaticSecret carries a secret of a KV engine into a Kubernetes Secret, and keeps it true.
+// VaultStaticSecret copies a KV secret into a Kubernetes Secret, and keeps it in sync.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

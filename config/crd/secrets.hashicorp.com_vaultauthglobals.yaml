@@ -60,8 +60,8 @@ spec:
             type: object
           spec:
             description: |-
-              VaultAuthGlobalSpec is what VaultAuths inherit that refer to it. A VaultAuth's own settings win, then those for its
-              method, then the defaults.
+              VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence, followed by
+              the settings for its method, and then the defaults.
             properties:
               allowedNamespaces:
                 description: |-
@@ -84,8 +84,8 @@ spec:
                     maxLength: 512
                     type: string
                   namespace:
-                    description: Namespace of the server (X-Vault-Namespace), not
-                      of Kubernetes.
+                    description: Namespace on the server (X-Vault-Namespace). It is
+                      not a Kubernetes namespace.
                     maxLength: 512
                     type: string
                   params:
@@ -99,19 +99,20 @@ spec:
                     type: string
                   secretIDPath:
                     description: |-
-                      SecretIDPath is accepted and refused with a condition: this operator reads no file that a resource names. Put the
-                      secret id into a Secret, and name it in secretRef.
+                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files that a
+                      resource names. Store the secret ID in a Secret and set secretRef instead.
                     maxLength: 4096
                     type: string
                   secretRef:
                     description: |-
-                      SecretRef names a Secret, in the namespace of the resource that uses this VaultAuth, whose key id holds the
-                      secret id. Without it none is sent.
+                      SecretRef names a Secret that contains the secret ID under the key id. The Secret must be in the namespace of the resource
+                      that uses this VaultAuth. If secretRef is empty, no secret ID is sent.
                     maxLength: 253
                     type: string
                 type: object
               aws:
-                description: AWS is accepted; logins by it are refused.
+                description: AWS is accepted, but this operator does not support the
+                  method.
                 properties:
                   headerValue:
                     type: string
@@ -129,8 +130,8 @@ spec:
                     maxLength: 512
                     type: string
                   namespace:
-                    description: Namespace of the server (X-Vault-Namespace), not
-                      of Kubernetes.
+                    description: Namespace on the server (X-Vault-Namespace). It is
+                      not a Kubernetes namespace.
                     maxLength: 512
                     type: string
                   params:
@@ -150,7 +151,8 @@ spec:
                     type: string
                 type: object
               defaultAuthMethod:
-                description: DefaultAuthMethod of VaultAuths that name none.
+                description: DefaultAuthMethod applies to VaultAuths that do not set
+                  a method.
                 enum:
                 - kubernetes
                 - jwt
@@ -163,12 +165,13 @@ spec:
                 maxLength: 512
                 type: string
               defaultVaultNamespace:
-                description: DefaultVaultNamespace of the server (X-Vault-Namespace),
-                  not of Kubernetes.
+                description: DefaultVaultNamespace is the default namespace on the
+                  server (X-Vault-Namespace). It is not a Kubernetes namespace.
                 maxLength: 512
                 type: string
               gcp:
-                description: GCP is accepted; logins by it are refused.
+                description: GCP is accepted, but this operator does not support the
+                  method.
                 properties:
                   clusterName:
                     type: string
@@ -182,8 +185,8 @@ spec:
                     maxLength: 512
                     type: string
                   namespace:
-                    description: Namespace of the server (X-Vault-Namespace), not
-                      of Kubernetes.
+                    description: Namespace on the server (X-Vault-Namespace). It is
+                      not a Kubernetes namespace.
                     maxLength: 512
                     type: string
                   params:
@@ -203,16 +206,16 @@ spec:
               headers:
                 additionalProperties:
                   type: string
-                description: Headers sent with requests, where the VaultAuth's merge
-                  strategy takes them.
+                description: Headers are sent with requests, if the VaultAuth's merge
+                  strategy includes them.
                 maxProperties: 32
                 type: object
               jwt:
                 description: GlobalJWTAuth is for VaultAuths of method jwt.
                 properties:
                   audiences:
-                    description: 'Audiences of the service account''s token. Default:
-                      the API server''s own.'
+                    description: 'Audiences of the service account token. Default:
+                      the API server''s audience.'
                     items:
                       type: string
                     maxItems: 16
@@ -227,8 +230,8 @@ spec:
                     maxLength: 512
                     type: string
                   namespace:
-                    description: Namespace of the server (X-Vault-Namespace), not
-                      of Kubernetes.
+                    description: Namespace on the server (X-Vault-Namespace). It is
+                      not a Kubernetes namespace.
                     maxLength: 512
                     type: string
                   params:
@@ -241,19 +244,20 @@ spec:
                     maxLength: 512
                     type: string
                   secretRef:
-                    description: SecretRef names a Secret, in the namespace of the
-                      resource that uses this VaultAuth, whose key jwt holds the token.
+                    description: |-
+                      SecretRef names a Secret that contains the token under the key jwt. The Secret must be in the namespace of the resource
+                      that uses this VaultAuth.
                     maxLength: 253
                     type: string
                   serviceAccount:
                     description: |-
-                      ServiceAccount whose token is presented where secretRef is empty, in the namespace of the resource that uses
-                      this VaultAuth. Default: default.
+                      ServiceAccount to log in as if secretRef is empty. It must be in the namespace of the resource that uses this VaultAuth.
+                      Default: default.
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
-                    description: TokenExpirationSeconds of the service account's token.
-                      Default 600.
+                    description: 'TokenExpirationSeconds is the lifetime of the service
+                      account token. Default: 600.'
                     format: int64
                     minimum: 600
                     type: integer
@@ -263,7 +267,7 @@ spec:
                 properties:
                   audiences:
                     description: 'Audiences of the token. Default: the API server''s
-                      own.'
+                      audience.'
                     items:
                       type: string
                     maxItems: 16
@@ -278,8 +282,8 @@ spec:
                     maxLength: 512
                     type: string
                   namespace:
-                    description: Namespace of the server (X-Vault-Namespace), not
-                      of Kubernetes.
+                    description: Namespace on the server (X-Vault-Namespace). It is
+                      not a Kubernetes namespace.
                     maxLength: 512
                     type: string
                   params:
@@ -297,8 +301,9 @@ spec:
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
-                    description: TokenExpirationSeconds of the service account's token;
-                      it is used once, for the login. Default 600.
+                    description: 'TokenExpirationSeconds is the lifetime of the service
+                      account token, which is used only once, to log in. Default:
+                      600.'
                     format: int64
                     minimum: 600
                     type: integer
@@ -306,26 +311,26 @@ spec:
               params:
                 additionalProperties:
                   type: string
-                description: Params sent with logins, where the VaultAuth's merge
-                  strategy takes them.
+                description: Params are sent with login requests, if the VaultAuth's
+                  merge strategy includes them.
                 maxProperties: 32
                 type: object
               vaultConnectionRef:
                 description: |-
-                  VaultConnectionRef names a VaultConnection of this namespace, or NAMESPACE/NAME. It is used by VaultAuths that
-                  name none themselves, and must allow their namespace too.
+                  VaultConnectionRef names a VaultConnection in this namespace, or NAMESPACE/NAME. It applies to VaultAuths that do not name
+                  a connection. The VaultConnection must also allow their namespaces.
                 maxLength: 317
                 type: string
             type: object
           status:
             default:
               observedGeneration: -1
-            description: VaultAuthGlobalStatus says whether the settings make sense
-              by themselves.
+            description: VaultAuthGlobalStatus reports whether the settings are valid,
+              independently of any VaultAuth.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -387,12 +392,12 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
             type: object
         type: object

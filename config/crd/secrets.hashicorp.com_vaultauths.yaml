@@ -42,7 +42,7 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: VaultAuth is a login that VaultSecrets use.
+        description: VaultAuth defines how other resources log in to a server.
         properties:
           apiVersion:
             description: |-
@@ -62,8 +62,9 @@ spec:
           metadata:
             type: object
           spec:
-            description: VaultAuthSpec says how to log in. What it leaves out is inherited
-              where vaultAuthGlobalRef names a VaultAuthGlobal.
+            description: |-
+              VaultAuthSpec specifies how to log in. If vaultAuthGlobalRef is set, omitted fields are inherited from that
+              VaultAuthGlobal.
             properties:
               allowedNamespaces:
                 description: |-
@@ -82,20 +83,20 @@ spec:
                     type: string
                   secretIDPath:
                     description: |-
-                      SecretIDPath is accepted and refused with a condition: this operator reads no file that a resource names. Put the
-                      secret id into a Secret, and name it in secretRef.
+                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files that a
+                      resource names. Store the secret ID in a Secret and set secretRef instead.
                     maxLength: 4096
                     type: string
                   secretRef:
                     description: |-
-                      SecretRef names a Secret, in the namespace of the resource that uses this VaultAuth, whose key id holds the
-                      secret id. Without it none is sent.
+                      SecretRef names a Secret that contains the secret ID under the key id. The Secret must be in the namespace of the resource
+                      that uses this VaultAuth. If secretRef is empty, no secret ID is sent.
                     maxLength: 253
                     type: string
                 type: object
               aws:
                 description: AWS holds the settings of method aws, which this operator
-                  refuses.
+                  does not support.
                 properties:
                   headerValue:
                     type: string
@@ -116,7 +117,7 @@ spec:
                 type: object
               gcp:
                 description: GCP holds the settings of method gcp, which this operator
-                  refuses.
+                  does not support.
                 properties:
                   clusterName:
                     type: string
@@ -140,8 +141,8 @@ spec:
                 description: JWT holds the settings of method jwt.
                 properties:
                   audiences:
-                    description: 'Audiences of the service account''s token. Default:
-                      the API server''s own.'
+                    description: 'Audiences of the service account token. Default:
+                      the API server''s audience.'
                     items:
                       type: string
                     maxItems: 16
@@ -151,19 +152,20 @@ spec:
                     maxLength: 512
                     type: string
                   secretRef:
-                    description: SecretRef names a Secret, in the namespace of the
-                      resource that uses this VaultAuth, whose key jwt holds the token.
+                    description: |-
+                      SecretRef names a Secret that contains the token under the key jwt. The Secret must be in the namespace of the resource
+                      that uses this VaultAuth.
                     maxLength: 253
                     type: string
                   serviceAccount:
                     description: |-
-                      ServiceAccount whose token is presented where secretRef is empty, in the namespace of the resource that uses
-                      this VaultAuth. Default: default.
+                      ServiceAccount to log in as if secretRef is empty. It must be in the namespace of the resource that uses this VaultAuth.
+                      Default: default.
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
-                    description: TokenExpirationSeconds of the service account's token.
-                      Default 600.
+                    description: 'TokenExpirationSeconds is the lifetime of the service
+                      account token. Default: 600.'
                     format: int64
                     minimum: 600
                     type: integer
@@ -173,7 +175,7 @@ spec:
                 properties:
                   audiences:
                     description: 'Audiences of the token. Default: the API server''s
-                      own.'
+                      audience.'
                     items:
                       type: string
                     maxItems: 16
@@ -188,16 +190,17 @@ spec:
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
-                    description: TokenExpirationSeconds of the service account's token;
-                      it is used once, for the login. Default 600.
+                    description: 'TokenExpirationSeconds is the lifetime of the service
+                      account token, which is used only once, to log in. Default:
+                      600.'
                     format: int64
                     minimum: 600
                     type: integer
                 type: object
               method:
                 description: |-
-                  Method of the login. Default: the VaultAuthGlobal's defaultAuthMethod, else kubernetes. aws and gcp are accepted,
-                  and refused with a condition.
+                  Method is the auth method. Default: the VaultAuthGlobal's defaultAuthMethod, or else kubernetes. The schema accepts aws
+                  and gcp, but the operator reports them as MethodNotSupported.
                 enum:
                 - kubernetes
                 - jwt
@@ -207,22 +210,23 @@ spec:
                 type: string
               mount:
                 description: 'Mount is the path of the auth method on the server.
-                  Default: the VaultAuthGlobal''s, else the method''s name.'
+                  Default: the VaultAuthGlobal''s mount, or else the name of the method.'
                 maxLength: 512
                 type: string
               namespace:
-                description: Namespace of the server (X-Vault-Namespace), not of Kubernetes.
+                description: Namespace on the server (X-Vault-Namespace). It is not
+                  a Kubernetes namespace.
                 maxLength: 512
                 type: string
               params:
                 additionalProperties:
                   type: string
-                description: Params are sent with the login, beside the method's own.
+                description: Params are additional parameters for the login request.
                 maxProperties: 32
                 type: object
               storageEncryption:
-                description: 'StorageEncryption is accepted and without effect: this
-                  operator never stores a login.'
+                description: StorageEncryption is accepted but has no effect, because
+                  this operator keeps tokens only in memory.
                 properties:
                   keyName:
                     type: string
@@ -235,22 +239,25 @@ spec:
                 properties:
                   allowDefault:
                     description: |-
-                      AllowDefault takes the VaultAuthGlobal named default where name is empty: the one of namespace if given, else
-                      that of the VaultAuth's namespace, else that of the operator's. The operator must allow it
-                      (--global-vault-auth-options=allow-default-globals).
+                      AllowDefault uses the VaultAuthGlobal named default if name is empty. The operator looks for it in namespace, if that is
+                      set. Otherwise it looks in the VaultAuth's namespace and then in its own. Requires the operator option
+                      --global-vault-auth-options=allow-default-globals.
                     type: boolean
                   mergeStrategy:
-                    description: MergeStrategy of headers and params.
+                    description: MergeStrategy specifies how headers and params are
+                      merged.
                     properties:
                       headers:
-                        description: 'Headers: union, replace or none.'
+                        description: 'Headers is the merge strategy for headers: union,
+                          replace or none.'
                         enum:
                         - union
                         - replace
                         - none
                         type: string
                       params:
-                        description: 'Params: union, replace or none.'
+                        description: 'Params is the merge strategy for params: union,
+                          replace or none.'
                         enum:
                         - union
                         - replace
@@ -263,25 +270,25 @@ spec:
                     type: string
                   namespace:
                     description: 'Namespace of the VaultAuthGlobal, which must allow
-                      that of the VaultAuth. Default: the VaultAuth''s.'
+                      the VaultAuth''s namespace. Default: the VaultAuth''s namespace.'
                     pattern: ^([a-z0-9-]{1,63})$
                     type: string
                 type: object
               vaultConnectionRef:
                 description: |-
-                  VaultConnectionRef names a VaultConnection of the same namespace, or NAMESPACE/NAME where that one allows it.
-                  Default: what the VaultAuthGlobal names, else the one named default in the operator's namespace.
+                  VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for one in another namespace that allows
+                  it. Default: the VaultAuthGlobal's connection, or else the one named default in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object
           status:
             default:
               observedGeneration: -1
-            description: VaultAuthStatus says whether the login works.
+            description: VaultAuthStatus reports whether the login works.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -343,12 +350,12 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
             type: object
         type: object

@@ -39,8 +39,8 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: VaultConnection is a server, for the VaultAuths of its namespace
-          and of allowedNamespaces.
+        description: VaultConnection defines how to reach a server. VaultAuths in
+          its namespace and in allowedNamespaces can use it.
         properties:
           apiVersion:
             description: |-
@@ -60,8 +60,8 @@ spec:
           metadata:
             type: object
           spec:
-            description: VaultConnectionSpec says where a server is and how to trust
-              it.
+            description: VaultConnectionSpec specifies the address of a server and
+              its TLS settings.
             properties:
               address:
                 description: 'Address of the server: http://HOST:PORT or https://HOST:PORT.'
@@ -70,22 +70,22 @@ spec:
                 type: string
               allowedNamespaces:
                 description: |-
-                  AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as
-                  NAMESPACE/NAME; "*" allows all. Its own namespace and the operator's are always allowed. The VaultConnection
-                  named default in the operator's namespace serves all namespaces, unless this lists some.
+                  AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
+                  "*" allows all. Its own namespace and the operator's are always allowed. For the VaultConnection named default in the
+                  operator's namespace, an empty list allows all namespaces.
                 items:
                   type: string
                 maxItems: 256
                 type: array
               caCertPath:
                 description: |-
-                  CACertPath is accepted and refused with a condition: this operator reads no file that a resource names. Put the
-                  certificates into a Secret, and name it in caCertSecretRef.
+                  CACertPath is not supported, and setting it causes an error in the status. This operator does not read files that a
+                  resource names. Store the certificates in a Secret and set caCertSecretRef instead.
                 maxLength: 4096
                 type: string
               caCertSecretRef:
-                description: CACertSecretRef names a Secret of the same namespace
-                  whose key ca.crt holds the PEM certificates to trust.
+                description: CACertSecretRef names a Secret in this namespace that
+                  contains the trusted PEM certificates under the key ca.crt.
                 maxLength: 253
                 type: string
               headers:
@@ -100,13 +100,13 @@ spec:
                   only; it has no effect on http addresses.
                 type: boolean
               timeout:
-                description: Timeout of one request, at least 100ms; more than 1m
-                  counts as 1m. Default 10s.
+                description: 'Timeout of each request, at least 100ms. Values above
+                  1m are capped at 1m. Default: 10s.'
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               tlsServerName:
                 description: TLSServerName is the name to expect in the server's certificate,
-                  where it differs from the address.
+                  if it differs from the address.
                 maxLength: 253
                 type: string
             required:
@@ -115,11 +115,11 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: VaultConnectionStatus says whether the server answers.
+            description: VaultConnectionStatus reports whether the server is reachable.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -181,15 +181,15 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               serverVersion:
                 description: ServerVersion as the server reports it.
                 type: string
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
             type: object
         required:

@@ -50,7 +50,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: VaultPushSecret writes a Kubernetes Secret to the server, and
-          keeps it there.
+          keeps the server's copy in sync.
         properties:
           apiVersion:
             description: |-
@@ -70,12 +70,12 @@ spec:
           metadata:
             type: object
           spec:
-            description: VaultPushSecretSpec says which Secret to write to the server,
-              where, and what may be overwritten there.
+            description: VaultPushSecretSpec specifies which Secret to write to the
+              server, at which path, and whether to overwrite existing data.
             properties:
               deletionPolicy:
                 description: |-
-                  DeletionPolicy says what becomes of the secret on the server when this resource is deleted. In KV v2, Delete deletes
+                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete deletes
                   the latest version, which can be restored. Default: Retain.
                 enum:
                 - Delete
@@ -83,15 +83,15 @@ spec:
                 type: string
               driftPolicy:
                 description: |-
-                  DriftPolicy says what becomes of a value that someone else wrote to the path: Restore writes the Secret's again,
-                  Report says so in the status and leaves it. Default: Restore.
+                  DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
+                  keeps the other values and reports the drift in the status. Default: Restore.
                 enum:
                 - Restore
                 - Report
                 type: string
               encoding:
-                description: 'Encoding of values on the server: Text, or Base64 where
-                  values are no text. Default: Text.'
+                description: 'Encoding of the values on the server: Text, or Base64
+                  for binary values. Default: Text.'
                 enum:
                 - Text
                 - Base64
@@ -116,31 +116,32 @@ spec:
                 minLength: 1
                 type: string
               namespace:
-                description: 'Namespace of the server (X-Vault-Namespace), not of
-                  Kubernetes. Default: the login''s.'
+                description: 'Namespace on the server (X-Vault-Namespace). It is not
+                  a Kubernetes namespace. Default: the namespace of the login.'
                 maxLength: 512
                 type: string
               overwrite:
-                description: Overwrite takes over what is at the path already and
-                  not of this resource. Without it that is left alone.
+                description: |-
+                  Overwrite takes over an existing secret at the path that this resource did not write. Otherwise that secret is left
+                  unchanged.
                 type: boolean
               path:
-                description: Path of the secret in the engine, without data/. All
-                  of its keys are this resource's.
+                description: Path of the secret in the engine, without data/. This
+                  resource manages all keys at that path.
                 maxLength: 1024
                 minLength: 1
                 type: string
               refreshAfter:
                 description: |-
-                  RefreshAfter is how often the server is looked at, give or take a tenth; at least 1s. Default: 1m, or an hour while
-                  the server tells of all changes.
+                  RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m, or 1h while
+                  the server sends events for all changes.
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               rewrite:
-                description: Rewrite names keys anew, one rule after the other.
+                description: Rewrite renames keys. The rules are applied in order.
                 items:
-                  description: 'KeyRewrite names keys anew: what Pattern matches becomes
-                    Replacement.'
+                  description: KeyRewrite renames keys by replacing the matches of
+                    Pattern with Replacement.
                   properties:
                     pattern:
                       description: Pattern is a regular expression.
@@ -148,7 +149,8 @@ spec:
                       minLength: 1
                       type: string
                     replacement:
-                      description: Replacement may have $1 for a group of the pattern.
+                      description: Replacement can refer to groups of the pattern,
+                        such as $1.
                       maxLength: 512
                       type: string
                   required:
@@ -158,7 +160,7 @@ spec:
                 maxItems: 64
                 type: array
               secretRef:
-                description: SecretRef is the Secret to push, of this namespace.
+                description: SecretRef names the Secret to push, in this namespace.
                 properties:
                   name:
                     description: Name of the Secret.
@@ -170,8 +172,9 @@ spec:
                 - name
                 type: object
               serviceAccount:
-                description: 'ServiceAccount of this namespace to log in as. Default:
-                  what the login names, else default.'
+                description: |-
+                  ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
+                  default.
                 maxLength: 253
                 type: string
               type:
@@ -183,8 +186,8 @@ spec:
                 type: string
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME where that VaultAuth allows it. Default: the one
-                  called default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+                  the VaultAuth named default in the operator's namespace.
                 maxLength: 317
                 type: string
             required:
@@ -193,18 +196,18 @@ spec:
             - secretRef
             type: object
             x-kubernetes-validations:
-            - message: 'KV v1 has no place for a mark of ownership: set overwrite:
-                true to say that the path is this resource''s alone'
+            - message: 'KV v1 cannot record who owns a path: set overwrite: true to
+                confirm that only this resource writes it'
               rule: self.type != 'kv-v1' || (has(self.overwrite) && self.overwrite)
           status:
             default:
               observedGeneration: -1
-            description: VaultPushSecretStatus says whether the server holds what
-              the Secret does.
+            description: VaultPushSecretStatus reports whether the secret on the server
+              matches the Kubernetes Secret.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -264,19 +267,19 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               former:
-                description: Former are places that the spec has left, and that are
-                  still to be given back as deletionPolicy says.
+                description: Former lists previous locations that have not been released
+                  yet according to deletionPolicy.
                 items:
-                  description: PushedPlace is a place on a server, and the login that
-                    reaches it, as the spec named them.
+                  description: PushedPlace is a location on a server and the login
+                    used to reach it, as given in the spec.
                   properties:
                     address:
                       description: Address of the server.
                       type: string
                     claim:
                       description: |-
-                        Claim is an HMAC-SHA-256 over what is about to be written there for the first time. Its key is on the server, in the
-                        custom_metadata of the place. Empty: nothing is.
+                        Claim is an HMAC-SHA-256 of the data that is about to be written to this location for the first time. The HMAC key is
+                        stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                       type: string
                     mount:
                       type: string
@@ -303,37 +306,37 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the annotation secrets.hashicorp.com/sync-now
-                  as it was when the resource was last looked at.
+                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
+                  that the operator has handled.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to equal the source. To spare the API server it moves at once
-                  when something changed, and otherwise every five minutes.
+                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
+                  every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
-                description: NextSyncTime is when the source is looked at again, if
-                  that is more than a minute off.
+                description: NextSyncTime is when the source will be checked next.
+                  It is set only if that is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               pushed:
-                description: Pushed is where this resource pushes to, noted before
-                  it does.
+                description: Pushed is the location that this resource pushes to.
+                  It is recorded before the first write.
                 properties:
                   address:
                     description: Address of the server.
                     type: string
                   claim:
                     description: |-
-                      Claim is an HMAC-SHA-256 over what is about to be written there for the first time. Its key is on the server, in the
-                      custom_metadata of the place. Empty: nothing is.
+                      Claim is an HMAC-SHA-256 of the data that is about to be written to this location for the first time. The HMAC key is
+                      stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                     type: string
                   mount:
                     type: string
@@ -357,37 +360,37 @@ spec:
                   the last restart of rolloutRestartTargets.
                 type: string
               restartedVersion:
-                description: RestartedVersion is secretVersion at that restart.
+                description: RestartedVersion is the secretVersion at the last restart.
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is that of a restart which has not reached all workloads yet. It is tried again with the same
-                  lastRestartTime, so that those which were reached are not restarted once more.
+                  RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
+                  lastRestartTime, so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data, by which it is known to be as it was left without reading the
-                  server. Its key is in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
+                  HMAC key is stored in the target.
                 type: string
               secretVersion:
-                description: SecretVersion is the version that the target holds; empty
-                  where the engine has none.
+                description: SecretVersion is the version of the secret in the target.
+                  It is empty if the engine has no versions.
                 type: string
               sourcePath:
                 description: SourcePath is the path on the server's API that was read,
                   such as secret/data/longhorn-r2.
                 type: string
               sourceResourceVersion:
-                description: SourceResourceVersion is that of the Secret as it was
-                  pushed.
+                description: SourceResourceVersion is the resourceVersion of the Secret
+                  when it was last pushed.
                 type: string
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
               syncedGeneration:
-                description: SyncedGeneration is the generation of the spec that the
-                  target was last filled by.
+                description: SyncedGeneration is the generation of the spec that was
+                  last synced to the target.
                 format: int64
                 type: integer
               targetResourceVersion:
@@ -396,15 +399,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets are what the resource fills or filled, and has yet to delete: KIND/NAME, such as Secret/app, in its namespace
-                  and in those of copies. What is not among them is not deleted, whatever labels it bears.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
+                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
+                  their labels.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
-                  Updates says how changes are learned of: Events (at once) or Polling (the login may not subscribe to the
-                  server's events, or the server has none).
+                  Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
+                  subscribe to events, or if the server does not support them.
                 type: string
             type: object
         required:

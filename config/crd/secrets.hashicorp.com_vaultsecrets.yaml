@@ -49,8 +49,8 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: VaultSecret carries a secret from the server into a Kubernetes
-          Secret, and keeps it true.
+        description: VaultSecret copies a secret from the server into a Kubernetes
+          Secret, and keeps it in sync.
         properties:
           apiVersion:
             description: |-
@@ -70,36 +70,38 @@ spec:
           metadata:
             type: object
           spec:
-            description: VaultSecretSpec says what to read, as whom, and which Secret
-              to fill with it.
+            description: VaultSecretSpec specifies what to read, how to log in, and
+              which Secret to write to.
             properties:
               refreshAfter:
                 description: |-
-                  RefreshAfter is how often the source is read again, give or take a tenth; at least 1s. Default: 30s, or an hour
-                  while the server tells of all changes.
+                  RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s, or 1h while
+                  the server sends events for all changes.
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               restartPolicy:
-                description: RestartPolicy says when.
+                description: RestartPolicy controls when rolloutRestartTargets are
+                  restarted.
                 properties:
                   keys:
-                    description: 'Keys of the Secret whose change restarts. Default:
-                      all.'
+                    description: 'Keys lists the keys of the Secret that trigger a
+                      restart when they change. Default: all.'
                     items:
                       type: string
                     maxItems: 512
                     type: array
                   minInterval:
-                    description: MinInterval is the least time between two restarts;
-                      changes within it are answered by one restart at its end.
+                    description: MinInterval is the minimum time between two restarts.
+                      Changes during the interval cause a single restart when it ends.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
               rolloutRestartTargets:
-                description: RolloutRestartTargets are restarted when the data changed.
+                description: RolloutRestartTargets lists the workloads to restart
+                  when the data changes.
                 items:
                   description: RolloutRestartTarget is a workload to restart, as `kubectl
-                    rollout restart` does, when the Secret's data changed.
+                    rollout restart` does, when the Secret's data changes.
                   properties:
                     kind:
                       description: Kind of the workload.
@@ -116,7 +118,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     selector:
-                      description: Selector chooses workloads of the kind by their
+                      description: Selector selects workloads of this kind by their
                         labels.
                       properties:
                         matchExpressions:
@@ -166,25 +168,26 @@ spec:
                   - kind
                   type: object
                   x-kubernetes-validations:
-                  - message: give exactly one of name and selector
+                  - message: set exactly one of name and selector
                     rule: has(self.name) != has(self.selector)
                 maxItems: 64
                 type: array
               serviceAccount:
-                description: 'ServiceAccount of this namespace to log in as. Default:
-                  what the login names, else default.'
+                description: |-
+                  ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
+                  default.
                 maxLength: 253
                 type: string
               source:
-                description: Source is what to read.
+                description: Source is the secret to read.
                 properties:
                   generate:
-                    description: Generate lists keys of the secret in kv that get
-                      a random value if they have never had one. It needs KV version
-                      2.
+                    description: Generate lists keys of the kv secret that get a random
+                      value if they have never had one. It requires KV version 2.
                     items:
                       description: GeneratedKey is a key of a KV secret whose first
-                        value comes from a password policy. A value is never replaced.
+                        value comes from a password policy. An existing value is never
+                        replaced.
                       properties:
                         key:
                           description: Key in the secret on the server, before any
@@ -212,8 +215,8 @@ spec:
                     properties:
                       path:
                         description: |-
-                          Path is the engine's mount and the key, as in `vault kv get`: secret/longhorn-r2. The server says where the
-                          mount ends.
+                          Path is the mount and the secret's path, as in `vault kv get`, such as secret/longhorn-r2. The operator asks the server
+                          which part is the mount.
                         maxLength: 1024
                         minLength: 3
                         type: string
@@ -221,9 +224,9 @@ spec:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: 'Version of the KV ENGINE, not of the secret:
-                          1 or 2 (also v1, v2, kv-v1, kv-v2). Default: what the server
-                          says.'
+                        description: 'Version of the KV engine, not of the secret:
+                          1 or 2 (also v1, v2, kv-v1, kv-v2). Default: detected from
+                          the server.'
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                         - message: 'is the version of the KV engine, not of the secret:
@@ -237,20 +240,21 @@ spec:
                 - kv
                 type: object
               sources:
-                description: 'Sources are several things to read into one Secret.
-                  Two that give the same key are refused: rewrite one.'
+                description: |-
+                  Sources combines several sources in one Secret. It is an error if two sources provide the same key; use rewrite to rename
+                  one.
                 items:
-                  description: VaultSecretPart is one of several things to read.
+                  description: VaultSecretPart is one of several sources.
                   properties:
                     excludes:
-                      description: Excludes are regular expressions; keys that match
-                        one go. Applied before rewrite.
+                      description: Excludes are regular expressions. Keys that match
+                        one are dropped. Applied before rewrite.
                       items:
                         type: string
                       maxItems: 64
                       type: array
                     find:
-                      description: Find is all secrets of a KV engine under a prefix.
+                      description: Find reads all secrets under a prefix of a KV engine.
                       properties:
                         match:
                           description: 'Match is a regular expression for paths below
@@ -258,8 +262,7 @@ spec:
                           maxLength: 512
                           type: string
                         path:
-                          description: 'Path is the engine''s mount and the prefix:
-                            secret/teams/red.'
+                          description: Path is the mount and the prefix, such as secret/teams/red.
                           maxLength: 1024
                           minLength: 1
                           type: string
@@ -267,19 +270,20 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Version of the KV ENGINE. Default: what the
-                            server says.'
+                          description: 'Version of the KV engine, not of a secret.
+                            Default: detected from the server.'
                           x-kubernetes-int-or-string: true
                       required:
                       - path
                       type: object
                     generate:
-                      description: Generate lists keys of the secret in kv that get
-                        a random value if they have never had one. It needs KV version
+                      description: Generate lists keys of the kv secret that get a
+                        random value if they have never had one. It requires KV version
                         2.
                       items:
                         description: GeneratedKey is a key of a KV secret whose first
-                          value comes from a password policy. A value is never replaced.
+                          value comes from a password policy. An existing value is
+                          never replaced.
                         properties:
                           key:
                             description: Key in the secret on the server, before any
@@ -303,8 +307,8 @@ spec:
                       - key
                       x-kubernetes-list-type: map
                     includes:
-                      description: Includes are regular expressions; only keys that
-                        match one stay. Applied before rewrite.
+                      description: Includes are regular expressions. Only keys that
+                        match one are kept. Applied before rewrite.
                       items:
                         type: string
                       maxItems: 64
@@ -314,8 +318,8 @@ spec:
                       properties:
                         path:
                           description: |-
-                            Path is the engine's mount and the key, as in `vault kv get`: secret/longhorn-r2. The server says where the
-                            mount ends.
+                            Path is the mount and the secret's path, as in `vault kv get`, such as secret/longhorn-r2. The operator asks the server
+                            which part is the mount.
                           maxLength: 1024
                           minLength: 3
                           type: string
@@ -323,9 +327,9 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Version of the KV ENGINE, not of the secret:
-                            1 or 2 (also v1, v2, kv-v1, kv-v2). Default: what the
-                            server says.'
+                          description: 'Version of the KV engine, not of the secret:
+                            1 or 2 (also v1, v2, kv-v1, kv-v2). Default: detected
+                            from the server.'
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: 'is the version of the KV engine, not of the
@@ -336,22 +340,23 @@ spec:
                       - path
                       type: object
                     name:
-                      description: 'Name by which templates see this part alone: {{
-                        .Sources.NAME.KEY }}.'
+                      description: Name lets templates refer to this source, as in
+                        {{ .Sources.NAME.KEY }}.
                       maxLength: 63
                       pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                       type: string
                     path:
-                      description: 'Path is what GET of this path on the server''s
-                        API answers, of any engine: pki/cert/ca, identity/oidc/.well-known/keys.'
+                      description: Path is an API path of any engine to read with
+                        GET, such as pki/cert/ca or identity/oidc/.well-known/keys.
                       maxLength: 1024
                       minLength: 3
                       type: string
                     rewrite:
-                      description: Rewrite names keys anew, one rule after the other.
+                      description: Rewrite renames keys. The rules are applied in
+                        order.
                       items:
-                        description: 'KeyRewrite names keys anew: what Pattern matches
-                          becomes Replacement.'
+                        description: KeyRewrite renames keys by replacing the matches
+                          of Pattern with Replacement.
                         properties:
                           pattern:
                             description: Pattern is a regular expression.
@@ -359,8 +364,8 @@ spec:
                             minLength: 1
                             type: string
                           replacement:
-                            description: Replacement may have $1 for a group of the
-                              pattern.
+                            description: Replacement can refer to groups of the pattern,
+                              such as $1.
                             maxLength: 512
                             type: string
                         required:
@@ -371,7 +376,7 @@ spec:
                       type: array
                   type: object
                   x-kubernetes-validations:
-                  - message: give exactly one of kv, find and path
+                  - message: set exactly one of kv, find and path
                     rule: '(has(self.kv) ? 1 : 0) + (has(self.find) ? 1 : 0) + (has(self.path)
                       ? 1 : 0) == 1'
                   - message: generate works only with kv, not with find or path
@@ -380,22 +385,22 @@ spec:
                 minItems: 1
                 type: array
               target:
-                description: Target is the Secret to fill.
+                description: Target is the Secret to write to.
                 properties:
                   deletionPolicy:
-                    description: 'DeletionPolicy says what becomes of the target when
-                      the VaultSecret is deleted. Default: Delete.'
+                    description: 'DeletionPolicy specifies what happens to the target
+                      when the VaultSecret is deleted. Default: Delete.'
                     enum:
                     - Delete
                     - Retain
                     type: string
                   immutable:
-                    description: Immutable makes an immutable target; a change replaces
-                      it.
+                    description: Immutable marks the target as immutable. When the
+                      data changes, the target is replaced.
                     type: boolean
                   kind:
-                    description: 'Kind of the target: Secret, or ConfigMap for what
-                      is not secret. Default: Secret.'
+                    description: 'Kind of the target: Secret, or ConfigMap for data
+                      that is not secret. Default: Secret.'
                     enum:
                     - Secret
                     - ConfigMap
@@ -408,8 +413,8 @@ spec:
                     type: string
                   namespaceSelector:
                     description: |-
-                      NamespaceSelector makes a copy of the target in each namespace with these labels that accepts it, by the
-                      annotation secrets.hashicorp.com/accept-from: NAMESPACE on itself.
+                      NamespaceSelector copies the target to each namespace that has these labels. A namespace must opt in with the annotation
+                      secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
                     properties:
                       matchExpressions:
                         description: matchExpressions is a list of label selector
@@ -456,33 +461,33 @@ spec:
                     x-kubernetes-map-type: atomic
                   overwrite:
                     description: |-
-                      Overwrite takes over a Secret of that name that nobody controls, in the namespace of the VaultSecret. Without it, and
-                      where a copy would go, such a Secret is left alone.
+                      Overwrite takes over an existing Secret of that name if it has no controller. Otherwise that Secret is left unchanged.
+                      Overwrite applies only in the namespace of the VaultSecret, and never to copies.
                     type: boolean
                   template:
                     description: |-
-                      Template shapes the Secret. Without it every key of the source becomes a key of the Secret: text as it is,
-                      anything else as JSON.
+                      Template defines the contents of the Secret. Without it, every key of the source becomes a key of the Secret. Strings are
+                      copied unchanged, and other values are encoded as JSON.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: Annotations is the same as metadata.annotations;
-                          where both name a key, metadata wins.
+                        description: Annotations is the same as metadata.annotations.
+                          If both set a key, metadata takes precedence.
                         type: object
                       data:
                         additionalProperties:
                           format: byte
                           type: string
                         description: Data maps keys of the Secret to fixed values
-                          in base64; these are no templates.
+                          in base64. They are not rendered as templates.
                         maxProperties: 512
                         type: object
                       labels:
                         additionalProperties:
                           type: string
-                        description: Labels is the same as metadata.labels; where
-                          both name a key, metadata wins.
+                        description: Labels is the same as metadata.labels. If both
+                          set a key, metadata takes precedence.
                         type: object
                       metadata:
                         description: Metadata holds labels and annotations of the
@@ -505,8 +510,9 @@ spec:
                         maxProperties: 512
                         type: object
                       type:
-                        description: 'Type of the Secret. Default: Opaque. A change
-                          replaces the Secret, as its type cannot be edited.'
+                        description: 'Type of the Secret. Default: Opaque. Changing
+                          it replaces the Secret, because Kubernetes does not allow
+                          editing the type.'
                         maxLength: 253
                         type: string
                     type: object
@@ -518,7 +524,7 @@ spec:
                   rule: '!has(self.kind) || self.kind != ''ConfigMap'' || !has(self.template)
                     || !has(self.template.type)'
               vault:
-                description: Vault is the server and the login, inline.
+                description: Vault defines the server and the login inline.
                 properties:
                   address:
                     description: 'Address of the server: http://HOST:PORT or https://HOST:PORT.'
@@ -526,7 +532,7 @@ spec:
                     pattern: ^https?://[^\s?#@]+$
                     type: string
                   auth:
-                    description: Auth is the login.
+                    description: Auth specifies how to log in.
                     properties:
                       kubernetes:
                         description: Kubernetes logs in with a short-lived token of
@@ -534,7 +540,7 @@ spec:
                         properties:
                           audiences:
                             description: 'Audiences of the token. Default: the API
-                              server''s own.'
+                              server''s audience.'
                             items:
                               type: string
                             maxItems: 16
@@ -564,8 +570,8 @@ spec:
                     description: CACert holds the PEM certificates to trust.
                     type: string
                   namespace:
-                    description: Namespace of the server (X-Vault-Namespace), not
-                      of Kubernetes.
+                    description: Namespace on the server (X-Vault-Namespace). It is
+                      not a Kubernetes namespace.
                     maxLength: 512
                     type: string
                   skipTLSVerify:
@@ -577,8 +583,8 @@ spec:
                 - auth
                 type: object
               vaultAuthRef:
-                description: VaultAuthRef names a VaultAuth of this namespace, or
-                  NAMESPACE/NAME where that VaultAuth allows it.
+                description: VaultAuthRef names a VaultAuth in this namespace. Use
+                  NAMESPACE/NAME for one in another namespace that allows it.
                 maxLength: 317
                 minLength: 1
                 type: string
@@ -586,19 +592,20 @@ spec:
             - target
             type: object
             x-kubernetes-validations:
-            - message: give exactly one of spec.vault (server and login inline) and
+            - message: set exactly one of spec.vault (server and login inline) and
                 spec.vaultAuthRef (the name of a VaultAuth)
               rule: has(self.vault) != has(self.vaultAuthRef)
-            - message: give exactly one of spec.source and spec.sources
+            - message: set exactly one of spec.source and spec.sources
               rule: has(self.source) != has(self.sources)
           status:
             default:
               observedGeneration: -1
-            description: VaultSecretStatus says whether the target equals the source.
+            description: VaultSecretStatus reports whether the target matches the
+              source.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -664,7 +671,7 @@ spec:
                   type: string
                 type: array
               generated:
-                description: Generated lists the keys of generate that have had a
+                description: Generated lists the keys in generate that have had a
                   value. They are never generated again.
                 items:
                   description: GeneratedStatus records which version of a secret last
@@ -672,7 +679,7 @@ spec:
                   properties:
                     createdTime:
                       description: CreatedTime of that version, as the server reports
-                        it. It reveals a secret that was restored or created again.
+                        it. It is used to detect a secret that was restored or recreated.
                       type: string
                     keys:
                       description: Keys that had a value.
@@ -698,24 +705,24 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the annotation secrets.hashicorp.com/sync-now
-                  as it was when the resource was last looked at.
+                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
+                  that the operator has handled.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to equal the source. To spare the API server it moves at once
-                  when something changed, and otherwise every five minutes.
+                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
+                  every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
-                description: NextSyncTime is when the source is looked at again, if
-                  that is more than a minute off.
+                description: NextSyncTime is when the source will be checked next.
+                  It is set only if that is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               restartedMAC:
@@ -723,21 +730,21 @@ spec:
                   the last restart of rolloutRestartTargets.
                 type: string
               restartedVersion:
-                description: RestartedVersion is secretVersion at that restart.
+                description: RestartedVersion is the secretVersion at the last restart.
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is that of a restart which has not reached all workloads yet. It is tried again with the same
-                  lastRestartTime, so that those which were reached are not restarted once more.
+                  RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
+                  lastRestartTime, so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data, by which it is known to be as it was left without reading the
-                  server. Its key is in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
+                  HMAC key is stored in the target.
                 type: string
               secretVersion:
-                description: SecretVersion is the version that the target holds; empty
-                  where the engine has none.
+                description: SecretVersion is the version of the secret in the target.
+                  It is empty if the engine has no versions.
                 type: string
               sourcePath:
                 description: SourcePath is the path on the server's API that was read,
@@ -745,11 +752,12 @@ spec:
                 type: string
               staticRoles:
                 additionalProperties:
-                  description: VaultStaticCredsMetaData is what the server says of
-                    credentials that it rotates.
+                  description: VaultStaticCredsMetaData describes the rotation of
+                    static credentials, as reported by the server.
                   properties:
                     lastVaultRotation:
-                      description: LastVaultRotation in seconds since 1970.
+                      description: LastVaultRotation is the time of the last rotation,
+                        in Unix seconds.
                       format: int64
                       type: integer
                     rotationPeriod:
@@ -760,22 +768,22 @@ spec:
                       description: RotationSchedule is a cron expression.
                       type: string
                     ttl:
-                      description: TTL is the seconds until the next rotation, when
-                        it was read.
+                      description: TTL is the number of seconds that remained until
+                        the next rotation when the credentials were read.
                       format: int64
                       type: integer
                   type: object
                 description: |-
-                  StaticRoles has the rotation fields of each source that is a static role, by path. The target keeps this ttl until the
-                  next rotation.
+                  StaticRoles contains the rotation fields of each source that is a static role, by path. The ttl in the target does not
+                  change until the next rotation.
                 type: object
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
               syncedGeneration:
-                description: SyncedGeneration is the generation of the spec that the
-                  target was last filled by.
+                description: SyncedGeneration is the generation of the spec that was
+                  last synced to the target.
                 format: int64
                 type: integer
               targetResourceVersion:
@@ -784,15 +792,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets are what the resource fills or filled, and has yet to delete: KIND/NAME, such as Secret/app, in its namespace
-                  and in those of copies. What is not among them is not deleted, whatever labels it bears.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
+                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
+                  their labels.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
-                  Updates says how changes are learned of: Events (at once) or Polling (the login may not subscribe to the
-                  server's events, or the server has none).
+                  Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
+                  subscribe to events, or if the server does not support them.
                 type: string
             type: object
         required:

@@ -51,34 +51,36 @@ spec:
               several resources share.
             properties:
               allowedNamespaces:
-                description: 'AllowedNamespaces may refer to this one; * is all. Default:
-                  its own only.'
+                description: |-
+                  AllowedNamespaces lists the namespaces whose resources may refer to this SecretTransformation; "*" allows all. Default:
+                  only its own namespace.
                 items:
                   type: string
                 type: array
               excludes:
-                description: Excludes are regular expressions; keys of the source
-                  that match one go.
+                description: Excludes are regular expressions. Source keys that match
+                  one are dropped.
                 items:
                   type: string
                 maxItems: 128
                 type: array
               includes:
-                description: Includes are regular expressions; only keys of the source
-                  that match one stay.
+                description: Includes are regular expressions. Only source keys that
+                  match one are kept.
                 items:
                   type: string
                 maxItems: 128
                 type: array
               sourceTemplates:
-                description: SourceTemplates define what templates may call; they
-                  make no keys.
+                description: SourceTemplates are helper templates that other templates
+                  can call. They do not produce keys.
                 items:
-                  description: SourceTemplate is a text with {{ define }}s.
+                  description: SourceTemplate is a helper template, which can contain
+                    {{ define }} blocks.
                   properties:
                     name:
-                      description: Name by which {{ template "NAME" . }} calls the
-                        whole text.
+                      description: Name of the template. Other templates call it with
+                        {{ template "NAME" . }}.
                       type: string
                     text:
                       description: Text of the template.
@@ -109,12 +111,12 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: SecretTransformationStatus says whether all templates and
-              filters can be read.
+            description: SecretTransformationStatus reports whether all templates
+              and filters are valid.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -176,12 +178,12 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
             type: object
         required:

@@ -62,17 +62,17 @@ spec:
               that it omits are reset to their defaults.
             properties:
               adopt:
-                description: Adopt takes over what already exists on the server. Without
-                  it, the status is AlreadyExists and nothing is written.
+                description: Adopt takes over a path that already exists on the server.
+                  Without it, the status is AlreadyExists and nothing is written.
                 type: boolean
               data:
-                description: Data are further parameters of the role, with the names
-                  of the server's API.
+                description: Data contains additional parameters of the role, named
+                  as in the server's API.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               deletionPolicy:
                 description: |-
-                  DeletionPolicy says whether deleting this resource deletes its path on the server. Default: Delete for policies and
+                  DeletionPolicy specifies whether deleting this resource deletes its path on the server. Default: Delete for policies and
                   roles, Retain for everything else.
                 enum:
                 - Delete
@@ -94,12 +94,13 @@ spec:
                 maxLength: 512
                 type: string
               namespace:
-                description: 'Namespace of the server (X-Vault-Namespace), not of
-                  Kubernetes. Default: the login''s. It cannot be changed.'
+                description: |-
+                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login. It
+                  cannot be changed.
                 maxLength: 512
                 type: string
               policies:
-                description: Policies that a login with this role gets.
+                description: Policies to attach to the tokens that this role issues.
                 items:
                   type: string
                 type: array
@@ -109,8 +110,8 @@ spec:
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               secretData:
-                description: SecretData are parameters whose values come from Secrets
-                  of this namespace.
+                description: SecretData lists parameters whose values come from Secrets
+                  in this namespace.
                 items:
                   description: SecretField is a parameter whose value comes from a
                     Secret.
@@ -160,12 +161,12 @@ spec:
                 type: array
               ttl:
                 description: 'TTL of the role''s tokens, such as 24h. Default: the
-                  mount''s.'
+                  mount''s default TTL.'
                 type: string
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME where that VaultAuth allows it. Default: the one
-                  called default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+                  the VaultAuth named default in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object
@@ -185,15 +186,15 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: ManagedStatus says whether the server matches a VaultPolicy,
+            description: ManagedStatus reports whether the server matches a VaultPolicy,
               VaultAuthRole or VaultConfig.
             properties:
               applied:
                 description: Applied describes the last successful write.
                 properties:
                   fields:
-                    description: Fields that the spec set. One that is removed from
-                      the spec is reset to its default.
+                    description: Fields lists the fields that the spec set. A field
+                      that is removed from the spec is reset to its default.
                     items:
                       type: string
                     type: array
@@ -210,8 +211,8 @@ spec:
                   serverFields:
                     additionalProperties:
                       type: string
-                    description: ServerFields maps fields that the spec omits, and
-                      that are not at their default, to a hash of their value.
+                    description: ServerFields contains a hash of each field that the
+                      spec omits and that has a non-default value on the server.
                     type: object
                   writeOnlyFields:
                     description: WriteOnlyFields are fields of the spec that the server
@@ -223,8 +224,8 @@ spec:
                 - generation
                 type: object
               claim:
-                description: Claim is the path that this resource wants. It is set
-                  only if the login may write there.
+                description: Claim is the path that this resource claims. It is set
+                  only if the login is allowed to write to that path.
                 properties:
                   accessRule:
                     description: AccessRule means that the path is a policy or a role,
@@ -234,11 +235,11 @@ spec:
                     description: Address of the server.
                     type: string
                   clusterID:
-                    description: ClusterID of the server, which is the same under
-                      all its addresses.
+                    description: ClusterID identifies the server, regardless of which
+                      address is used to reach it.
                     type: string
                   namespace:
-                    description: Namespace of the server.
+                    description: Namespace on the server.
                     type: string
                   owned:
                     description: Owned means that this resource created or adopted
@@ -252,8 +253,8 @@ spec:
                 - path
                 type: object
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -317,19 +318,20 @@ spec:
                   that the operator has handled.
                 type: string
               lastSyncTime:
-                description: LastSyncTime is when the server was last known to match.
-                  It moves after a write, and otherwise every five minutes.
+                description: |-
+                  LastSyncTime is when the server was last known to match the spec. It is updated after a write, and otherwise every five
+                  minutes.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
             type: object
         required:

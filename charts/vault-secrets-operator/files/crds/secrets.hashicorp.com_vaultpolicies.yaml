@@ -61,19 +61,19 @@ spec:
             description: VaultPolicySpec describes one ACL policy.
             properties:
               adopt:
-                description: Adopt takes over what already exists on the server. Without
-                  it, the status is AlreadyExists and nothing is written.
+                description: Adopt takes over a path that already exists on the server.
+                  Without it, the status is AlreadyExists and nothing is written.
                 type: boolean
               deletionPolicy:
                 description: |-
-                  DeletionPolicy says whether deleting this resource deletes its path on the server. Default: Delete for policies and
+                  DeletionPolicy specifies whether deleting this resource deletes its path on the server. Default: Delete for policies and
                   roles, Retain for everything else.
                 enum:
                 - Delete
                 - Retain
                 type: string
               hcl:
-                description: HCL is the text of the policy, instead of rules.
+                description: HCL is the text of the policy. Set either rules or hcl.
                 minLength: 1
                 type: string
               name:
@@ -82,8 +82,9 @@ spec:
                 maxLength: 512
                 type: string
               namespace:
-                description: 'Namespace of the server (X-Vault-Namespace), not of
-                  Kubernetes. Default: the login''s. It cannot be changed.'
+                description: |-
+                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login. It
+                  cannot be changed.
                 maxLength: 512
                 type: string
               refreshAfter:
@@ -92,7 +93,7 @@ spec:
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               rules:
-                description: Rules of the policy, instead of hcl.
+                description: Rules of the policy. Set either rules or hcl.
                 items:
                   description: PolicyRule is one path block of a policy.
                   properties:
@@ -101,8 +102,8 @@ spec:
                         a request may have.
                       items:
                         description: |-
-                          PolicyParameter is a parameter that a rule allows or denies. It is not a key of a map, because Kubernetes silently
-                          drops a key that has no value.
+                          PolicyParameter is a parameter that a rule allows or denies. Parameters are a list instead of a map, because Kubernetes
+                          silently drops map keys that have no value.
                         properties:
                           name:
                             description: Name of the parameter.
@@ -133,8 +134,8 @@ spec:
                       description: DeniedParameters must not be in a request.
                       items:
                         description: |-
-                          PolicyParameter is a parameter that a rule allows or denies. It is not a key of a map, because Kubernetes silently
-                          drops a key that has no value.
+                          PolicyParameter is a parameter that a rule allows or denies. Parameters are a list instead of a map, because Kubernetes
+                          silently drops map keys that have no value.
                         properties:
                           name:
                             description: Name of the parameter.
@@ -154,8 +155,8 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     path:
-                      description: Path of the API, with the wildcards and templates
-                        that policies allow. KV version 2 has its values below MOUNT/data/.
+                      description: Path in the API, which can contain policy wildcards
+                        and templates. KV version 2 stores its values under MOUNT/data/.
                       minLength: 1
                       type: string
                     requiredParameters:
@@ -171,8 +172,8 @@ spec:
                 type: array
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth of this namespace, or NAMESPACE/NAME where that VaultAuth allows it. Default: the one
-                  called default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+                  the VaultAuth named default in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object
@@ -188,15 +189,15 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: ManagedStatus says whether the server matches a VaultPolicy,
+            description: ManagedStatus reports whether the server matches a VaultPolicy,
               VaultAuthRole or VaultConfig.
             properties:
               applied:
                 description: Applied describes the last successful write.
                 properties:
                   fields:
-                    description: Fields that the spec set. One that is removed from
-                      the spec is reset to its default.
+                    description: Fields lists the fields that the spec set. A field
+                      that is removed from the spec is reset to its default.
                     items:
                       type: string
                     type: array
@@ -213,8 +214,8 @@ spec:
                   serverFields:
                     additionalProperties:
                       type: string
-                    description: ServerFields maps fields that the spec omits, and
-                      that are not at their default, to a hash of their value.
+                    description: ServerFields contains a hash of each field that the
+                      spec omits and that has a non-default value on the server.
                     type: object
                   writeOnlyFields:
                     description: WriteOnlyFields are fields of the spec that the server
@@ -226,8 +227,8 @@ spec:
                 - generation
                 type: object
               claim:
-                description: Claim is the path that this resource wants. It is set
-                  only if the login may write there.
+                description: Claim is the path that this resource claims. It is set
+                  only if the login is allowed to write to that path.
                 properties:
                   accessRule:
                     description: AccessRule means that the path is a policy or a role,
@@ -237,11 +238,11 @@ spec:
                     description: Address of the server.
                     type: string
                   clusterID:
-                    description: ClusterID of the server, which is the same under
-                      all its addresses.
+                    description: ClusterID identifies the server, regardless of which
+                      address is used to reach it.
                     type: string
                   namespace:
-                    description: Namespace of the server.
+                    description: Namespace on the server.
                     type: string
                   owned:
                     description: Owned means that this resource created or adopted
@@ -255,8 +256,8 @@ spec:
                 - path
                 type: object
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -320,19 +321,20 @@ spec:
                   that the operator has handled.
                 type: string
               lastSyncTime:
-                description: LastSyncTime is when the server was last known to match.
-                  It moves after a write, and otherwise every five minutes.
+                description: |-
+                  LastSyncTime is when the server was last known to match the spec. It is updated after a write, and otherwise every five
+                  minutes.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
             type: object
         required:

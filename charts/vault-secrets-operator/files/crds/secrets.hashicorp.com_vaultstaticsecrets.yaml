@@ -45,8 +45,8 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: VaultStaticSecret carries a secret of a KV engine into a Kubernetes
-          Secret, and keeps it true.
+        description: VaultStaticSecret copies a KV secret into a Kubernetes Secret,
+          and keeps it in sync.
         properties:
           apiVersion:
             description: |-
@@ -66,38 +66,38 @@ spec:
           metadata:
             type: object
           spec:
-            description: VaultStaticSecretSpec says which secret of a KV engine fills
-              which Secret.
+            description: VaultStaticSecretSpec specifies which KV secret to read and
+              which Secret to write it to.
             properties:
               destination:
-                description: Destination is the Secret to fill.
+                description: Destination is the Secret to write to.
                 properties:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: Annotations of the Secret. Needs create.
+                    description: Annotations to set on the Secret. Requires create.
                     type: object
                   create:
                     default: false
                     description: |-
-                      Create makes the Secret, and keeps it: it goes with the resource. Without it the Secret must be there, and only
-                      its data is filled.
+                      Create makes the operator create and own the Secret, which is deleted with the resource. Otherwise the Secret must already
+                      exist, and only its data is written.
                     type: boolean
                   deletionPolicy:
-                    description: 'DeletionPolicy says what becomes of the Secret when
-                      the resource is deleted. Default: Delete.'
+                    description: 'DeletionPolicy specifies what happens to the Secret
+                      when the resource is deleted. Default: Delete.'
                     enum:
                     - Delete
                     - Retain
                     type: string
                   immutable:
-                    description: Immutable makes an immutable Secret; a change replaces
-                      it. Needs create.
+                    description: Immutable marks the Secret as immutable. When the
+                      data changes, the Secret is replaced. Requires create.
                     type: boolean
                   labels:
                     additionalProperties:
                       type: string
-                    description: Labels of the Secret. Needs create.
+                    description: Labels to set on the Secret. Requires create.
                     type: object
                   name:
                     description: Name of the Secret, in the namespace of the resource.
@@ -107,27 +107,29 @@ spec:
                     type: string
                   overwrite:
                     default: false
-                    description: Overwrite takes over a Secret of that name which
-                      nobody controls. Needs create.
+                    description: Overwrite takes over an existing Secret of that name
+                      if it has no controller. Requires create.
                     type: boolean
                   transformation:
-                    description: Transformation shapes the data.
+                    description: Transformation applies templates and filters to the
+                      data.
                     properties:
                       excludeRaw:
-                        description: ExcludeRaw leaves out the key _raw, which holds
-                          the server's whole answer.
+                        description: ExcludeRaw omits the key _raw, which contains
+                          the server's full response.
                         type: boolean
                       excludes:
-                        description: Excludes are regular expressions; keys of the
-                          source that match one go. ".*" leaves the templates only.
+                        description: Excludes are regular expressions. Source keys
+                          that match one are dropped. Use ".*" to keep only the keys
+                          from templates.
                         items:
                           type: string
                         maxItems: 128
                         type: array
                       includes:
                         description: |-
-                          Includes are regular expressions; only keys of the source that match one stay. Applied after excludes, and not
-                          to what templates make.
+                          Includes are regular expressions. Only source keys that match one are kept. They are applied after excludes, and do not
+                          affect keys from templates.
                         items:
                           type: string
                         maxItems: 128
@@ -147,23 +149,23 @@ spec:
                           - text
                           type: object
                         description: |-
-                          Templates maps keys of the Secret to templates. They are always rendered, and win over those of a
+                          Templates maps keys of the Secret to templates. They are always rendered, and take precedence over the templates of a
                           SecretTransformation.
                         maxProperties: 512
                         type: object
                       transformationRefs:
-                        description: TransformationRefs names SecretTransformations
-                          whose templates and filters count here too.
+                        description: TransformationRefs lists SecretTransformations
+                          whose templates and filters also apply.
                         items:
                           description: TransformationRef names a SecretTransformation.
                           properties:
                             ignoreExcludes:
-                              description: IgnoreExcludes leaves the SecretTransformation's
-                                excludes aside.
+                              description: IgnoreExcludes ignores the excludes of
+                                the SecretTransformation.
                               type: boolean
                             ignoreIncludes:
-                              description: IgnoreIncludes leaves the SecretTransformation's
-                                includes aside.
+                              description: IgnoreIncludes ignores the includes of
+                                the SecretTransformation.
                               type: boolean
                             name:
                               description: Name of the SecretTransformation.
@@ -171,18 +173,19 @@ spec:
                               type: string
                             namespace:
                               description: |-
-                                Namespace of the SecretTransformation. Default: the resource's. Another's must allow it
-                                (spec.allowedNamespaces there).
+                                Namespace of the SecretTransformation. Default: the namespace of this resource. A SecretTransformation in another
+                                namespace must list this namespace in its spec.allowedNamespaces.
                               type: string
                             templateRefs:
-                              description: 'TemplateRefs chooses templates. Default:
-                                all.'
+                              description: 'TemplateRefs selects the templates to
+                                use. Default: all.'
                               items:
-                                description: TemplateRef chooses a template of a SecretTransformation.
+                                description: TemplateRef selects a template of a SecretTransformation.
                                 properties:
                                   keyOverride:
-                                    description: 'KeyOverride is the key of the Secret.
-                                      Default: the template''s key.'
+                                    description: 'KeyOverride is the key of the Secret
+                                      that receives the result. Default: the template''s
+                                      key.'
                                     type: string
                                   name:
                                     description: 'Name of the template: its key in
@@ -200,7 +203,7 @@ spec:
                         type: array
                     type: object
                   type:
-                    description: 'Type of the Secret. Needs create. Default: Opaque.'
+                    description: 'Type of the Secret. Requires create. Default: Opaque.'
                     type: string
                 required:
                 - name
@@ -212,16 +215,16 @@ spec:
               hmacSecretData:
                 default: true
                 description: |-
-                  HMACSecretData stores a keyed hash of the data in the status, to tell drift and changes. Without it there are no
-                  restarts.
+                  HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If it is false, workloads are not
+                  restarted.
                 type: boolean
               mount:
                 description: Mount of the engine.
                 minLength: 1
                 type: string
               namespace:
-                description: 'Namespace of the engine on the server. Default: that
-                  of the VaultAuth.'
+                description: 'Namespace of the engine on the server. Default: the
+                  namespace set in the VaultAuth.'
                 type: string
               path:
                 description: Path of the secret within the engine.
@@ -229,31 +232,33 @@ spec:
                 type: string
               refreshAfter:
                 description: |-
-                  RefreshAfter is how often the source is read again: 30s, 1m, 24h. Default: 1m, or an hour
-                  while the server tells of all changes.
+                  RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m, or 1h while the server
+                  sends events for all changes.
                 pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))$
                 type: string
               restartPolicy:
-                description: RestartPolicy says when.
+                description: RestartPolicy controls when rolloutRestartTargets are
+                  restarted.
                 properties:
                   keys:
-                    description: 'Keys of the Secret whose change restarts. Default:
-                      all.'
+                    description: 'Keys lists the keys of the Secret that trigger a
+                      restart when they change. Default: all.'
                     items:
                       type: string
                     maxItems: 512
                     type: array
                   minInterval:
-                    description: MinInterval is the least time between two restarts;
-                      changes within it are answered by one restart at its end.
+                    description: MinInterval is the minimum time between two restarts.
+                      Changes during the interval cause a single restart when it ends.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
               rolloutRestartTargets:
-                description: RolloutRestartTargets are restarted when the data changed.
+                description: RolloutRestartTargets lists the workloads to restart
+                  when the data changes.
                 items:
                   description: RolloutRestartTarget is a workload to restart, as `kubectl
-                    rollout restart` does, when the Secret's data changed.
+                    rollout restart` does, when the Secret's data changes.
                   properties:
                     kind:
                       description: Kind of the workload.
@@ -270,7 +275,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     selector:
-                      description: Selector chooses workloads of the kind by their
+                      description: Selector selects workloads of this kind by their
                         labels.
                       properties:
                         matchExpressions:
@@ -320,15 +325,15 @@ spec:
                   - kind
                   type: object
                   x-kubernetes-validations:
-                  - message: give exactly one of name and selector
+                  - message: set exactly one of name and selector
                     rule: has(self.name) != has(self.selector)
                 type: array
               syncConfig:
-                description: SyncConfig says how changes are noticed.
+                description: SyncConfig controls how changes are detected.
                 properties:
                   instantUpdates:
-                    description: InstantUpdates follows the server's events, beside
-                      polling.
+                    description: InstantUpdates subscribes to the server's events,
+                      in addition to polling.
                     type: boolean
                 type: object
               type:
@@ -338,12 +343,13 @@ spec:
                 - kv-v2
                 type: string
               vaultAuthRef:
-                description: 'VaultAuthRef names a VaultAuth of this namespace, or
-                  NAMESPACE/NAME. Default: the operator''s default.'
+                description: |-
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
+                  the VaultAuth named default in the operator's namespace.
                 type: string
               version:
-                description: 'Version of the secret to read, of kv-v2 only. Default:
-                  the latest.'
+                description: 'Version of the secret to read. It applies only to kv-v2.
+                  Default: the latest.'
                 minimum: 0
                 type: integer
             required:
@@ -355,12 +361,12 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: VaultStaticSecretStatus says whether the destination equals
+            description: VaultStaticSecretStatus reports whether the destination matches
               the source.
             properties:
               conditions:
-                description: Conditions hold Ready, with a message that names what
-                  is wrong and how to cure it.
+                description: Conditions contains the Ready condition. Its message
+                  describes any problem and how to fix it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -420,7 +426,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastGeneration:
-                description: LastGeneration is observedGeneration, by its older name.
+                description: LastGeneration is an older name for observedGeneration.
                 format: int64
                 type: integer
               lastRestartTime:
@@ -429,24 +435,24 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the annotation secrets.hashicorp.com/sync-now
-                  as it was when the resource was last looked at.
+                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
+                  that the operator has handled.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to equal the source. To spare the API server it moves at once
-                  when something changed, and otherwise every five minutes.
+                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
+                  every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
-                description: NextSyncTime is when the source is looked at again, if
-                  that is more than a minute off.
+                description: NextSyncTime is when the source will be checked next.
+                  It is set only if that is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 take a resource without a status for ready.
+                  resource, because Flux and Helm 4 treat a resource without a status as ready.
                 format: int64
                 type: integer
               restartedMAC:
@@ -454,33 +460,33 @@ spec:
                   the last restart of rolloutRestartTargets.
                 type: string
               restartedVersion:
-                description: RestartedVersion is secretVersion at that restart.
+                description: RestartedVersion is the secretVersion at the last restart.
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is that of a restart which has not reached all workloads yet. It is tried again with the same
-                  lastRestartTime, so that those which were reached are not restarted once more.
+                  RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
+                  lastRestartTime, so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data, by which it is known to be as it was left without reading the
-                  server. Its key is in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
+                  HMAC key is stored in the target.
                 type: string
               secretVersion:
-                description: SecretVersion is the version that the target holds; empty
-                  where the engine has none.
+                description: SecretVersion is the version of the secret in the target.
+                  It is empty if the engine has no versions.
                 type: string
               sourcePath:
                 description: SourcePath is the path on the server's API that was read,
                   such as secret/data/longhorn-r2.
                 type: string
               status:
-                description: 'Status is Valid, or one word that says what is wrong:
-                  the reason of the Ready condition.'
+                description: 'Status is the reason of the Ready condition: Valid,
+                  or one word that names the problem.'
                 type: string
               syncedGeneration:
-                description: SyncedGeneration is the generation of the spec that the
-                  target was last filled by.
+                description: SyncedGeneration is the generation of the spec that was
+                  last synced to the target.
                 format: int64
                 type: integer
               targetResourceVersion:
@@ -489,15 +495,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets are what the resource fills or filled, and has yet to delete: KIND/NAME, such as Secret/app, in its namespace
-                  and in those of copies. What is not among them is not deleted, whatever labels it bears.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
+                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
+                  their labels.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
-                  Updates says how changes are learned of: Events (at once) or Polling (the login may not subscribe to the
-                  server's events, or the server has none).
+                  Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
+                  subscribe to events, or if the server does not support them.
                 type: string
             type: object
         required:
