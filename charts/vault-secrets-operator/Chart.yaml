@@ -1,6 +1,6 @@
 apiVersion: v2
 name: vault-secrets-operator
-description: Strongroom's operator, which carries secrets from a Strongroom or Vault server into Kubernetes Secrets and keeps them true
+description: Strongroom's operator, which syncs secrets from a Strongroom or Vault server into Kubernetes Secrets
 type: application
 version: 0.1.0
 appVersion: 0.1.0-dev

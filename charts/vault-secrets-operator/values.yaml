@@ -1,5 +1,6 @@
-# What can be set, with its defaults. Values written for HashiCorp's chart of the same name mean the same here; those that this operator has no use for
-# are accepted, and say so. An empty (null) value means the default. Inside resources, security contexts and the dashboard's labels, it removes that key.
+# The chart's values and their defaults. Values written for HashiCorp's chart of the same name have the same meaning here. Values that this operator
+# does not use are accepted with a warning. An empty (null) value selects the default. Inside resources, security contexts and the dashboard's
+# labels, null removes the key.
 
 global:
   # The chart refuses an image that looks like HashiCorp's. Set true if your copy of Strongroom's image has such a name or tag.
@@ -8,9 +9,9 @@ global:
 nameOverride: ""
 fullnameOverride: ""
 
-# The namespaces whose resources the operator serves; all of them by default. With a list, the operator gets Roles in these namespaces and no rights over the
-# cluster: they must exist before, and the operator must be restarted to learn of more. The hook that upgrades the definitions of the operator's kinds needs
-# rights over the cluster, so it is left out then: whoever administers the cluster upgrades them (files/crds/ of this chart).
+# The namespaces that the operator watches. Default: all. With a list, the operator gets Roles in these namespaces and no cluster-wide permissions.
+# The namespaces must already exist, and adding one requires a restart of the operator. The hook that upgrades the CRDs needs cluster-wide
+# permissions, so it is omitted. A cluster administrator must then upgrade the CRDs from files/crds/ in this chart.
 watchNamespaces: []
 
 # Turns on VaultPolicy, VaultAuthRole and VaultConfig, which manage policies, roles and mounts with the login of a VaultAuth (docs/guides/config-resources.md).
@@ -18,13 +19,14 @@ configResources:
   enabled: false
 
 controller:
-  # More than one stands by: the one that holds the Lease works.
+  # Only the replica that holds the Lease is active. The others are on standby.
   replicas: 1
 
-  # With more than one, all replicas work, each on some of these parts of the namespaces; twice the replicas is a good number. To change it, stop all replicas first.
+  # With more than one shard, all replicas are active, and each handles a part of the namespaces. Twice the number of replicas is a good value. Stop
+  # all replicas before you change it.
   shards: 1
 
-  # Of the Deployment. With one replica, RollingUpdate has the next one start, and wait for the Lease, before the old one ends.
+  # The Deployment's update strategy. With one replica, RollingUpdate starts the new pod, which waits for the Lease, before it stops the old pod.
   strategy: {}
 
   priorityClassName: ""
@@ -32,7 +34,7 @@ controller:
   nodeSelector: {}
   tolerations: []
   affinity: {}
-  # A constraint without a labelSelector gets that of the operator's pods.
+  # A constraint without a labelSelector selects the operator's pods.
   topologySpreadConstraints: []
 
   # Set one limit, as a number or a percentage. 0 means not set. Without a limit, one pod may be unavailable.
@@ -41,12 +43,12 @@ controller:
     maxUnavailable: 0
     minAvailable: 0
 
-  # As a list of names, or of maps with a name.
+  # A list of names, or of maps with a name.
   imagePullSecrets: []
 
-  # Of the pods and the Deployment.
+  # Labels for the pods and the Deployment.
   extraLabels: {}
-  # Of the pods.
+  # Annotations for the pods.
   annotations: {}
 
   serviceAccount:
@@ -57,19 +59,19 @@ controller:
     labels: {}
 
   rbac:
-    # The names of the service accounts that logins may use, in any namespace that is served; all by default. A list limits the operator's right to request
-    # their tokens to these.
+    # The service accounts that logins can use, by name, in any watched namespace. Default: all. With a list, the operator can request tokens only
+    # for these service accounts.
     serviceAccountNames: []
-    # ClusterRoles for people, beside the operator's own: who may see, or edit, which of its kinds. A list of kinds such as VaultAuth, or of "*" for all.
+    # Additional ClusterRoles that let users view or edit the operator's resources. Each is a list of kinds, such as VaultAuth, or ["*"] for all.
     clusterRoleAggregation:
       viewerRoles: []
       editorRoles: []
-      # Adds them to the cluster's own roles view and edit.
+      # Aggregates these roles into the built-in ClusterRoles view and edit.
       userFacingRoles:
         view: false
         edit: false
 
-  # Together they satisfy Pod Security's restricted profile.
+  # These two security contexts satisfy the restricted Pod Security profile.
   podSecurityContext:
     runAsNonRoot: true
     seccompProfile:
@@ -92,23 +94,25 @@ controller:
       level: info
       # json or text
       format: json
-      # Accepted for HashiCorp's chart, and without effect: times are RFC 3339, and no stack traces are logged.
+      # Accepted for compatibility with HashiCorp's chart, but ignored. Times are always RFC 3339, and stack traces are not logged.
       timeEncoding: rfc3339
       stacktraceLevel: panic
 
-    # How many resources of each kind are worked on at a time; the operator's default is 16.
+    # How many resources of each kind are reconciled concurrently. The operator's default is 16.
     maxConcurrentReconciles:
 
-    # Requests to the API server: a second in the long run, and at once. The operator's defaults are 500 and 1000: API priority and fairness shares the API server.
+    # Rate limit for requests to the API server: the average per second, and the burst. The operator's defaults are 500 and 1000, because API
+    # Priority and Fairness already protects the API server.
     kubeClient:
       qps:
       burst:
 
-    # Further environment variables and arguments. Variables that begin with VAULT_ are dropped by the operator: a resource names its server itself.
+    # Additional environment variables and arguments. The operator ignores variables that begin with VAULT_, because each resource specifies its own
+    # server.
     extraEnv: []
     extraArgs: []
 
-    # As in a pod's specification.
+    # Same format as in a pod spec.
     volumes: []
     volumeMounts: []
 
@@ -120,33 +124,35 @@ controller:
         cpu: 500m
         memory: 256Mi
 
-    # allowDefaultGlobals lets VaultAuths inherit from the VaultAuthGlobal called default, where they ask for it without a name.
+    # allowDefaultGlobals lets a VaultAuth inherit from the VaultAuthGlobal named default without naming it.
     globalVaultAuthOptions:
       allowDefaultGlobals: false
 
-    # excludeRaw leaves the key _raw, the server's whole answer, out of every Secret, whatever its resource says.
+    # excludeRaw omits the key _raw (the server's full response) from every Secret, regardless of the resource's settings.
     globalTransformationOptions:
       excludeRaw: false
 
-    # What this cluster is to be called in the server's web UI. With a name, each server is told which resources use its secrets, and how they are: kinds, names,
-    # paths, versions and states, never a value. Without one nothing is told.
+    # The name of this cluster in the server's web UI. If it is set, the operator reports to each server which resources use its secrets. Reports
+    # contain kinds, names, paths, versions and states, but never values. If it is empty, nothing is reported.
     reportAs: ""
 
-    # Accepted for HashiCorp's chart, and without effect in this version: logins are shared by all who use the same VaultAuth, are kept in memory only, and are never
-    # written to the cluster; a failure is tried again after half a second and then ever later, within 15 seconds of a server's return.
+    # Accepted for compatibility with HashiCorp's chart, but ignored. Resources that use the same VaultAuth share a login, which is kept only in
+    # memory and never written to the cluster. Failures are retried after half a second, and then with increasing delays. The operator retries
+    # within 15 seconds after a server recovers.
     clientCache: {}
     backoffOnSecretSourceError: {}
 
   terminationGracePeriodSeconds: 120
 
-  # Of the cluster's names, where it is not cluster.local.
+  # The cluster's DNS domain.
   kubernetesClusterDomain: cluster.local
 
-  # Accepted for HashiCorp's chart, and without effect: no hook runs before the operator is removed; it ends its own logins when it stops.
+  # Accepted for compatibility with HashiCorp's chart, but ignored. There is no pre-delete hook, because the operator revokes its own tokens when it
+  # stops.
   preDeleteHookTimeoutSeconds: 120
   kubeRbacProxy: {}
 
-# The Service at which Prometheus finds the operator's metrics. They hold no secrets and are served over plain HTTP.
+# The Service that exposes the operator's metrics to Prometheus. The metrics contain no secrets and are served over plain HTTP.
 metricsService:
   type: ClusterIP
   ports:
@@ -164,14 +170,14 @@ defaultVaultConnection:
   caCertSecret: ""
   tlsServerName: ""
   skipTLSVerify: false
-  # Of one request, such as 10s.
+  # Timeout of each request, such as 10s.
   timeout: ""
   headers: {}
 
-# A VaultAuth called default in the release's namespace. Resources of other namespaces refer to it as NAMESPACE/default, if allowedNamespaces lets them.
+# A VaultAuth called default in the release's namespace. Resources in allowedNamespaces can refer to it as NAMESPACE/default.
 defaultAuthMethod:
   enabled: false
-  # On the server, not of Kubernetes.
+  # The namespace on the server. It is not a Kubernetes namespace.
   namespace: ""
   # Kubernetes namespaces, or "*".
   allowedNamespaces: []
@@ -182,13 +188,13 @@ defaultAuthMethod:
     role: ""
     serviceAccount: default
     tokenAudiences: []
-  # Of Secrets in the namespaces of the resources that log in: its key jwt, or the service account's token.
+  # secretRef names a Secret with the key jwt, in the namespace of each resource that logs in. Without it, the service account's token is used.
   jwt:
     role: ""
     secretRef: ""
     serviceAccount: default
     tokenAudiences: []
-  # Of Secrets in the namespaces of the resources that log in: its key id.
+  # secretRef names a Secret with the secret ID under the key id, in the namespace of each resource that logs in.
   appRole:
     roleId: ""
     secretRef: ""
@@ -197,7 +203,7 @@ defaultAuthMethod:
     enabled: false
     name: ""
     namespace: ""
-    # true: without a name, use the one called default. Needs controller.manager.globalVaultAuthOptions.allowDefaultGlobals.
+    # If true and name is empty, use the VaultAuthGlobal named default. Requires controller.manager.globalVaultAuthOptions.allowDefaultGlobals.
     allowDefault:
     # union (or merge), replace or none.
     mergeStrategy:
@@ -210,7 +216,7 @@ telemetry:
   # For the Prometheus operator, which must be installed.
   serviceMonitor:
     enabled: false
-    # Labels of the ServiceMonitor, by which a Prometheus selects it. Default: release=prometheus.
+    # Labels that Prometheus uses to select the ServiceMonitor. Default: release=prometheus.
     selectors: {}
     scheme: http
     port: http
@@ -221,7 +227,7 @@ telemetry:
   # A ConfigMap with the Grafana dashboard, which Grafana's sidecar finds by its label.
   dashboard:
     enabled: false
-    # Default: the release's.
+    # Default: the release's namespace.
     namespace: ""
     labels:
       grafana_dashboard: "1"
@@ -230,25 +236,25 @@ telemetry:
   # A PrometheusRule, for the Prometheus operator, which must be installed.
   alerts:
     enabled: false
-    # Labels of the PrometheusRule, by which a Prometheus selects it.
+    # Labels that Prometheus uses to select the PrometheusRule.
     selectors: {}
-    # Labels of the alerts, by which an Alertmanager routes them.
+    # Labels that Alertmanager uses to route the alerts.
     labels: {}
-    # How long a resource may have a problem of its own, and a server be out, before it is told.
+    # How long a resource can fail, and how long a server can be unavailable, before an alert fires.
     problemFor: 15m
     outageFor: 2m
-    # How old the last success of a resource that is looked at regularly may be: more than the longest refreshAfter, and than the hour after which one
-    # that learns of changes by events is looked at.
+    # Maximum time since a resource last synced successfully. It must exceed the longest refreshAfter. It must also exceed one hour, which is the
+    # polling interval of resources that receive events.
     staleAfterSeconds: 7200
-    # Further rules.
+    # Additional rules.
     rules: []
 
 crds:
-  # Creates the definitions of the operator's kinds that the cluster lacks. The chart never deletes a definition.
+  # Creates the operator's CRDs that are missing from the cluster. The chart never deletes a CRD.
   install: true
 
 hooks:
-  # Before an install or upgrade, a Job upgrades the definitions that the cluster already has, also those of HashiCorp's operator.
+  # Before an install or upgrade, a Job upgrades the CRDs that already exist, including those of HashiCorp's operator.
   upgradeCRDs:
     enabled: true
     backoffLimit: 5
@@ -261,10 +267,10 @@ hooks:
       cpu: 500m
       memory: 128Mi
 
-# helm test asks whether the API server serves the operator's kinds and the operator answers.
+# helm test checks that the API server serves the operator's CRDs and that the operator responds.
 tests:
   enabled: true
 
-# Not shipped yet; true is refused.
+# Not supported by this chart. Setting it to true is an error.
 csi:
   enabled: false

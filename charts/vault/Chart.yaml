@@ -2,7 +2,7 @@ apiVersion: v2
 name: vault
 version: 0.1.0
 appVersion: 0.1.0-dev
-description: Strongroom, a secrets server that clients, charts and manifests made for Vault work with
+description: Strongroom, a secrets server that is compatible with Vault's clients, charts and manifests
 type: application
 kubeVersion: ">= 1.20.0-0"
 keywords: [strongroom, vault, secrets, security, encryption]

@@ -1,15 +1,15 @@
-# What the chart can be told, and what it does when it is told nothing. The names and meanings are those of the widely used Vault chart (0.34), so that a
-# values file written for it can be used here; what is new stands under server.tls and server.peerUnseal. Where a value is "YAML or a string", a string is
-# a template: it may use {{ .Release.Name }} and the like.
+# The chart's values and their defaults. Names and meanings match the widely used Vault chart (0.34), so you can use a values file written for that
+# chart. The additions include server.tls and server.peerUnseal. Where a value is "YAML or a string", the string is rendered as a template and can
+# use expressions such as {{ .Release.Name }}.
 #
-# An empty (null) value means the default. It means "none" only for server.affinity, injector.affinity, server.networkPolicy.ingress, and the requests and
-# limits of injector.agentDefaults.
+# An empty (null) value selects the default. It means "none" only for server.affinity, injector.affinity, server.networkPolicy.ingress, and the
+# requests and limits of injector.agentDefaults.
 
 global:
-  # Off renders nothing, except what is switched on with true below.
+  # If false, only the components that are explicitly set to true below are installed.
   enabled: true
 
-  # Where everything goes; empty is the namespace that helm is given.
+  # The namespace to install into. Default: the release's namespace.
   namespace: ""
 
   # Secrets for pulling images: names, or maps with a name.
@@ -18,40 +18,41 @@ global:
   # The chart refuses images that look like HashiCorp's or OpenBao's. Set true if your copy of Strongroom's image has such a name or tag.
   skipImageCheck: false
 
-  # Says that the servers speak plain HTTP. With false, write the listener's certificates into the configuration yourself;
-  # server.tls does both for you, and makes the certificates.
+  # Whether the servers use plain HTTP. If you set it to false, add the listener's certificates to the configuration yourself. server.tls does both
+  # for you, and also generates the certificates.
   tlsDisable: true
 
-  # The address of a server that is elsewhere. None is installed then, only the service account that it checks logins with.
+  # The address of an external server. If it is set, the chart installs no server, only the service account that the server uses to verify logins.
   externalVaultAddr: ""
 
-  # OpenShift: leaves the security contexts to it, and renders server.route instead of server.ingress.
+  # Lets OpenShift assign the security contexts, and renders server.route instead of server.ingress.
   openshift: false
 
   serverTelemetry:
     # The same as serverTelemetry.serviceMonitor.enabled.
     prometheusOperator: false
 
-# The agent injector: pods with the annotation vault.hashicorp.com/agent-inject get an agent, which writes secrets into files in memory.
+# The agent injector. It adds an agent to pods with the annotation vault.hashicorp.com/agent-inject. The agent writes secrets to in-memory files.
 injector:
-  # true, false, or "-" for what global.enabled says. Empty is false, unlike in HashiCorp's chart, but helm upgrade from that chart keeps its injector.
+  # true, false, or "-" to follow global.enabled. Empty means false, unlike in HashiCorp's chart. However, helm upgrade from that chart keeps its
+  # injector.
   enabled: ""
 
-  # Every replica renews the certificate: there is no leader, so that leaderElector.enabled changes nothing.
+  # Every replica renews the certificate. There is no leader, so leaderElector.enabled has no effect.
   replicas: 1
   leaderElector:
     enabled: true
 
   port: 8080
 
-  # Metrics for Prometheus at /metrics of that port.
+  # Serves Prometheus metrics at /metrics on that port.
   metrics:
     enabled: false
 
-  # An older name of global.externalVaultAddr.
+  # An older name for global.externalVaultAddr.
   externalVaultAddr: ""
 
-  # The image of the injector, and that of the agents. Without a repository, they have the server's repository and, by default, its tag.
+  # The images of the injector and of the agents. If repository is empty, they use the server's repository and, by default, its tag.
   image:
     repository: ""
     tag: ""
@@ -60,11 +61,11 @@ injector:
     repository: ""
     tag: ""
 
-  # auto: agents are init containers that stay, where every node knows them (Kubernetes 1.32 and newer; set true for 1.29 and newer, if all nodes are
-  # as new). Jobs end then, and secrets are there before the application starts. false: an init container and a sidecar.
+  # Runs agents as native sidecars, so that Jobs can complete and secrets exist before the application starts. auto enables them on Kubernetes 1.32
+  # and newer. Set true if the cluster and all its nodes run 1.29 or newer. false uses an init container and a regular sidecar.
   nativeSidecars: auto
 
-  # What agents have whose pod does not say it. Empty requests and limits are none.
+  # Defaults for agents, which a pod's annotations can override. An empty request or limit is not set.
   agentDefaults:
     cpuLimit: 500m
     cpuRequest: 250m
@@ -72,7 +73,7 @@ injector:
     memRequest: 64Mi
     ephemeralLimit: ""
     ephemeralRequest: ""
-    # The form of secrets without a template: map or json.
+    # The format of secrets that have no template: map or json.
     template: map
     templateConfig:
       exitOnRetryFailure: true
@@ -97,19 +98,19 @@ injector:
     successThreshold: 1
     timeoutSeconds: 5
 
-  # Where the auth method for Kubernetes is mounted.
+  # The mount path of the Kubernetes auth method.
   authPath: auth/kubernetes
 
   # trace, debug, info, warn or error; standard or json.
   logLevel: info
   logFormat: standard
 
-  # Agents revoke their token when their pod ends.
+  # Agents revoke their token when their pod stops.
   revokeOnShutdown: false
 
   webhook:
-    # Fail: an annotated pod waits for an injector that is away. Ignore: it starts without secrets. Empty is Fail, and Ignore before Kubernetes 1.30,
-    # where the injector is asked about every pod.
+    # What happens to an annotated pod while the injector is unreachable. With Fail, the pod waits. With Ignore, it starts without secrets. The
+    # default is Fail, except before Kubernetes 1.30, where the webhook is called for every pod and the default is Ignore.
     failurePolicy: ""
     matchPolicy: Exact
     timeoutSeconds: 30
@@ -117,7 +118,7 @@ injector:
     namespaceSelector: {}
     # matchLabels:
     #   sidecar-injector: enabled
-    # The injector's own pods must not need an injector.
+    # Excludes the injector's own pods, so that they can start without an injector.
     objectSelector: |
       matchExpressions:
         - key: app.kubernetes.io/name
@@ -126,31 +127,31 @@ injector:
             - {{ template "vault.name" . }}-agent-injector
     annotations: {}
 
-  # Older names of the same under webhook.
+  # Older names for the values under webhook.
   failurePolicy: ""
   namespaceSelector: {}
   objectSelector: {}
   webhookAnnotations: {}
 
-  # The certificate of the webhook. Without a Secret the injector makes and renews it.
+  # The webhook's certificate. If secretName is empty, the injector generates and renews it.
   certs:
     secretName: null
-    # PEM, as it is or in base64: the authority of the certificate. Empty where cert-manager fills it in, by an annotation of the webhook.
+    # The CA certificate, in PEM or base64-encoded PEM. Leave it empty if cert-manager injects it through an annotation on the webhook.
     caBundle: ""
     certName: tls.crt
     keyName: tls.key
 
-  # Whole security contexts instead of the chart's, which pass Pod Security's "restricted". YAML or a string.
+  # These replace the chart's security contexts, which satisfy the restricted Pod Security profile. YAML or a string.
   securityContext:
     pod: {}
     container: {}
 
   resources: {}
 
-  # Options of `vault injector`, such as AGENT_INJECT_TLS_MIN_VERSION. What is set here replaces what the chart would set.
+  # Options of `vault injector`, such as AGENT_INJECT_TLS_MIN_VERSION. They override the variables that the chart sets.
   extraEnvironmentVars: {}
 
-  # Which nodes. YAML or a string. Replicas are on several nodes, if there are.
+  # Pod scheduling. YAML or a string. By default, replicas are spread across nodes where possible.
   affinity: |
     podAntiAffinity:
       preferredDuringSchedulingIgnoredDuringExecution:
@@ -171,7 +172,7 @@ injector:
   annotations: {}
   extraLabels: {}
 
-  # For clusters whose API server does not reach pods.
+  # For clusters whose API server cannot reach the pod network.
   hostNetwork: false
 
   # YAML or a string.
@@ -186,32 +187,33 @@ injector:
   # YAML or a string.
   strategy: {}
 
-# Volumes of secrets. docs/guides/volumes.md explains them. Their pods need folders of the node, so their namespace must allow what Pod Security calls privileged.
+# Secrets as volumes; see docs/guides/volumes.md. These pods mount host directories, so their namespace must allow the privileged Pod Security
+# level.
 csi:
   # The provider "vault" for the Secrets Store CSI driver, on each node. Install the driver first: https://secrets-store-csi-driver.sigs.k8s.io
   enabled: false
 
-  # Strongroom's own driver, for volumes that follow every change. It needs no other.
+  # Strongroom's own CSI driver, which updates volumes whenever a secret changes. It does not need another driver.
   driver:
     enabled: false
-    # What pods call it. A second release, for another server, needs another name.
+    # The driver name that pods refer to. A second release, for another server, needs a different name.
     name: csi.strongroom
-    # Whom the service account tokens are for that pods log in with. The auth method's role must have the same audience, or none of both.
+    # The audience of the service account tokens that pods log in with. The auth method's role must have the same audience, or both must be empty.
     audience: ""
 
-  # Empty is the servers' image, which has both programs.
+  # Default: the server image, which contains both the provider and the driver.
   image:
     repository: ""
     tag: ""
     pullPolicy: IfNotPresent
 
-  # Volumes and mounts as in a pod's specification, such as certificates that a SecretProviderClass names.
+  # Volumes and mounts, as in a pod spec. Use them for files such as the certificates that a SecretProviderClass refers to.
   volumes: null
   volumeMounts: null
 
   resources: {}
 
-  # The Secret with the key of the version numbers that the driver stores. The provider creates it.
+  # The Secret with the HMAC key for the secret versions that the driver stores. The provider creates it.
   hmacSecretName: ""
 
   hostNetwork: false
@@ -221,18 +223,18 @@ csi:
       type: RollingUpdate
       maxUnavailable: ""
     annotations: {}
-    # Where the driver looks for providers, and where the kubelet keeps pods: folders of the node.
+    # The host directories where the driver looks for providers and where the kubelet stores pod data.
     providersDir: /etc/kubernetes/secrets-store-csi-providers
     kubeletRootDir: /var/lib/kubelet
     extraLabels: {}
-    # YAML or a string. By default the provider is root without any capability, on a read-only file system.
+    # YAML or a string. By default, the provider runs as root with no capabilities and a read-only file system.
     securityContext:
       pod: {}
       container: {}
 
   pod:
     annotations: {}
-    # Which nodes. YAML or a string.
+    # Pod scheduling. YAML or a string.
     tolerations: []
     nodeSelector: {}
     affinity: {}
@@ -257,15 +259,15 @@ csi:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # trace, debug, info, warn or error. debug is an older way to say logLevel: debug.
+  # trace, debug, info, warn or error. debug: true is an older form of logLevel: debug.
   logLevel: info
   debug: false
 
-  # More arguments of "vault csi-provider".
+  # Additional arguments for "vault csi-provider".
   extraArgs: []
 
 server:
-  # true, false, or "-" for what global.enabled says.
+  # true, false, or "-" to follow global.enabled.
   enabled: "-"
 
   # In all images, the tag may be a digest (sha256:…), or end with one (TAG@sha256:…).
@@ -274,38 +276,39 @@ server:
     tag: 0.1.0-dev
     pullPolicy: IfNotPresent
 
-  # Parallel: the servers need not start in order.
+  # With Parallel, the servers do not have to start in order.
   podManagementPolicy: Parallel
 
-  # How an upgrade replaces pods. OnDelete leaves it to you: delete the standbys' pods one by one, each unsealed before the next, and the active one's
-  # last. RollingUpdate is safe where pods unseal by themselves. Empty is RollingUpdate with server.peerUnseal, and OnDelete without.
-  # With server.peerUnseal, helm install leaves it OnDelete until the first upgrade, so that --wait does not wait for sealed servers.
+  # How an upgrade replaces pods. With OnDelete, you delete the standby pods one by one, unsealing each before the next, and delete the active pod
+  # last. RollingUpdate is safe if pods unseal automatically. The default is RollingUpdate with server.peerUnseal, and OnDelete otherwise. With
+  # server.peerUnseal, helm install uses OnDelete until the first upgrade, so that --wait does not wait for sealed servers.
   updateStrategyType: ""
 
-  # Under Argo CD, set it while you take over a release of HashiCorp's chart: the chart then refuses values with which the takeover would fail.
-  # helm upgrade detects a takeover by itself. See docs/guides/take-over-in-place.md.
+  # With Argo CD, set this while you take over a release of HashiCorp's chart. The chart then rejects values that would make the takeover fail. helm
+  # upgrade detects a takeover automatically. See docs/guides/take-over-in-place.md.
   takeover: false
 
-  # trace, debug, info, warn or error; empty leaves it to the configuration.
+  # trace, debug, info, warn or error. If empty, the server configuration sets the level.
   logLevel: ""
   # standard or json.
   logFormat: ""
 
-  # What a new cluster is made of: initialize "…" { request "…" { … } } blocks in HCL, which end the configuration. No template, so that a policy's
-  # {{identity.entity.id}} stays as it is; secrets come from extraSecretEnvironmentVars or mounted files by eval_source. See docs/operations/declarative.md.
+  # The initial setup of a new cluster: initialize "…" { request "…" { … } } blocks in HCL, which are appended to the configuration. This value is
+  # not rendered as a template, so {{identity.entity.id}} in a policy is preserved. Use eval_source to read secrets from extraSecretEnvironmentVars
+  # or mounted files. See docs/operations/declarative.md.
   initialize: ""
 
   # The bucket from which an empty cluster restores itself. Servers that have data ignore it. See docs/operations/backup.md.
   restore:
-    # s3://BUCKET/PREFIX; empty: no restore.
+    # s3://BUCKET/PREFIX. Empty disables the restore.
     url: ""
-    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_ENDPOINT_URL and AWS_REGION. Schedules without their own
-    # credentials use it too. Empty: the pod's identity.
+    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_ENDPOINT_URL and AWS_REGION. Snapshot schedules without their
+    # own credentials use it too. If empty, the pod's identity is used.
     secretName: ""
     # These take precedence over the Secret.
     endpoint: ""
     region: ""
-    # Restore the last snapshot before this time (RFC 3339), and not the newest.
+    # Restore the last snapshot before this time (RFC 3339) instead of the newest.
     at: ""
     # Needed only if the prefix has snapshots of several clusters.
     clusterId: ""
@@ -313,7 +316,7 @@ server:
   # Requests and limits of the server's container. A request of 256Mi and 250m is a good start.
   resources: {}
 
-  # From outside by an Ingress. On OpenShift, see route.
+  # Exposes the servers through an Ingress. On OpenShift, use route.
   ingress:
     enabled: false
     labels: {}
@@ -321,12 +324,12 @@ server:
     annotations: {}
     ingressClassName: ""
     pathType: Prefix
-    # Leads to the active server where there are several; false: to any of them.
+    # With several servers, routes to the active one. If false, routes to any server.
     activeService: true
     hosts:
       - host: chart-example.local
-        paths: [] # none: /
-    # Put before the paths of every host, as they are.
+        paths: [] # default: /
+    # Inserted unchanged before the paths of every host.
     extraPaths: []
     # - path: /*
     #   backend:
@@ -339,14 +342,14 @@ server:
     #   hosts:
     #     - chart-example.local
 
-  # From outside by a Gateway.
+  # Exposes the servers through a Gateway.
   httproute:
     enabled: false
     labels: {}
     # YAML or a string.
     annotations: {}
     activeService: true
-    # The Gateways that it is attached to.
+    # The Gateways that the route attaches to.
     parentRefs: []
     # - name: gateway
     #   namespace: gateways
@@ -359,10 +362,10 @@ server:
         value: /
     filters: []
     timeouts: {}
-    # Whole rules, before the one to the servers.
+    # Complete rules, inserted before the rule that routes to the servers.
     additionalRules: []
 
-  # From outside by an OpenShift route.
+  # Exposes the servers through an OpenShift route.
   route:
     enabled: false
     activeService: true
@@ -373,34 +376,35 @@ server:
     tls:
       termination: passthrough
 
-  # Lines of the pods' /etc/hosts.
+  # Entries for the pods' /etc/hosts.
   hostAliases: []
   # - ip: 127.0.0.1
   #   hostnames:
   #     - chart-example.local
 
-  # Binds the service account to system:auth-delegator: logins by Kubernetes and server.peerUnseal ask Kubernetes whose a token is.
+  # Binds the service account to system:auth-delegator. The Kubernetes auth method and server.peerUnseal need it to review tokens.
   authDelegator:
     enabled: true
     # Also lets it get namespaces, which Kubernetes roles with bound_service_account_namespace_selector need.
     readNamespaces: false
 
-  # Containers that run before the server, and beside it, as in a pod's specification.
+  # Init containers and sidecars, as in a pod spec.
   extraInitContainers: null
   extraContainers: null
 
-  # Lets the containers beside it see and signal the server's process.
+  # Lets sidecars see and signal the server's process.
   shareProcessNamespace: false
 
-  # More arguments of "vault server", in one string.
+  # Additional arguments for "vault server", in one string.
   extraArgs: ""
 
-  # More ports of the server's container.
+  # Additional ports for the server's container.
   extraPorts: null
   # - containerPort: 8300
   #   name: monitoring
 
-  # Ready is unsealed, unless you give a path. Where clients need a certificate, or VAULT_ADDR is set, "vault status" finds out.
+  # A server is ready when it is unsealed, unless you set a path. If clients need a certificate, or VAULT_ADDR is set, the probe runs "vault
+  # status".
   readinessProbe:
     enabled: true
     # path: /v1/sys/health?standbyok=true
@@ -411,10 +415,11 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # Restarts a server that fails it. A sealed server fails this path: add &sealedcode=204&uninitcode=204 unless yours unseal by themselves.
+  # Restarts a server that fails the probe. A sealed server fails with this path, so add &sealedcode=204&uninitcode=204 unless your servers unseal
+  # automatically.
   livenessProbe:
     enabled: false
-    # A command instead of the request.
+    # A command to run instead of the HTTP request.
     execCommand: []
     path: /v1/sys/health?standbyok=true
     port: 8200
@@ -424,40 +429,40 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # How long a server has from being told to stop, in seconds, preStop included. It rarely needs more than preStop and a second.
-  # One that is killed earlier may not have handed over leadership, or left the cluster when it was scaled away.
+  # Seconds that a server has to shut down, including preStop. It rarely needs more than one second after preStop. A server that is killed earlier
+  # may not have transferred leadership, or may not have left the cluster after a scale-down.
   terminationGracePeriodSeconds: 30
 
-  # How long it waits, for its address to leave the Services, before it hands over leadership and stops.
+  # How long a server waits for its address to be removed from the Services before it transfers leadership and stops.
   preStopSleepSeconds: 5
 
-  # A command instead of that wait and the SIGTERM.
+  # A command that replaces this wait and the SIGTERM.
   preStop: []
 
-  # A command after the container's start.
+  # A command to run after the container starts.
   postStart: []
 
-  # Environment of the server. What is set here replaces what the chart would set.
+  # Environment variables for the server. They override the variables that the chart sets.
   extraEnvironmentVars: {}
   # VAULT_TRANSIT_SEAL_KEY_NAME: autounseal
 
-  # The same from Secrets.
+  # Environment variables whose values come from Secrets.
   extraSecretEnvironmentVars: []
   # - envName: VAULT_TOKEN
   #   secretName: transit
   #   secretKey: token
 
-  # Secrets and ConfigMaps that are mounted at /vault/userconfig/NAME. An older way to say volumes and volumeMounts.
+  # Secrets and ConfigMaps to mount at /vault/userconfig/NAME. This is an older alternative to volumes and volumeMounts.
   extraVolumes: []
   # - type: secret # or configMap
   #   name: my-secret
   #   path: null # instead of /vault/userconfig
 
-  # Volumes and mounts as in a pod's specification.
+  # Volumes and mounts, as in a pod spec.
   volumes: null
   volumeMounts: null
 
-  # Which nodes. YAML or a string. By default no two servers share a node; set it empty where there is one node only.
+  # Pod scheduling. YAML or a string. By default, no two servers share a node. Set affinity to empty on a single-node cluster.
   affinity: |
     podAntiAffinity:
       requiredDuringSchedulingIgnoredDuringExecution:
@@ -471,10 +476,10 @@ server:
   tolerations: []
   nodeSelector: {}
 
-  # Who may reach the servers. They always may reach each other.
+  # Restricts who can reach the servers. The servers can always reach each other.
   networkPolicy:
     enabled: false
-    # None: everything may be reached. With rules, the servers and DNS are added to them; think of the Kubernetes API server.
+    # An empty list allows all egress. If you add rules, the chart also allows the servers and DNS. Remember to allow the Kubernetes API server.
     egress: []
     ingress:
       - from:
@@ -489,15 +494,15 @@ server:
   extraLabels: {}
   annotations: {}
 
-  # Puts a hash of the configuration on the pods and the ConfigMap, so that a change of it changes the pods.
+  # Adds a hash of the configuration to the pods and the ConfigMap, so that a configuration change updates the pods.
   includeConfigAnnotation: false
 
-  # The Services. vault leads to any server, vault-active to the active one, vault-standby to the others.
+  # The Services. vault routes to any server, vault-active to the active server, and vault-standby to the others.
   service:
     enabled: true
     active:
       enabled: true
-      # This Service's own; else that of all, unless it is LoadBalancer.
+      # The type of this Service. Default: the main Service's type, unless that is LoadBalancer.
       # type: LoadBalancer
       # YAML or a string; for this Service only.
       annotations: {}
@@ -507,30 +512,30 @@ server:
       # type: LoadBalancer
       annotations: {}
       extraLabels: {}
-    # vault-internal, the headless one, by which the servers find each other.
+    # vault-internal, the headless Service that the servers use to find each other.
     internal:
       annotations: {}
     # Select pods of this release only.
     instanceSelector:
       enabled: true
     # clusterIP: None
-    # LoadBalancer is for the main Service alone: K3s has room for one on each port.
+    # LoadBalancer applies only to the main Service, because K3s allows one load balancer per port.
     # type: ClusterIP
-    # The clients that a load balancer admits.
+    # The client addresses that a load balancer accepts.
     # loadBalancerSourceRanges: [10.0.0.0/16]
     ipFamilyPolicy: ""
     ipFamilies: []
-    # Sealed servers too, so that they can be unsealed by the Service.
+    # Includes sealed servers, so that they can be unsealed through the Service.
     publishNotReadyAddresses: true
     # For the types NodePort and LoadBalancer.
     externalTrafficPolicy: Cluster
-    # For the types NodePort and LoadBalancer, of the three Services.
+    # The node ports of the three Services, for the types NodePort and LoadBalancer.
     # nodePort: 30000
     # activeNodePort: 30001
     # standbyNodePort: 30002
     port: 8200
     targetPort: 8200
-    # Of all four Services. YAML or a string.
+    # Applied to all four Services. YAML or a string.
     annotations: {}
     extraLabels: {}
 
@@ -539,7 +544,7 @@ server:
     enabled: true
     size: 10Gi
     mountPath: /vault/data
-    # Null is the cluster's default class.
+    # null uses the cluster's default storage class.
     storageClass: null
     accessMode: ReadWriteOnce
     annotations: {}
@@ -553,26 +558,28 @@ server:
     annotations: {}
     labels: {}
 
-  # What becomes of the volumes when the StatefulSet is deleted or made smaller.
+  # What happens to the volumes when the StatefulSet is deleted or scaled down.
   persistentVolumeClaimRetentionPolicy: {}
   # whenDeleted: Retain
   # whenScaled: Retain
 
-  # TLS by one value. The configuration's listener gets the certificate, clients and probes speak https, and the servers trust each other by it.
+  # Enables TLS with a single value. The listener gets the certificate, clients and probes use HTTPS, and the servers use the certificate to verify
+  # each other.
   tls:
     enabled: false
-    # generated: a job of the chart makes a CA and a certificate in a Secret, and renews them.
-    # certManager: cert-manager makes the Secret, by issuerRef or by a CA of the chart's own.
-    # secret: you make it, with tls.crt, tls.key and ca.crt. It must hold for vault.NAMESPACE.svc, *.vault-internal.NAMESPACE.svc, *.vault-internal and 127.0.0.1.
+    # generated: a Job creates a CA and a certificate in a Secret, and renews them.
+    # certManager: cert-manager creates the Secret, using issuerRef or a CA that the chart sets up.
+    # secret: you create the Secret, with tls.crt, tls.key and ca.crt. The certificate must be valid for vault.NAMESPACE.svc,
+    # *.vault-internal.NAMESPACE.svc, *.vault-internal and 127.0.0.1.
     source: generated
-    # Empty is NAME-tls.
+    # Default: NAME-tls.
     secretName: ""
-    # Of the certificate; renewed when less than renewBefore is left.
+    # The certificate's lifetime. It is renewed when less than renewBefore remains.
     duration: 8760h
     renewBefore: 2920h
-    # When the job of "generated" looks.
+    # When the Job checks whether a generated certificate needs renewal.
     renewSchedule: "17 3 * * *"
-    # More names and addresses, such as those of an Ingress.
+    # Additional names and addresses, such as those of an Ingress.
     dnsNames: []
     ipAddresses: []
     # For certManager.
@@ -588,13 +595,14 @@ server:
     secretName: vault-tls
     configMapName: service-ca-bundle
 
-  # The seals that open the servers, in the order in which they are tried. Empty: key shares, or the seal blocks of the configuration.
-  # To change the seals of an existing cluster, keep the present one in the list, and run "vault operator seals apply". See docs/operations/auto-unseal.md.
+  # The seals that unseal the servers, in the order in which they are tried. If empty, the servers use key shares or the seal blocks in the
+  # configuration. To change the seals of an existing cluster, keep the current seal in the list, and run "vault operator seals apply". See
+  # docs/operations/auto-unseal.md.
   #   type        shamir, tpm, static, transit, awskms, gcpckms, azurekeyvault or pkcs11
-  #   name        needed for two of one type
+  #   name        required if two seals have the same type
   #   config      the block's settings (docs/reference/configuration.md); they are stored in a ConfigMap
   #   secretName  a Secret with the settings that secretKeys lists, each under its own name
-  #   disabled    true: it still opens the cluster, which is about to leave it
+  #   disabled    true if the seal is being removed; it can still unseal the cluster until then
   seals: []
   # - type: tpm
   #   config: {pcrs: "7"}
@@ -618,33 +626,33 @@ server:
   #   secretName: hsm
   #   secretKeys: [pin]
 
-  # How the pod reaches /dev/tpmrm0, for the tpm seal. Mounting the device is not enough: the container runtime must allow it too.
+  # How the pod accesses /dev/tpmrm0, for the tpm seal. Mounting the device is not enough: the container runtime must allow it too.
   tpm:
-    # The resource under which a device plugin offers it, such as squat.ai/tpm. This needs no privileges.
+    # The resource name that a device plugin uses for the TPM, such as squat.ai/tpm. This needs no privileges.
     resource: ""
-    # Without a device plugin: a privileged container, which has all of the node's devices. The server still does not run as root.
+    # If there is no device plugin, runs a privileged container, which can access all of the node's devices. The server still does not run as root.
     privileged: false
-    # The ID of the group that owns the device, the same on every node: stat -c %g /dev/tpmrm0. 0: none.
+    # The ID of the group that owns the device (stat -c %g /dev/tpmrm0). It must be the same on every node. 0 adds no group.
     group: 0
 
-  # A restarted server is unsealed by the others, as long as one of them is unsealed. A new one still is given its shares once, to join. Read about who gets
-  # the keys by it before: docs/operations/README.md, "Peer unseal". It needs raft and server.authDelegator.
+  # The other servers unseal a restarted server, as long as one of them is unsealed. A new server still needs the key shares once, to join. Before
+  # you enable this, read who can obtain the keys: docs/operations/README.md, "Peer unseal". It requires raft and server.authDelegator.
   peerUnseal:
     enabled: false
-    # Whom the pods' tokens are for, and how long each holds.
+    # The audience and the lifetime of the pods' tokens.
     audience: strongroom-peer-unseal
     expirationSeconds: 600
 
-  # One server that keeps nothing and needs no unsealing, for trying things out.
+  # A single server that stores nothing on disk and needs no unsealing. Use it only for experiments.
   dev:
     enabled: false
     devRootToken: root
 
-  # One server with a volume. true, false, or "-" for global.enabled; dev and ha come before it.
+  # A single server with a volume. true, false, or "-" to follow global.enabled. dev and ha take precedence.
   standalone:
     enabled: "-"
-    # The server's configuration, in HCL or JSON. It is a template, and HOST_IP, POD_IP and HOSTNAME in it are replaced in the pod.
-    # It is kept in a ConfigMap: secrets belong into extraSecretEnvironmentVars or a mounted Secret.
+    # The server's configuration, in HCL or JSON. It is rendered as a template, and HOST_IP, POD_IP and HOSTNAME are replaced in the pod. It is
+    # stored in a ConfigMap, so put secrets in extraSecretEnvironmentVars or a mounted Secret.
     config: |-
       ui = true
 
@@ -666,17 +674,18 @@ server:
     enabled: false
     replicas: 3
 
-    # The address of each server for clients; null is its pod's.
+    # The address that each server advertises to clients. Default: the pod's address.
     apiAddr: null
-    # The address of each server for the others; null is https://$(HOSTNAME).NAME-internal:8201.
+    # The address that each server advertises to the other servers. Default: https://$(HOSTNAME).NAME-internal:8201.
     clusterAddr: null
 
-    # The servers keep the data themselves and replicate it by Raft. There is no other way: without it, config must be a whole configuration of yours.
+    # The servers store the data themselves and replicate it with Raft. No other HA storage is supported. If raft is disabled, you must provide a
+    # complete configuration in config.
     raft:
       enabled: false
-      # Name each server's node after its pod in the environment. It is the pod's name without it, too.
+      # Sets each server's node ID to its pod name through the environment. The node ID defaults to the pod name anyway.
       setNodeId: false
-      # As in standalone. New servers find the others by themselves: unless you write retry_join, the chart adds one for each server.
+      # Same as standalone.config. New servers find the others automatically: unless you write retry_join, the chart adds one for each server.
       config: |
         ui = true
 
@@ -696,45 +705,45 @@ server:
 
         service_registration "kubernetes" {}
 
-    # The configuration where raft.enabled is false.
+    # The configuration to use when raft.enabled is false.
     config: ""
 
     # Keeps a quorum when nodes are drained.
     disruptionBudget:
       enabled: true
-      # Null is as many as leave a quorum: 1 of 3, 2 of 5.
+      # Default: the largest number that preserves a quorum, such as 1 of 3 or 2 of 5.
       maxUnavailable: null
 
   serviceAccount:
     create: true
-    # Empty is the release's name for one that is created, and default for one that is not.
+    # Default: the release's name if create is true, and "default" otherwise.
     name: ""
-    # A Secret with a token of it that does not expire. Better do without.
+    # Creates a Secret with a non-expiring token for the service account. This is not recommended.
     createSecret: false
     # YAML or a string.
     annotations: {}
     extraLabels: {}
-    # May it label its pods? The active and standby Services need it.
+    # Lets the servers label their pods. The active and standby Services require it.
     serviceDiscovery:
       enabled: true
 
   statefulSet:
     # YAML or a string.
     annotations: {}
-    # Whole security contexts instead of the chart's, which pass Pod Security's "restricted": user 100, group 1000 (see server.uid and server.gid), no
-    # privileges, no capabilities, a read-only file system. YAML or a string.
+    # These replace the chart's security contexts. YAML or a string. The defaults satisfy the restricted Pod Security profile: user 100, group 1000
+    # (see server.uid and server.gid), no privileges, no capabilities, and a read-only file system.
     securityContext:
       pod: {}
       container: {}
 
   hostNetwork: false
 
-# A Service of its own for the web UI. The UI itself is the configuration's "ui = true".
+# A separate Service for the web UI. The UI itself is enabled by "ui = true" in the configuration.
 ui:
-  # true, false, or "-" for what global.enabled says.
+  # true, false, or "-" to follow global.enabled.
   enabled: false
   publishNotReadyAddresses: true
-  # Leads to the active server only.
+  # Routes only to the active server.
   activeVaultPodOnly: false
   serviceType: ClusterIP
   serviceNodePort: null
@@ -756,15 +765,15 @@ ui:
 serverTelemetry:
   serviceMonitor:
     enabled: false
-    # Labels by which Prometheus finds it; none: release=prometheus.
+    # Labels that Prometheus uses to select the ServiceMonitor. Default: release=prometheus.
     selectors: {}
     # Labels of the Service to scrape. The default is the active server; vault-internal: "true" selects all servers.
     matchLabels: {}
     interval: 30s
     scrapeTimeout: 10s
-    # How to trust the servers' TLS; none: by server.tls.
+    # TLS settings for scraping the servers. Default: derived from server.tls.
     tlsConfig: {}
-    # A token, unless the listener has unauthenticated_metrics_access.
+    # The token for scraping. It is required unless the listener sets unauthenticated_metrics_access.
     authorization: {}
     metricRelabelings: []
     relabelings: []
@@ -773,12 +782,12 @@ serverTelemetry:
     selectors: {}
     # Alerts for missing, failing and stale snapshots. See docs/operations/backup.md.
     backupAlerts: true
-    # Alerts for an unhealthy seal and for seal changes that wait for consent. See docs/operations/metrics.md.
+    # Alerts for an unhealthy seal and for seal changes that await approval. See docs/operations/metrics.md.
     # With server.ha, a second ServiceMonitor scrapes the seal metrics of every server, unless serviceMonitor.matchLabels is set.
     sealAlerts: true
     # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/guides/stale-secrets.md.
     secretAlerts: true
-    # Your own rules, as one more group.
+    # Your own rules, added as a separate group.
     rules: []
     # - alert: vault-sealed
     #   expr: vault_core_unsealed == 0

@@ -55,7 +55,7 @@ func TestVaultConfigMap(t *testing.T) {
 		// What a new cluster is made of, as it is: it is no template.
 		values("declares", "server: {initialize: \"initialize \\\"a\\\" {\\n  # {{identity.entity.id}}\\n}\\n\", standalone: {config: 'ui = true'}}", "ui = true\n\ninitialize \"a\" {\n  # {{identity.entity.id}}\n}\ndisable_mlock = true"),
 		values("declares nothing", "server: {initialize: '', standalone: {config: 'ui = true'}}", "ui = true\ndisable_mlock = true"),
-		{name: "declares beside JSON", values: `server: {initialize: 'initialize "a" {}', standalone: {config: '{}'}}`, file: configFile, fails: `put "initialize" into that`},
+		{name: "declares beside JSON", values: `server: {initialize: 'initialize "a" {}', standalone: {config: '{}'}}`, file: configFile, fails: `add "initialize" to the JSON`},
 
 		// TLS and peer unseal.
 		{name: "TLS", set: []string{"server.tls.enabled=true"}, file: configFile, want: map[string]string{
@@ -63,7 +63,7 @@ func TestVaultConfigMap(t *testing.T) {
 		}},
 		values("TLS as the user says", "server: {tls: {enabled: true}, standalone: {config: \"listener \\\"tcp\\\" {\\n  tls_cert_file = \\\"/mine\\\"\\n}\"}}", "listener \"tcp\" {\n  tls_cert_file = \"/mine\"\n}\ndisable_mlock = true"),
 		values("a listener of the user's without TLS", "server: {tls: {enabled: true}, standalone: {config: \"listener \\\"tcp\\\" {\\n  tls_cert_file = \\\"/mine\\\"\\n}\\nlistener \\\"tcp\\\" {\\n  tls_disable = 1\\n}\"}}", "*listener \"tcp\" {\n  tls_disable = 1\n}\ndisable_mlock = true"),
-		{name: "TLS and JSON", values: `server: {tls: {enabled: true}, standalone: {config: '{"listener":{"tcp":{}}}'}}`, file: configFile, fails: `server.tls.enabled with a configuration in JSON: name "tls_cert_file"`},
+		{name: "TLS and JSON", values: `server: {tls: {enabled: true}, standalone: {config: '{"listener":{"tcp":{}}}'}}`, file: configFile, fails: `server.tls.enabled with a configuration in JSON: set "tls_cert_file"`},
 		{name: "peers unseal", set: with(raft, "server.peerUnseal.enabled=true", "server.peerUnseal.audience=us"), file: configFile, want: map[string]string{
 			hcl: "*seal \"peer\" {\n  token_path = \"/var/run/secrets/peer/token\"\n  audience = \"us\"\n}\ndisable_mlock = true",
 		}},
@@ -102,7 +102,7 @@ func TestVaultTLS(t *testing.T) {
 			".spec.ipAddresses[*]": "127.0.0.1", ".spec.dnsNames[*]": "localhost vault vault.vault vault.vault.svc *",
 		}},
 		{name: "no Secret", set: with(tls, "server.tls.source=secret"), file: cert, fails: "server.tls.source=secret needs server.tls.secretName"},
-		{name: "dev", set: with(dev, "server.tls.enabled=true"), file: cert, fails: "development mode speaks plain HTTP"},
+		{name: "dev", set: with(dev, "server.tls.enabled=true"), file: cert, fails: "development mode supports only plain HTTP"},
 		statefulSet("peers unseal", with(raft, "server.peerUnseal.enabled=true"), map[string]string{
 			mount("peer-token"): "/var/run/secrets/peer",
 			pod + ".volumes[?(@.name=='peer-token')].projected.sources[0].serviceAccountToken.audience":          "strongroom-peer-unseal",

@@ -78,7 +78,7 @@ server:
 		{name: "maps given as text", values: text, file: "prometheus-servicemonitor.yaml", want: map[string]string{
 			".metadata.labels.release": "mine", ".spec.endpoints[0].tlsConfig.insecureSkipVerify": "true",
 		}},
-		{name: "no map in the text", values: `{"server":{"dataStorage":{"labels":"kind"}}}`, file: set, fails: "server.dataStorage.labels are neither a map nor a string of YAML with one"},
+		{name: "no map in the text", values: `{"server":{"dataStorage":{"labels":"kind"}}}`, file: set, fails: "server.dataStorage.labels must be a map, or a string that contains a YAML map"},
 		{name: "what the servers' pods have", values: own, file: test, want: map[string]string{
 			`.metadata.labels.sidecar\.istio\.io/inject`: "false", ".spec.containers[0].env[*].name": "VAULT_ADDR VAULT_CACERT SECRET",
 			".spec.volumes[*].name": "userconfig-ca more", ".spec.containers[0].volumeMounts[*].mountPath": "/vault/userconfig/ca /more",

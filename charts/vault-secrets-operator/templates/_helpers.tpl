@@ -168,34 +168,34 @@ tolerations:
 {{- end -}}
 {{- with .Values.defaultVaultConnection -}}
 {{- if and .enabled (not .address) -}}
-{{- fail "defaultVaultConnection.address: say where the server is, such as http://vault.vault.svc.cluster.local:8200" -}}
+{{- fail "defaultVaultConnection.address: set the server's address, such as http://vault.vault.svc.cluster.local:8200" -}}
 {{- end -}}
 {{- end -}}
 {{- with .Values.defaultAuthMethod -}}
 {{- if .enabled -}}
 {{- if not (has .method (list "kubernetes" "jwt" "appRole")) -}}
-{{- fail (printf "defaultAuthMethod.method: this operator logs in by kubernetes, jwt or appRole, not by %s" .method) -}}
+{{- fail (printf "defaultAuthMethod.method: this operator supports kubernetes, jwt and appRole, but not %s" .method) -}}
 {{- end -}}
 {{- if and (eq .method "kubernetes") (not .kubernetes.role) (not .vaultAuthGlobalRef.enabled) -}}
-{{- fail "defaultAuthMethod.kubernetes.role: say which role of the server to log in as" -}}
+{{- fail "defaultAuthMethod.kubernetes.role: set the role to log in with" -}}
 {{- end -}}
 {{- if and (eq .method "jwt") (not .jwt.role) (not .vaultAuthGlobalRef.enabled) -}}
-{{- fail "defaultAuthMethod.jwt.role: say which role of the server to log in as" -}}
+{{- fail "defaultAuthMethod.jwt.role: set the role to log in with" -}}
 {{- end -}}
 {{- if and (eq .method "appRole") (not .appRole.roleId) (not .vaultAuthGlobalRef.enabled) -}}
-{{- fail "defaultAuthMethod.appRole.roleId: say which role of the server to log in as" -}}
+{{- fail "defaultAuthMethod.appRole.roleId: set the role ID to log in with" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- if and .Values.watchNamespaces (or .Values.defaultVaultConnection.enabled .Values.defaultAuthMethod.enabled) (not (has .Release.Namespace .Values.watchNamespaces)) -}}
-{{- fail (printf "watchNamespaces: defaultVaultConnection and defaultAuthMethod are made in namespace %s, which the operator would not see; add it to the list" .Release.Namespace) -}}
+{{- fail (printf "watchNamespaces: defaultVaultConnection and defaultAuthMethod are created in namespace %s, which the operator would not watch; add it to the list" .Release.Namespace) -}}
 {{- end -}}
 {{- range .Values.metricsService.ports -}}
 {{- if not (has (toString (default .port .targetPort)) (list "http" "8080")) -}}
-{{- fail (printf "metricsService.ports: the operator serves its metrics, over plain HTTP, at the target port http, not %v" (default .port .targetPort)) -}}
+{{- fail (printf "metricsService.ports: the operator serves its metrics over plain HTTP, so the target port must be http, not %v" (default .port .targetPort)) -}}
 {{- end -}}
 {{- end -}}
 {{- if ne .Values.telemetry.serviceMonitor.scheme "http" -}}
-{{- fail "telemetry.serviceMonitor.scheme: the operator's metrics are served over http; they hold no secrets" -}}
+{{- fail "telemetry.serviceMonitor.scheme: the operator's metrics are served only over http; they contain no secrets" -}}
 {{- end -}}
 {{- end -}}

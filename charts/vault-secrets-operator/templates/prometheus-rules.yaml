@@ -23,8 +23,8 @@ spec:
           labels:
             {{- merge (dict "severity" "critical") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: No operator in {{ $.Release.Namespace }} answers Prometheus
-            description: Secrets stay as they are; changes on servers do not arrive. Look at the pods of Deployment {{ include "vso.fullname" $ }}, and at the ServiceMonitor.
+            summary: Prometheus cannot scrape any operator in {{ $.Release.Namespace }}
+            description: Secrets keep their current values, but changes on the servers are not synced. Check the pods of Deployment {{ include "vso.fullname" $ }} and the ServiceMonitor.
         - alert: StrongroomOperatorNobodyWorks
           expr: sum(leader_election_master_status{{ "{" }}{{ $of }}}) == 0
           for: 5m
@@ -32,7 +32,7 @@ spec:
             {{- merge (dict "severity" "critical") .labels | toYaml | nindent 12 }}
           annotations:
             summary: No replica of the operator in {{ $.Release.Namespace }} holds the Lease
-            description: Changes on servers do not arrive. The logs of the replicas say why they cannot take the Lease.
+            description: Changes on the servers are not synced. The replicas' logs show why they cannot acquire the Lease.
         - alert: StrongroomServerOut
           expr: max(strongroom_operator_servers_out{{ "{" }}{{ $of }}}) > 0
           for: {{ .outageFor }}
@@ -40,31 +40,31 @@ spec:
             {{- merge (dict "severity" "critical") .labels | toYaml | nindent 12 }}
           annotations:
             summary: {{ "{{ $value }} servers are sealed, unreachable or without a leader" | quote }}
-            description: Secrets keep their last good values. kubectl get vaultconnections,vaultauths -A says which and why.
+            description: Secrets keep their last good values. For details, run kubectl get vaultconnections,vaultauths -A.
         - alert: StrongroomResourceProblem
           expr: sum by (kind, reason) (strongroom_operator_resources{{ "{" }}{{ $of }},reason!~"Valid|DryRun|ServerSealed|ServerUnreachable"}) > 0
           for: {{ .problemFor }}
           labels:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: {{ "{{ $value }} {{ $labels.kind }} are {{ $labels.reason }}" | quote }}
-            description: Their Secrets keep the last good values. kubectl get vault -A says which, kubectl strongroom explain NAME how to cure it.
+            summary: {{ "{{ $value }} {{ $labels.kind }} resources have the status {{ $labels.reason }}" | quote }}
+            description: Their Secrets keep the last good values. To list them, run kubectl get vault -A. To see how to fix one, run kubectl strongroom explain NAME.
         - alert: StrongroomResourceStale
           expr: max by (kind) (strongroom_operator_oldest_success_seconds{{ "{" }}{{ $of }},kind=~"VaultConnection|VaultAuth|VaultSecret|VaultStaticSecret|VaultPushSecret|VaultPolicy|VaultAuthRole|VaultConfig"}) > {{ int .staleAfterSeconds }}
           for: {{ .problemFor }}
           labels:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: {{ "A {{ $labels.kind }} had its last success {{ $value | humanizeDuration }} ago" | quote }}
-            description: Either it has a problem, which kubectl get vault -A shows, or it is not looked at any more, which the operator's log explains. A longer refreshAfter needs a larger telemetry.alerts.staleAfterSeconds.
+            summary: {{ "A {{ $labels.kind }} last synced successfully {{ $value | humanizeDuration }} ago" | quote }}
+            description: Either the resource is failing (see kubectl get vault -A), or the operator has stopped reconciling it (see the operator's log). A longer refreshAfter requires a larger telemetry.alerts.staleAfterSeconds.
         - alert: StrongroomLoginsFail
           expr: sum by (result) (increase(strongroom_operator_logins_total{{ "{" }}{{ $of }},result!~"success|ServerSealed|ServerUnreachable"}[15m])) > 0
           for: {{ .problemFor }}
           labels:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: {{ "Logins fail: {{ $labels.result }}" | quote }}
-            description: kubectl get vaultauths -A says which and why.
+            summary: {{ "Logins are failing: {{ $labels.result }}" | quote }}
+            description: For details, run kubectl get vaultauths -A.
         - alert: StrongroomRestartsFail
           expr: sum by (kind) (increase(strongroom_operator_restarts_total{{ "{" }}{{ $of }},result="failed"}[15m])) > 0
           for: 1m
@@ -72,7 +72,7 @@ spec:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
             summary: {{ "A {{ $labels.kind }} could not be restarted after its Secret changed" | quote }}
-            description: kubectl get vault -A shows RestartFailed and why.
+            description: For details, run kubectl get vault -A and look for RestartFailed.
         {{- with .rules }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -8,13 +8,13 @@
   labels: {severity: warning}
   annotations:
     summary: {{ $release }} writes no snapshots to a bucket
-    description: It has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
+    description: The cluster has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
 - alert: StrongroomBackupFailing
   expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{ {{- $pods }}}) > 0
   for: 15m
   labels: {severity: warning}
   annotations:
-    summary: The snapshots of {{ $release }} fail
+    summary: Snapshots of {{ $release }} are failing
     description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ "{{ $labels.name }}" }}"
 - alert: StrongroomBackupStale
   expr: >-
@@ -44,7 +44,7 @@
   labels: {severity: warning}
   annotations:
     summary: The configured seals of {{ $release }} differ from the enrolled seals
-    description: "To list the changes, run: vault status. If they are intended, the key holders run: vault operator seals apply"
+    description: "To list the changes, run: vault status. If they are intended, the key holders must run: vault operator seals apply"
 {{- end -}}
 
 {{/* The alert about KV secrets. The range bridges a failover: a new active server reports after its first check. */}}
@@ -57,5 +57,5 @@
   labels: {severity: warning}
   annotations:
     summary: "Secrets in {{ "{{ $labels.mount_point }}" }} of {{ $release }} need attention: {{ "{{ $value }} with {{ $labels.reason }}" }}"
-    description: "To list them, run in the Vault namespace {{ "{{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}" }}"
+    description: "To list them, run this in the Vault namespace {{ "{{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}" }}"
 {{- end -}}

@@ -8,13 +8,13 @@
 {{- $server := .Values.server -}}
 {{- $raftless := and (eq (include "vault.mode" .) "ha") (not (include "vault.raft" .)) -}}
 {{- if and $raftless (not $server.ha.config) -}}
-  {{- fail "server.ha.enabled needs server.ha.raft.enabled=true: the servers keep their data themselves and replicate it by Raft, and use no storage elsewhere, such as Consul. Or write a whole configuration to server.ha.config" -}}
+  {{- fail "server.ha.enabled needs server.ha.raft.enabled=true: the servers store their own data and replicate it with Raft. External storage such as Consul is not supported. Alternatively, provide a complete configuration in server.ha.config" -}}
 {{- end -}}
 {{- include "vault.config.checks" . -}}
 {{- include "vault.restore.checks" . -}}
 {{- include "vault.seals.checks" . -}}
 {{- if and $server.tls.enabled (eq (include "vault.mode" .) "dev") -}}
-  {{- fail "server.tls.enabled: development mode speaks plain HTTP. Use standalone mode (server.dev.enabled=false)" -}}
+  {{- fail "server.tls.enabled: development mode supports only plain HTTP. Use standalone mode (server.dev.enabled=false)" -}}
 {{- end -}}
 {{- if and $server.tls.enabled (eq $server.tls.source "secret") (not $server.tls.secretName) -}}
   {{- fail "server.tls.source=secret needs server.tls.secretName, a Secret with tls.crt, tls.key and ca.crt" -}}

@@ -68,13 +68,13 @@
 {{- $config := .config -}}
 {{- if not (hasKey $config "disable_mlock") }}{{ $_ := set $config "disable_mlock" true }}{{ end -}}
 {{- if and .root.Values.server.tls.enabled (not (contains "tls_cert_file" (toJson $config))) -}}
-  {{- fail "server.tls.enabled with a configuration in JSON: name \"tls_cert_file\": \"/vault/tls/tls.crt\" and \"tls_key_file\": \"/vault/tls/tls.key\" in its listener, or write it in HCL" -}}
+  {{- fail "server.tls.enabled with a configuration in JSON: set \"tls_cert_file\": \"/vault/tls/tls.crt\" and \"tls_key_file\": \"/vault/tls/tls.key\" in its listener, or write it in HCL" -}}
 {{- end -}}
 {{- if .root.Values.server.initialize -}}
-  {{- fail "server.initialize with a configuration in JSON: put \"initialize\" into that, or write the configuration in HCL" -}}
+  {{- fail "server.initialize with a configuration in JSON: add \"initialize\" to the JSON, or write the configuration in HCL" -}}
 {{- end -}}
 {{- if .root.Values.server.seals -}}
-  {{- fail "server.seals with a configuration in JSON: put the seals into that, or write the configuration in HCL" -}}
+  {{- fail "server.seals with a configuration in JSON: add the seals to the JSON, or write the configuration in HCL" -}}
 {{- end -}}
 {{- $raft := dig "storage" "raft" dict $config -}}
 {{- if and (include "vault.raft" .root) (kindIs "map" $raft) (not (hasKey $raft "retry_join")) -}}

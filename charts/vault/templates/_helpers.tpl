@@ -108,7 +108,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- with .value -}}
   {{- $map := include "vault.yaml" (dict "value" . "root" $.root) | fromYaml -}}
   {{- with $map.Error -}}
-    {{- fail (printf "%s are neither a map nor a string of YAML with one: %s" $.what .) -}}
+    {{- fail (printf "%s must be a map, or a string that contains a YAML map: %s" $.what .) -}}
   {{- end -}}
   {{- with $map }}{{ toYaml . }}{{ end -}}
 {{- end -}}
@@ -123,7 +123,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
   {{- end -}}
 {{- end -}}
 {{- with $all.Error -}}
-  {{- fail (printf "annotations are neither a map nor a string of YAML with one: %s" .) -}}
+  {{- fail (printf "annotations must be a map, or a string that contains a YAML map: %s" .) -}}
 {{- end -}}
 {{- with $all -}}
 annotations:

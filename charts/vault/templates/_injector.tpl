@@ -72,12 +72,12 @@ labels:
   {{- $where := eq $part "injector" | ternary "injector" (printf "injector.%s" $part) -}}
   {{- range $name := (eq $part "injector" | ternary $injector (get $injector $part)) | default dict | keys | sortAlpha -}}
     {{- if not (has $name $names) -}}
-      {{- fail (printf "%s.%s: there is no such value. values.yaml lists those that there are" $where $name) -}}
+      {{- fail (printf "%s.%s: there is no such value. See values.yaml for the supported values" $where $name) -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
 {{- if and $injector.certs.caBundle (not $injector.certs.secretName) -}}
-  {{- fail "injector.certs.caBundle has no effect without injector.certs.secretName: the injector makes its certificates itself" -}}
+  {{- fail "injector.certs.caBundle has no effect without injector.certs.secretName: the injector generates its own certificates" -}}
 {{- end -}}
 {{- if not (or (include "vault.mode" .) (hasKey ($injector.extraEnvironmentVars | default dict) "AGENT_INJECT_VAULT_ADDR")) -}}
   {{- fail "injector.enabled needs a server: this release has none, so set global.externalVaultAddr" -}}

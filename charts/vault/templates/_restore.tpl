@@ -47,6 +47,6 @@ restore "aws-s3" {
   {{- fail "server.restore.at and server.restore.clusterId need server.restore.url, such as s3://BUCKET/PREFIX" -}}
 {{- end -}}
 {{- if and (include "vault.restore.on" .) (gt (int (include "vault.replicas" .)) 1) (ne $server.podManagementPolicy "Parallel") -}}
-  {{- fail "server.restore.url needs server.podManagementPolicy=Parallel: the first server restores only after the others have said that they are empty" -}}
+  {{- fail "server.restore.url needs server.podManagementPolicy=Parallel: the first server restores only after the others have reported that they are empty" -}}
 {{- end -}}
 {{- end -}}

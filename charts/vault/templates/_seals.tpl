@@ -92,10 +92,10 @@ seal {{ toJson .type }} {
   {{- if and (ne .type "tpm") (not .disabled) }}{{ $portable = true }}{{ end -}}
 {{- end -}}
 {{- if and (include "vault.seals.has" (dict "types" "tpm" "root" .)) (not $portable) -}}
-  {{- fail "server.seals: a tpm seal needs a second seal, because volumes move and boards die. Add {type: shamir}" -}}
+  {{- fail "server.seals: a tpm seal needs a second seal, because a volume can move to another node and a TPM can fail. Add {type: shamir}" -}}
 {{- end -}}
 {{- if and .Values.server.initialize (gt (len $seals) 1) (include "vault.seals.has" (dict "types" "shamir" "root" .)) -}}
-  {{- fail "server.seals: shamir beside other seals cannot be used with server.initialize, because a cluster that initializes itself gives nobody its key shares. Use another second seal" -}}
+  {{- fail "server.seals: shamir cannot be combined with other seals when server.initialize is set, because a self-initializing cluster does not hand out key shares. Use a different second seal" -}}
 {{- end -}}
 {{- include "vault.tpm.checks" . -}}
 {{- end -}}
@@ -105,7 +105,7 @@ seal {{ toJson .type }} {
 {{- $seal := .seal -}}
 {{- $config := $seal.config | default dict -}}
 {{- if ne (empty $seal.secretName) (empty $seal.secretKeys) -}}
-  {{- fail (printf "server.seals: %s needs both secretName and secretKeys, the settings that are keys of that Secret" $seal.name) -}}
+  {{- fail (printf "server.seals: %s needs both secretName and secretKeys, which lists the settings to read from that Secret" $seal.name) -}}
 {{- end -}}
 {{- $secrets := list "current_key" "previous_key" "token" "secret_key" "session_token" "client_secret" "cert_password" "pin" -}}
 {{- /* credentials may also be a path, or a configuration for workload identity federation. */ -}}

@@ -52,7 +52,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- $configMap := lookup "v1" "ConfigMap" (include "vault.namespace" $root) (printf "%s-config" (include "vault.fullname" $root)) -}}
 {{- $storage := include "vault.config.storage" (dig "data" "extraconfig-from-values.hcl" "" $configMap) -}}
 {{- if not (has $storage (list "" "raft" "file")) -}}
-  {{- fail (printf "Vault keeps its data in storage %q, and only raft and file can be taken over in place. Install this chart beside it: see docs/guides/coming-from-vault.md" $storage) -}}
+  {{- fail (printf "Vault keeps its data in storage %q, and only raft and file can be taken over in place. Install this chart as a separate release: see docs/guides/coming-from-vault.md" $storage) -}}
 {{- end -}}
 {{- $facts := list
   (list "the storage" $storage (include "vault.config.storage" (include "vault.config" $root)))
@@ -90,7 +90,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- $server := .Values.server -}}
 {{- $path := "/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204" -}}
 {{- if ne (include "vault.updateStrategy" .) "OnDelete" -}}
-  {{- fail "a rolling update would stop Vault's pods at once, and Strongroom cannot join the remaining ones. Set server.updateStrategyType=OnDelete until the takeover is done" -}}
+  {{- fail "a rolling update would start replacing Vault's pods immediately, and Strongroom cannot join the remaining ones. Set server.updateStrategyType=OnDelete until the takeover is done" -}}
 {{- end -}}
 {{- with $server.livenessProbe -}}
   {{- if and .enabled (not .execCommand) (contains "sys/health" .path) (not (and (contains "uninitcode=2" .path) (contains "sealedcode=2" .path))) -}}
@@ -113,7 +113,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
     {{- $type = $type | default (toString $.Values.server.service.type) -}}
   {{- end -}}
   {{- if and (eq $type "LoadBalancer") (not (get $.Values.server.service $name).type) -}}
-    {{- fail (printf "the Service %s would lose its load balancer. Set server.service.%s.type=LoadBalancer to keep it, or ClusterIP to give it up" $service $name) -}}
+    {{- fail (printf "the Service %s would lose its load balancer. Set server.service.%s.type=LoadBalancer to keep it, or ClusterIP to remove it" $service $name) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -30,7 +30,7 @@ tests:
           - exp_labels: {severity: warning, namespace: vault}
             exp_annotations:
               summary: vault/vault writes no snapshots to a bucket
-              description: It has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
+              description: The cluster has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
 
   - name: the bucket refuses the key
     interval: 1m
@@ -47,7 +47,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: vault, name: r2}
             exp_annotations:
-              summary: The snapshots of vault/vault fail
+              summary: Snapshots of vault/vault are failing
               description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/r2"
       - {alertname: StrongroomBackupStale, eval_time: 130m, exp_alerts: []}
       - alertname: StrongroomBackupStale

@@ -1175,8 +1175,8 @@ spec:
             severity: critical
             team: platform
           annotations:
-            summary: No operator in vault-secrets-operator answers Prometheus
-            description: Secrets stay as they are; changes on servers do not arrive. Look at the pods of Deployment vault-secrets-operator, and at the ServiceMonitor.
+            summary: Prometheus cannot scrape any operator in vault-secrets-operator
+            description: Secrets keep their current values, but changes on the servers are not synced. Check the pods of Deployment vault-secrets-operator and the ServiceMonitor.
         - alert: StrongroomOperatorNobodyWorks
           expr: sum(leader_election_master_status{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service"}) == 0
           for: 5m
@@ -1185,7 +1185,7 @@ spec:
             team: platform
           annotations:
             summary: No replica of the operator in vault-secrets-operator holds the Lease
-            description: Changes on servers do not arrive. The logs of the replicas say why they cannot take the Lease.
+            description: Changes on the servers are not synced. The replicas' logs show why they cannot acquire the Lease.
         - alert: StrongroomServerOut
           expr: max(strongroom_operator_servers_out{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service"}) > 0
           for: 2m
@@ -1194,7 +1194,7 @@ spec:
             team: platform
           annotations:
             summary: "{{ $value }} servers are sealed, unreachable or without a leader"
-            description: Secrets keep their last good values. kubectl get vaultconnections,vaultauths -A says which and why.
+            description: Secrets keep their last good values. For details, run kubectl get vaultconnections,vaultauths -A.
         - alert: StrongroomResourceProblem
           expr: sum by (kind, reason) (strongroom_operator_resources{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",reason!~"Valid|DryRun|ServerSealed|ServerUnreachable"}) > 0
           for: 5m
@@ -1202,8 +1202,8 @@ spec:
             severity: warning
             team: platform
           annotations:
-            summary: "{{ $value }} {{ $labels.kind }} are {{ $labels.reason }}"
-            description: Their Secrets keep the last good values. kubectl get vault -A says which, kubectl strongroom explain NAME how to cure it.
+            summary: "{{ $value }} {{ $labels.kind }} resources have the status {{ $labels.reason }}"
+            description: Their Secrets keep the last good values. To list them, run kubectl get vault -A. To see how to fix one, run kubectl strongroom explain NAME.
         - alert: StrongroomResourceStale
           expr: max by (kind) (strongroom_operator_oldest_success_seconds{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",kind=~"VaultConnection|VaultAuth|VaultSecret|VaultStaticSecret|VaultPushSecret|VaultPolicy|VaultAuthRole|VaultConfig"}) > 10000
           for: 5m
@@ -1211,8 +1211,8 @@ spec:
             severity: warning
             team: platform
           annotations:
-            summary: "A {{ $labels.kind }} had its last success {{ $value | humanizeDuration }} ago"
-            description: Either it has a problem, which kubectl get vault -A shows, or it is not looked at any more, which the operator's log explains. A longer refreshAfter needs a larger telemetry.alerts.staleAfterSeconds.
+            summary: "A {{ $labels.kind }} last synced successfully {{ $value | humanizeDuration }} ago"
+            description: Either the resource is failing (see kubectl get vault -A), or the operator has stopped reconciling it (see the operator's log). A longer refreshAfter requires a larger telemetry.alerts.staleAfterSeconds.
         - alert: StrongroomLoginsFail
           expr: sum by (result) (increase(strongroom_operator_logins_total{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",result!~"success|ServerSealed|ServerUnreachable"}[15m])) > 0
           for: 5m
@@ -1220,8 +1220,8 @@ spec:
             severity: warning
             team: platform
           annotations:
-            summary: "Logins fail: {{ $labels.result }}"
-            description: kubectl get vaultauths -A says which and why.
+            summary: "Logins are failing: {{ $labels.result }}"
+            description: For details, run kubectl get vaultauths -A.
         - alert: StrongroomRestartsFail
           expr: sum by (kind) (increase(strongroom_operator_restarts_total{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",result="failed"}[15m])) > 0
           for: 1m
@@ -1230,7 +1230,7 @@ spec:
             team: platform
           annotations:
             summary: "A {{ $labels.kind }} could not be restarted after its Secret changed"
-            description: kubectl get vault -A shows RestartFailed and why.
+            description: For details, run kubectl get vault -A and look for RestartFailed.
         - alert: Own
           expr: vector(1)
 ---

@@ -974,13 +974,13 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: vault/vault writes no snapshots to a bucket
-            description: It has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
+            description: The cluster has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
         - alert: StrongroomBackupFailing
           expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{namespace="vault",pod=~"vault-[0-9]+"}) > 0
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: The snapshots of vault/vault fail
+            summary: Snapshots of vault/vault are failing
             description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
         - alert: StrongroomBackupStale
           expr: >-
@@ -1006,7 +1006,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: The configured seals of vault/vault differ from the enrolled seals
-            description: "To list the changes, run: vault status. If they are intended, the key holders run: vault operator seals apply"
+            description: "To list the changes, run: vault status. If they are intended, the key holders must run: vault operator seals apply"
     - name: vault-secrets
       rules:
         - alert: StrongroomSecretsDue
@@ -1015,7 +1015,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "Secrets in {{ $labels.mount_point }} of vault/vault need attention: {{ $value }} with {{ $labels.reason }}"
-            description: "To list them, run in the Vault namespace {{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}"
+            description: "To list them, run this in the Vault namespace {{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}"
 ---
 # Source: vault/templates/prometheus-servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
