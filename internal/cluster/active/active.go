@@ -79,9 +79,9 @@ type Session struct {
 	plugins   *pluginmount.Host
 	schedules *schedule.Scheduler
 
-	browsers  *browser.Store
-	importing importing
-	loaded    *loaded.Slot
+	browsers *browser.Store
+	importer importer
+	loaded   *loaded.Slot
 
 	leaseCounter leaseCounter // of an active node
 }
@@ -118,7 +118,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err
 	}
-	s := &Session{store: c.Store, mounts: deps.Mounts, plugins: deps.Plugins, schedules: deps.Schedules, browsers: deps.Browser, loaded: deps.Loaded, stop: func() {}, importing: importing{scratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
+	s := &Session{store: c.Store, mounts: deps.Mounts, plugins: deps.Plugins, schedules: deps.Schedules, browsers: deps.Browser, loaded: deps.Loaded, stop: func() {}, importer: importer{openScratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
@@ -132,7 +132,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if err := sys.NoteVersion(ctx, c.Store, c.Version, c.BuildDate); err != nil {
 		return nil, err
 	}
-	s.importing.loadLockouts(ctx, c.Store)
+	s.importer.loadLockouts(ctx, c.Store)
 	s.start(c, root, leases, deps.Consumers)
 	return s, nil
 }

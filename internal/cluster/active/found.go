@@ -16,5 +16,5 @@ func ImportFounding(ctx context.Context, c Config, from *foreign.Snapshot, o mig
 		return nil, err
 	}
 	defer s.Close()
-	return migrate.Run(ctx, migrate.Config{Store: c.Store, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importing.audit, Logger: c.Logger}, from, o)
+	return migrate.Run(ctx, migrate.Config{Store: c.Store, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importer.audit, Logger: c.Logger}, from, o)
 }

@@ -22,50 +22,50 @@ type Scratch interface {
 	io.Closer
 }
 
-// importing runs one import at a time.
-type importing struct {
-	busy     atomic.Bool
-	scratch  func() (Scratch, error)
-	logger   hclog.Logger
-	audit    *audit.Journal
-	lockouts *lockout.Guard
+// importer runs one import at a time.
+type importer struct {
+	busy        atomic.Bool
+	openScratch func() (Scratch, error)
+	logger      hclog.Logger
+	audit       *audit.Journal
+	lockouts    *lockout.Guard
 }
 
 // Import imports an opened snapshot of Vault or OpenBao.
-func (s *Session) Import(ctx context.Context, from *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
-	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, from, o) })
+func (s *Session) Import(ctx context.Context, snapshot *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
+	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, snapshot, o) })
 	if err == nil && !o.DryRun {
-		s.importing.loadLockouts(context.WithoutCancel(ctx), s.store)
+		s.importer.loadLockouts(context.WithoutCancel(ctx), s.store)
 	}
 	return report, err
 }
 
 // loadLockouts locks out the users whom an imported server had locked out.
-func (i *importing) loadLockouts(ctx context.Context, store storage.Store) {
+func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 	if err := i.lockouts.LoadImported(ctx, store); err != nil {
 		i.logger.Warn("cannot load the imported lockouts; the next active node loads them", "error", err)
 	}
 }
 
 // Place imports an export into the namespace that o names.
-func (s *Session) Place(ctx context.Context, from migrate.Records, o migrate.Options) (*takeover.Report, error) {
-	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Place(ctx, c, from, o) })
+func (s *Session) Place(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
+	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Place(ctx, c, records, o) })
 }
 
 // runImport gives run a scratch store, unless another import is in progress.
 func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
-	if !s.importing.busy.CompareAndSwap(false, true) {
+	if !s.importer.busy.CompareAndSwap(false, true) {
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")
 	}
-	defer s.importing.busy.Store(false)
-	scratch, err := s.importing.scratch()
+	defer s.importer.busy.Store(false)
+	scratch, err := s.importer.openScratch()
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err := scratch.Close(); err != nil {
-			s.importing.logger.Warn("cannot delete the temporary files of an import; the next start deletes them", "error", err)
+			s.importer.logger.Warn("cannot delete the temporary files of an import; the next start deletes them", "error", err)
 		}
 	}()
-	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importing.audit, Logger: s.importing.logger})
+	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importer.audit, Logger: s.importer.logger})
 }

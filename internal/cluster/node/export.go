@@ -19,7 +19,7 @@ import (
 // Export writes all that the cluster keeps to w, readable for the recipients: everything
 // that was acknowledged before the call, as of one moment. Only on the active node: else
 // storage.ErrNotLeader. After another error what was written is no export.
-func (s *Snapshots) Export(ctx context.Context, w io.Writer, to plain.Recipients) error {
+func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients plain.Recipients) error {
 	m, err := s.leading(ctx)
 	if err != nil {
 		return err
@@ -35,42 +35,42 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, to plain.Recipients
 	stream := &held{from: state}
 	defer stream.Close()
 	defer context.AfterFunc(s.ctx, func() { stream.Close() })() // see Snapshot
-	mounts, err := mountsByData(ctx, m.Barrier)
+	mounts, err := loadMountLabels(ctx, m.Barrier)
 	if err != nil {
 		return err
 	}
-	box, err := to.Encrypt(w)
+	encrypted, err := recipients.Encrypt(w)
 	if err != nil {
 		return err
 	}
-	out, err := plain.NewWriter(box, plain.Header{Created: time.Now().UTC(), ClusterName: name.Name, ClusterID: name.ID, ServerVersion: s.version})
+	out, err := plain.NewWriter(encrypted, plain.Header{Created: time.Now().UTC(), ClusterName: name.Name, ClusterID: name.ID, ServerVersion: s.version})
 	if err != nil {
 		return err
 	}
-	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, box []byte) error {
+	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, ciphertext []byte) error {
 		if !plain.Holds(key) {
 			return nil
 		}
-		value, err := m.Barrier.Decrypt(key, box)
+		value, err := m.Barrier.Decrypt(key, ciphertext)
 		if err != nil {
 			return err
 		}
 		defer clear(value)
-		at := mounts[dataOf(key)]
-		return out.Put(key, value, at.path, at.kind, s.show(at.kind, key, value))
+		owner := mounts[mountUUIDOf(key)]
+		return out.Put(key, value, owner.path, owner.engineType, s.readableValue(owner.engineType, key, value))
 	})
 	if err != nil {
 		return fmt.Errorf("node: export: %w", err)
 	}
-	return errors.Join(out.Close(), box.Close())
+	return errors.Join(out.Close(), encrypted.Close())
 }
 
-// dataPrefix is what the data of all mounts begin with.
-const dataPrefix = "mount/"
+// mountDataPrefix is what the data of all mounts begin with.
+const mountDataPrefix = "mount/"
 
-// dataOf is the UUID of the mount that keeps something at key, or "".
-func dataOf(key string) string {
-	rest, ok := strings.CutPrefix(key, dataPrefix)
+// mountUUIDOf is the UUID of the mount that keeps something at key, or "".
+func mountUUIDOf(key string) string {
+	rest, ok := strings.CutPrefix(key, mountDataPrefix)
 	if !ok {
 		return ""
 	}
@@ -78,33 +78,33 @@ func dataOf(key string) string {
 	return uuid
 }
 
-// show is the readable form of a value that is no text, or nil.
-func (s *Snapshots) show(kind, key string, value []byte) json.RawMessage {
-	if r := s.types[kind].Readable; r != nil {
-		return r.Show(strings.TrimPrefix(key, mount.DataPrefix(dataOf(key))), value)
+// readableValue is the readable form of a value that is no text, or nil.
+func (s *Snapshots) readableValue(engineType, key string, value []byte) json.RawMessage {
+	if r := s.types[engineType].Readable; r != nil {
+		return r.Show(strings.TrimPrefix(key, mount.DataPrefix(mountUUIDOf(key))), value)
 	}
 	return nil
 }
 
-// place is a mount, for people: path with the namespace before it, and type.
-type place struct{ path, kind string }
+// mountLabel is a mount, for people: path with the namespace before it, and type.
+type mountLabel struct{ path, engineType string }
 
-// mountsByData are the mounts of all namespaces by their UUIDs.
-func mountsByData(ctx context.Context, store storage.Store) (map[string]place, error) {
+// loadMountLabels are the mounts of all namespaces by their UUIDs.
+func loadMountLabels(ctx context.Context, store storage.Store) (map[string]mountLabel, error) {
 	tx := storage.Begin(store)
 	tree, err := namespace.Load(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	found := map[string]place{}
+	labels := map[string]mountLabel{}
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		table, err := mount.Load(ctx, tx, n.ID)
 		if err != nil {
 			return nil, err
 		}
 		for _, e := range table.Entries {
-			found[e.UUID] = place{n.Path + e.Path, e.Type}
+			labels[e.UUID] = mountLabel{n.Path + e.Path, e.Type}
 		}
 	}
-	return found, nil
+	return labels, nil
 }

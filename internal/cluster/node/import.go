@@ -16,43 +16,43 @@ import (
 // Import takes over what r holds: a snapshot of Vault or OpenBao, which keys open, or an export. It is received
 // whole and checked before anything changes. token is the caller's.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
-	if err := s.checkMembersMerge(ctx); err != nil {
+	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err
 	}
 	file := bufio.NewReader(r)
 	if head, _ := file.Peek(1); string(head) == "{" {
 		return s.importExport(ctx, session, file, token, o)
 	}
-	from, err := foreign.Open(whileAlive{ctx, file}, s.files.Path())
+	snapshot, err := foreign.Open(whileAlive{ctx, file}, s.files.Path())
 	if err != nil {
-		return nil, refused(err)
+		return nil, asRequestError(err)
 	}
-	defer from.Close()
-	if err := from.UnsealWith(ctx, keys); err != nil {
-		return nil, refused(err)
+	defer snapshot.Close()
+	if err := snapshot.UnsealWith(ctx, keys); err != nil {
+		return nil, asRequestError(err)
 	}
-	s.logger.Info("importing a snapshot of another server", "records", from.Len(), "dry_run", o.DryRun)
-	report, err := session.Import(ctx, from, o)
+	s.logger.Info("importing a snapshot of another server", "records", snapshot.Len(), "dry_run", o.DryRun)
+	report, err := session.Import(ctx, snapshot, o)
 	s.logger.Info("the import has finished", "succeeded", err == nil)
-	return report, lost(refused(err))
+	return report, lost(asRequestError(err))
 }
 
-// checkMembersMerge refuses an import while a member runs an earlier release, which would stop at the Raft entry that commits it.
+// checkMembersCanMerge refuses an import while a member runs an earlier release, which would stop at the Raft entry that commits it.
 // A member that is down cannot be asked. If it is such a release, it stops at that entry until it is upgraded.
-func (s *Snapshots) checkMembersMerge(ctx context.Context) error {
+func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()
-	for _, other := range m.Others() {
-		if state, err := m.AskState(ctx, other.Address); err == nil && !state.Merges {
-			return engine.Invalidf("nothing was imported: the node %q runs an earlier release; upgrade all nodes first", other.ID)
+	for _, peer := range m.Others() {
+		if state, err := m.AskState(ctx, peer.Address); err == nil && !state.Merges {
+			return engine.Invalidf("nothing was imported: the node %q runs an earlier release; upgrade all nodes first", peer.ID)
 		}
 	}
 	return nil
 }
 
-// refused is err, as an error of the request where the snapshot or its keys are at fault.
-func refused(err error) error {
-	for _, fault := range []error{plain.ErrDamaged, foreign.ErrDamaged, foreign.ErrKeys, foreign.ErrSeal} {
-		if errors.Is(err, fault) {
+// asRequestError is err, as an error of the request where the snapshot or its keys are at fault.
+func asRequestError(err error) error {
+	for _, target := range []error{plain.ErrDamaged, foreign.ErrDamaged, foreign.ErrKeys, foreign.ErrSeal} {
+		if errors.Is(err, target) {
 			return engine.Invalidf("%v", err)
 		}
 	}

@@ -21,13 +21,13 @@ import (
 )
 
 // importExport takes over the export in r. On the disk it stands encrypted by this cluster's barrier meanwhile.
-func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Reader, raw string, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
 	m, err := s.leading(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if o.Namespace == "" {
-		if err := vacant(ctx, m.Barrier); err != nil {
+		if err := checkEmpty(ctx, m.Barrier); err != nil {
 			return nil, err
 		}
 	}
@@ -37,14 +37,14 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	}
 	defer file.Close()
 	report := takeover.NewReport(o.DryRun)
-	if err := s.encrypt(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
-		return nil, lost(refused(err))
+	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
+		return nil, lost(asRequestError(err))
 	}
 	switch {
 	case o.Namespace != "":
-		report, err = session.Place(ctx, decrypted(m, file), o)
+		report, err = session.Place(ctx, decryptedRecords(m, file), o)
 	case !o.DryRun:
-		err = s.become(ctx, m, file, raw)
+		err = s.replaceData(ctx, m, file, callerToken)
 	}
 	return report, lost(err)
 }
@@ -61,14 +61,14 @@ func (s *Snapshots) tempFile() (*os.File, error) {
 	return file, nil
 }
 
-// decrypted are the records that encrypt has written to file.
-func decrypted(m *member.Member, file *os.File) migrate.Records {
+// decryptedRecords are the records that encrypt has written to file.
+func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 	return func(visit func(key string, value []byte) error) error {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			return fmt.Errorf("node: import: %w", err)
 		}
-		return raftstore.ReadPairs(file, func(key string, box []byte) error {
-			value, err := m.Barrier.Decrypt(key, box)
+		return raftstore.ReadPairs(file, func(key string, ciphertext []byte) error {
+			value, err := m.Barrier.Decrypt(key, ciphertext)
 			if err != nil {
 				return err
 			}
@@ -78,10 +78,10 @@ func decrypted(m *member.Member, file *os.File) migrate.Records {
 	}
 }
 
-// become replaces the data of this new cluster with what encrypt has written to file, in one step. The cluster keeps its members,
+// replaceData replaces the data of this new cluster with what encrypt has written to file, in one step. The cluster keeps its members,
 // its seal and its keys. If raw is a root token, it stays one.
-func (s *Snapshots) become(ctx context.Context, m *member.Member, file *os.File, raw string) error {
-	root, err := isRoot(ctx, m.Barrier, raw)
+func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
+	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
 	if err != nil {
 		return err
 	}
@@ -91,16 +91,16 @@ func (s *Snapshots) become(ctx context.Context, m *member.Member, file *os.File,
 			return err
 		}
 		defer withToken.Close()
-		if err := addRootToken(ctx, m, decrypted(m, file), raw, withToken); err != nil {
+		if err := addRootToken(ctx, m, decryptedRecords(m, file), callerToken, withToken); err != nil {
 			return err
 		}
 		file = withToken
 	}
-	end, err := s.lock.Acquire(ctx)
+	release, err := s.lock.Acquire(ctx)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer release()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit) // from here on it is finished; see Restore
 	defer cancel()
 	open := func() (io.Reader, error) {
@@ -109,7 +109,7 @@ func (s *Snapshots) become(ctx context.Context, m *member.Member, file *os.File,
 	}
 	err = s.node.restore(ctx, m, func() error {
 		s.logger.Warn("importing an export: it replaces what this new cluster holds")
-		if err := vacant(ctx, m.Barrier); err != nil { // now that nobody writes any more
+		if err := checkEmpty(ctx, m.Barrier); err != nil { // now that nobody writes any more
 			return err
 		}
 		return m.Store.Restore(ctx, open, func(key string) bool { return !plain.Holds(key) })
@@ -120,74 +120,74 @@ func (s *Snapshots) become(ctx context.Context, m *member.Member, file *os.File,
 	return nil
 }
 
-// encrypt writes the records of the export in r to w, as Store.Restore takes them, and counts them in report.
-func (s *Snapshots) encrypt(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, report *takeover.Report) error {
-	from, err := plain.NewReader(r)
+// encryptExport writes the records of the export in r to w, as Store.Restore takes them, and counts them in report.
+func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, report *takeover.Report) error {
+	reader, err := plain.NewReader(r)
 	if err != nil {
 		return err
 	}
-	to, counts := raftstore.NewStreamWriter(w), newTally(report)
+	writer, counter := raftstore.NewStreamWriter(w), newRecordCounter(report)
 	for {
-		record, err := from.Next()
+		record, err := reader.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
 			return err
 		}
-		value, err := record.Value(s.pack)
+		value, err := record.Value(s.packRecord)
 		if err != nil {
 			return err
 		}
 		if len(record.Key)+len(value) > storage.MaxBatch-storage.MaxBatch/8 {
 			return fmt.Errorf("%w: the record %q has %d bytes, which is more than a server stores", plain.ErrDamaged, record.Key, len(value))
 		}
-		box, err := m.Barrier.Encrypt(record.Key, value)
+		ciphertext, err := m.Barrier.Encrypt(record.Key, value)
 		clear(value)
 		if err != nil {
 			return err
 		}
-		if err := to.Put(record.Key, box); err != nil {
+		if err := writer.Put(record.Key, ciphertext); err != nil {
 			return err
 		}
-		counts.add(record)
+		counter.add(record)
 	}
-	if err := counts.complete(); err != nil {
+	if err := counter.finish(); err != nil {
 		return err
 	}
-	return to.Close()
+	return writer.Close()
 }
 
-// pack is the stored form of a record that an engine of that type has made readable.
-func (s *Snapshots) pack(kind string, record json.RawMessage) ([]byte, error) {
-	if r := s.types[kind].Readable; r != nil {
+// packRecord is the stored form of a record that an engine of that type has made readable.
+func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byte, error) {
+	if r := s.types[engineType].Readable; r != nil {
 		return r.Pack(record)
 	}
-	return nil, fmt.Errorf("a %q mount has no records of this form", kind)
+	return nil, fmt.Errorf("a %q mount has no records of this form", engineType)
 }
 
-// beginnings are what a cluster has before anybody uses it.
-func beginnings() []string {
+// initialKeyPrefixes are what a cluster has before anybody uses it.
+func initialKeyPrefixes() []string {
 	return []string{"ns/root/mounts", "ns/root/audit/", "ns/root/token/key", "ns/root/token/id/", "ns/root/token/accessor/", "ns/root/token/tidy", "ns/root/token/broken/", "ns/root/policy/default", "ns/root/policy/response-wrapping"}
 }
 
-// vacant refuses a cluster that holds something which an import would replace.
-func vacant(ctx context.Context, store storage.Store) error {
-	for _, prefix := range []string{"core/namespaces", dataPrefix, "ns/"} {
+// checkEmpty refuses a cluster that holds something which an import would replace.
+func checkEmpty(ctx context.Context, store storage.Store) error {
+	for _, prefix := range []string{"core/namespaces", mountDataPrefix, "ns/"} {
 	keys:
 		for key, err := range store.Keys(ctx, prefix, "") {
 			if err != nil {
 				return err
 			}
-			for _, first := range beginnings() {
-				if strings.HasPrefix(key, first) {
+			for _, initial := range initialKeyPrefixes() {
+				if strings.HasPrefix(key, initial) {
 					continue keys
 				}
 			}
-			if mounts, err := mountsByData(ctx, store); err != nil {
+			if mounts, err := loadMountLabels(ctx, store); err != nil {
 				return err
-			} else if at, ok := mounts[dataOf(key)]; ok {
-				return engine.Invalidf("this cluster holds data already, at %s: an export replaces everything, so import it into a new cluster", at.path)
+			} else if owner, ok := mounts[mountUUIDOf(key)]; ok {
+				return engine.Invalidf("this cluster holds data already, at %s: an export replaces everything, so import it into a new cluster", owner.path)
 			}
 			return engine.Invalidf("this cluster holds data already (%s): an export replaces everything, so import it into a new cluster", key)
 		}
@@ -195,26 +195,26 @@ func vacant(ctx context.Context, store storage.Store) error {
 	return nil
 }
 
-// tally counts what an export has for the report.
-type tally struct {
-	report *takeover.Report
-	mounts map[string]*takeover.Mount
-	paths  []string
-	needed map[string]bool
+// recordCounter counts what an export has for the report.
+type recordCounter struct {
+	report  *takeover.Report
+	mounts  map[string]*takeover.Mount
+	paths   []string
+	missing map[string]bool
 }
 
-func newTally(r *takeover.Report) *tally {
-	return &tally{report: r, mounts: map[string]*takeover.Mount{}, needed: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true}}
+func newRecordCounter(r *takeover.Report) *recordCounter {
+	return &recordCounter{report: r, mounts: map[string]*takeover.Mount{}, missing: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true}}
 }
 
-// counted says what records are called in the report, by the part of their keys behind the namespace.
-var counted = [][2]string{{"policy/", "policies"}, {"identity/entity/id/", "entities"}, {"identity/group/id/", "groups"}, {"token/id/", "tokens"}, {"token/role/", "token roles"}, {"lease/id/", "leases"}}
+// countedPrefixes says what records are called in the report, by the part of their keys behind the namespace.
+var countedPrefixes = [][2]string{{"policy/", "policies"}, {"identity/entity/id/", "entities"}, {"identity/group/id/", "groups"}, {"token/id/", "tokens"}, {"token/role/", "token roles"}, {"lease/id/", "leases"}}
 
-func (t *tally) add(r *plain.Record) {
-	delete(t.needed, r.Key)
+func (t *recordCounter) add(r *plain.Record) {
+	delete(t.missing, r.Key)
 	if rest, ok := strings.CutPrefix(r.Key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
-		for _, c := range counted {
+		for _, c := range countedPrefixes {
 			if strings.HasPrefix(rest, c[0]) && !r.Empty() { // the lease of a token is empty
 				t.report.Counts[c[1]]++
 			}
@@ -232,9 +232,9 @@ func (t *tally) add(r *plain.Record) {
 	m.Records++
 }
 
-// complete ends the count, and refuses an export without what every server needs.
-func (t *tally) complete() error {
-	for key := range t.needed {
+// finish ends the count, and refuses an export without what every server needs.
+func (t *recordCounter) finish() error {
+	for key := range t.missing {
 		return fmt.Errorf("%w: it lacks the record %q, without which no server starts", plain.ErrDamaged, key)
 	}
 	for _, path := range t.paths {

@@ -15,13 +15,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// isRoot reports whether raw is a root token that never expires.
-func isRoot(ctx context.Context, store storage.Store, raw string) (bool, error) {
+// isPermanentRootToken reports whether raw is a root token that never expires.
+func isPermanentRootToken(ctx context.Context, store storage.Store, rawToken string) (bool, error) {
 	tokens, err := token.Open(ctx, store, namespace.RootID)
 	if err != nil {
 		return false, err
 	}
-	t, err := tokens.Lookup(ctx, storage.Begin(store), raw, anyMount{})
+	t, err := tokens.Lookup(ctx, storage.Begin(store), rawToken, anyMount{})
 	if errors.Is(err, token.ErrInvalid) { // this request spent its last use
 		return false, nil
 	}
@@ -36,7 +36,7 @@ func (anyMount) Has(string) bool { return true }
 
 // addRootToken writes the records of an export to w, as Store.Restore takes them, with those of the root token raw among them.
 // One commit then has both, so no crash can lock the importing operator out.
-func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, raw string, w io.Writer) error {
+func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
 	added := storage.NewMem()
 	err := export(func(key string, value []byte) error {
 		if key != mount.Key(namespace.RootID) && key != token.HashKey(namespace.RootID) {
@@ -47,20 +47,20 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 	if err != nil {
 		return err
 	}
-	if _, err := active.IssueRoot(ctx, added, raw); err != nil {
+	if _, err := active.IssueRoot(ctx, added, rawToken); err != nil {
 		return err
 	}
-	to, last := raftstore.NewStreamWriter(w), ""
+	writer, lastKey := raftstore.NewStreamWriter(w), ""
 	put := func(key string, value []byte) error {
-		box, err := m.Barrier.Encrypt(key, value)
-		if last = key; err != nil {
+		ciphertext, err := m.Barrier.Encrypt(key, value)
+		if lastKey = key; err != nil {
 			return err
 		}
-		return to.Put(key, box)
+		return writer.Put(key, ciphertext)
 	}
-	// addUpTo writes the added records that are due before key, or at it. With "" it writes all that are left.
-	addUpTo := func(key string) error {
-		for next, err := range added.Keys(ctx, "", last) {
+	// writeAddedUpTo writes the added records that are due before key, or at it. With "" it writes all that are left.
+	writeAddedUpTo := func(key string) error {
+		for next, err := range added.Keys(ctx, "", lastKey) {
 			if err != nil || key != "" && next > key {
 				return err
 			}
@@ -72,10 +72,10 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		return nil
 	}
 	err = export(func(key string, value []byte) error {
-		if err := addUpTo(key); err != nil || last == key {
+		if err := writeAddedUpTo(key); err != nil || lastKey == key {
 			return err
 		}
 		return put(key, value)
 	})
-	return errors.Join(err, addUpTo(""), to.Close())
+	return errors.Join(err, writeAddedUpTo(""), writer.Close())
 }

@@ -45,7 +45,7 @@ func (p *InPlace) Notice() *inplace.Notice {
 }
 
 // start logs what the node has found, and serves its peers. It reports whether the node waits with Vault's data.
-func (p *InPlace) start() (waits bool, err error) {
+func (p *InPlace) start() (waiting bool, err error) {
 	notice := p.Notice()
 	if notice == nil {
 		return false, nil
@@ -65,7 +65,7 @@ func (p *InPlace) listen() (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopPeers == nil && p.node.ctx.Err() == nil {
-		p.stopPeers, err = p.volume.Listen(p.node.config.ClusterBind, p.self(), p.join)
+		p.stopPeers, err = p.volume.Listen(p.node.config.ClusterBind, p.self(), p.requestInvitation)
 	}
 	return err
 }
@@ -80,8 +80,8 @@ func (p *InPlace) releasePort() {
 	}
 }
 
-// join gets an invitation from the peer that has founded the cluster.
-func (p *InPlace) join(ctx context.Context, apiAddr string) {
+// requestInvitation gets an invitation from the peer that has founded the cluster.
+func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 	if p.node.Joiner.Look(ctx) || apiAddr == "" {
 		return
 	}
@@ -97,7 +97,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 	case errors.Is(err, foreign.ErrInUse):
 		return nil, engine.Invalidf("nothing was imported: %v", err)
 	case err != nil:
-		return nil, refused(err)
+		return nil, asRequestError(err)
 	}
 	if source.Warning != "" {
 		add := report.Note
@@ -121,16 +121,16 @@ var (
 	errInvited     = engine.Invalidf("nothing was imported: another node has founded the cluster already. Run \"vault operator unseal\" here to join it")
 )
 
-// keptSeal returns the one seal that the imported cluster starts with. With enable_multiseal, that is the first of Vault's type,
+// initialSeal returns the one seal that the imported cluster starts with. With enable_multiseal, that is the first of Vault's type,
 // and the others await "vault operator seals apply".
-func (p *InPlace) keptSeal() seal.Named {
+func (p *InPlace) initialSeal() seal.Named {
 	seals := p.node.Unsealer.Seals()
 	enabled := seal.Enabled(seals.Configured)
-	vault, _ := p.volume.Seal()
-	if i := slices.IndexFunc(enabled, func(n seal.Named) bool { return n.Type == vault.Type }); i >= 0 {
+	vaultSeal, _ := p.volume.Seal()
+	if i := slices.IndexFunc(enabled, func(n seal.Named) bool { return n.Type == vaultSeal.Type }); i >= 0 {
 		return enabled[i]
 	}
-	if seals.Multi && !vault.Auto() {
+	if seals.Multi && !vaultSeal.Auto() {
 		return seal.Enabled(nil)[0]
 	}
 	return enabled[0] // Authorize refuses it
@@ -138,8 +138,8 @@ func (p *InPlace) keptSeal() seal.Named {
 
 // importLocked returns the source closed.
 func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
-	n, kept := p.node, p.keptSeal()
-	keys := inplace.Keys{Shares: r.Shares, Auto: kept.Auto}
+	n, initial := p.node, p.initialSeal()
+	keys := inplace.Keys{Shares: r.Shares, Auto: initial.Auto}
 	release, err := p.lock.Acquire(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -168,19 +168,19 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if err := p.volume.BeginImport(n.config.NodeID); err != nil {
 		return nil, nil, err
 	}
-	defer p.finish()
+	defer p.cleanUp()
 	if err := source.Load(ctx, keys); err != nil {
 		return nil, nil, err
 	}
 	n.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
-	report, err := p.found(ctx, source, kept, r)
+	report, err := p.foundCluster(ctx, source, initial, r)
 	return source, report, err
 }
 
-// found writes the import into a new cluster. Saving the identity commits it: until then, the node is not a member.
-func (p *InPlace) found(ctx context.Context, source *inplace.Source, kept seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
+// foundCluster writes the import into a new cluster. Saving the identity commits it: until then, the node is not a member.
+func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
 	f := p.node.founder
-	made, err := f.bootstrap(ctx)
+	created, err := f.bootstrap(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -188,29 +188,29 @@ func (p *InPlace) found(ctx context.Context, source *inplace.Source, kept seal.N
 	if name.ID == "" || name.Name == "" {
 		name = f.name()
 	}
-	keys := seal.EnrollRequest{Seals: []seal.Named{kept}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
-	err = f.writeCluster(ctx, made, keys, name, func(inside *storage.Tx) (err error) {
-		config := over(p.node.config.Session, made.Barrier, true)
+	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
+	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
+		config := over(p.node.config.Session, created.Barrier, true)
 		if report, err = active.ImportFounding(ctx, config, source.Snapshot, migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}); err != nil {
 			return err
 		}
-		return storage.PutJSON(inside, member.OriginPath, source.Origin)
+		return storage.PutJSON(tx, member.OriginPath, source.Origin)
 	})
 	if err == nil && !r.DryRun {
-		err = f.files.SaveIdentity(made.identity)
+		err = f.files.SaveIdentity(created.identity)
 	}
 	if err != nil || r.DryRun {
-		made.Barrier.Seal()
-		f.abandon(made)
+		created.Barrier.Seal()
+		f.abandon(created)
 		return report, err
 	}
 	p.node.Unsealer.Forget()
-	p.node.adopt(made.Member)
+	p.node.adopt(created.Member)
 	return report, nil
 }
 
-// finish cleans up after an import. If the node is not a member now, it waits as before.
-func (p *InPlace) finish() {
+// cleanUp cleans up after an import. If the node is not a member now, it waits as before.
+func (p *InPlace) cleanUp() {
 	var err error
 	if p.node.Member() != nil {
 		err = p.volume.FinishImport()

@@ -31,22 +31,22 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
 	}
-	in, err := sys.ParseExport(x.body)
+	params, err := sys.ParseExport(x.body)
 	if err != nil {
 		return err
 	}
-	to, err := plain.ParseRecipients(in.AgeRecipients, in.PGPKeys)
+	recipients, err := plain.ParseRecipients(params.AgeRecipients, params.PGPKeys)
 	switch {
 	case err != nil:
 		return engine.Invalidf("%v", err)
-	case to.None() && !in.Unencrypted:
+	case recipients.None() && !params.Unencrypted:
 		return engine.Invalidf("an export holds every secret in plain text: name who can open it with age_recipients or pgp_keys, or set unencrypted")
-	case !to.None() && in.Unencrypted:
+	case !recipients.None() && params.Unencrypted:
 		return engine.Invalidf("unencrypted is set, and so are recipients: give one of the two")
 	}
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
-	s.logger.Warn("exporting all data of the cluster", "request_id", x.id, "unencrypted", to.None())
-	err = s.node.Snapshots.Export(x.ctx, w, to)
+	s.logger.Warn("exporting all data of the cluster", "request_id", x.id, "unencrypted", recipients.None())
+	err = s.node.Snapshots.Export(x.ctx, w, recipients)
 	if err == nil || !w.begun {
 		return err
 	}

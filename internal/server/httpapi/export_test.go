@@ -10,20 +10,20 @@ import (
 	"filippo.io/age"
 )
 
-// load sends an export to p.
-func (p *peer) load(token, dry string, export []byte) (int, string) {
+// importExport sends an export to p.
+func (p *peer) importExport(token, dryRun string, export []byte) (int, string) {
 	p.t.Helper()
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
-	_ = form.WriteField("dry_run", dry) // a Buffer takes all
+	_ = form.WriteField("dry_run", dryRun) // a Buffer takes all
 	part, err := form.CreateFormFile("snapshot", "all.json")
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	_, _ = part.Write(export)
 	form.Close()
-	code, _, answer := p.send("POST", "sys/storage/raft/snapshot-import", token, &body, "Content-Type", form.FormDataContentType())
-	return code, string(answer)
+	code, _, response := p.send("POST", "sys/storage/raft/snapshot-import", token, &body, "Content-Type", form.FormDataContentType())
+	return code, string(response)
 }
 
 // What a cluster exports for an age key is the same cluster again elsewhere.
@@ -40,53 +40,53 @@ func TestExport(t *testing.T) {
 		old.want(200, "", "POST", "secret/data/k", oldRoot, `{"data":{"v":"`+value+`"}}`)
 	}
 	reader := old.token(oldRoot, "reader", `path "secret/*" { capabilities = ["read"] } path "sys/*" { capabilities = ["read"] }`)
-	almost := old.token(oldRoot, "almost", `path "sys/storage/export" { capabilities = ["update"] }`)
+	withoutSudo := old.token(oldRoot, "almost", `path "sys/storage/export" { capabilities = ["update"] }`)
 
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)
 	}
-	old.want(403, "permission denied", "POST", "sys/storage/export", almost, `{"unencrypted":true}`)
+	old.want(403, "permission denied", "POST", "sys/storage/export", withoutSudo, `{"unencrypted":true}`)
 	old.want(400, "name who can open it", "POST", "sys/storage/export", oldRoot, `{}`)
 	old.want(400, `parameter \"key\" is not known`, "POST", "sys/storage/export", oldRoot, `{"key":"x"}`)
-	code, _, box := old.send("POST", "sys/storage/export", oldRoot, strings.NewReader(`{"age_recipients":["`+identity.Recipient().String()+`"]}`))
-	if code != 200 || bytes.Contains(box, []byte("<two>")) {
-		t.Fatalf("%d: %q", code, box)
+	code, _, encrypted := old.send("POST", "sys/storage/export", oldRoot, strings.NewReader(`{"age_recipients":["`+identity.Recipient().String()+`"]}`))
+	if code != 200 || bytes.Contains(encrypted, []byte("<two>")) {
+		t.Fatalf("%d: %q", code, encrypted)
 	}
-	opened, err := age.Decrypt(bytes.NewReader(box), identity)
+	decrypted, err := age.Decrypt(bytes.NewReader(encrypted), identity)
 	if err != nil {
 		t.Fatal(err)
 	}
-	export, err := io.ReadAll(opened)
+	export, err := io.ReadAll(decrypted)
 	if err != nil || !bytes.Contains(export, []byte(`{"v":"<two>"}`)) {
 		t.Fatalf("the export lacks the secret (%v):\n%s", err, export)
 	}
 
-	if code, text := fresh.load(newRoot, "false", export[:len(export)-20]); code != 400 || !strings.Contains(text, "cut short") {
+	if code, text := fresh.importExport(newRoot, "false", export[:len(export)-20]); code != 400 || !strings.Contains(text, "cut short") {
 		t.Errorf("half an export: %d %s", code, text)
 	}
-	if code, text := fresh.load(newRoot, "true", export); code != 200 || !strings.Contains(text, `"path":"secret/","type":"kv","records":3`) {
+	if code, text := fresh.importExport(newRoot, "true", export); code != 200 || !strings.Contains(text, `"path":"secret/","type":"kv","records":3`) {
 		t.Errorf("a dry run: %d %s", code, text)
 	}
 	fresh.want(404, "", "GET", "secret/data/k", newRoot, "")
-	if code, text := fresh.load(newRoot, "false", export); code != 200 {
+	if code, text := fresh.importExport(newRoot, "false", export); code != 200 {
 		t.Fatalf("%d %s", code, text)
 	}
 	for _, path := range []string{"secret/data/k?version=1", "secret/data/k", "secret/metadata/k", "sys/policies/acl/reader", "sys/mounts", "auth/token/lookup-self"} {
-		_, was := old.call("GET", path, reader, "")
-		_, is := fresh.call("GET", path, reader, "")
-		if was, is = withoutID(was), withoutID(is); was != is {
-			t.Errorf("%s was\n%s\nand is\n%s", path, was, is)
+		_, before := old.call("GET", path, reader, "")
+		_, after := fresh.call("GET", path, reader, "")
+		if before, after = withoutRequestID(before), withoutRequestID(after); before != after {
+			t.Errorf("%s was\n%s\nand is\n%s", path, before, after)
 		}
 	}
 	fresh.want(200, `"root"`, "GET", "auth/token/lookup-self", newRoot, "")
-	if code, text := fresh.load(newRoot, "false", export); code != 400 || !strings.Contains(text, "holds data already") {
+	if code, text := fresh.importExport(newRoot, "false", export); code != 400 || !strings.Contains(text, "holds data already") {
 		t.Errorf("a second import: %d %s", code, text)
 	}
 }
 
-// withoutID is an answer without the ID of its request.
-func withoutID(answer string) string {
-	_, rest, _ := strings.Cut(answer, `"lease_id"`)
+// withoutRequestID is an answer without the ID of its request.
+func withoutRequestID(response string) string {
+	_, rest, _ := strings.Cut(response, `"lease_id"`)
 	return rest
 }

@@ -368,7 +368,7 @@ func (h *Handler) stream(x *exchange) func(*exchange) {
 	case x.path == snapshotLoadPath && isWrite(x.r.Method):
 		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.load) }
 	case x.path == snapshotImportPath && isWrite(x.r.Method):
-		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.take) }
+		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.importSnapshot) }
 	case x.path == exportPath && isWrite(x.r.Method):
 		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.export) }
 	}

@@ -26,8 +26,8 @@ const (
 	maxImportField = 4 << 10 // bytes
 )
 
-// imported is the answer to an import. It has the members that all answers have.
-type imported struct {
+// importResponse is the answer to an import. It has the members that all answers have.
+type importResponse struct {
 	RequestID     string           `json:"request_id"`
 	LeaseID       string           `json:"lease_id"`
 	Renewable     bool             `json:"renewable"`
@@ -46,13 +46,13 @@ type importForm struct {
 	fields  map[string]any // as policies and the audit log see them
 }
 
-// take imports a snapshot of Vault or OpenBao, or an export.
-func (s *snapshots) take(x *exchange, session node.Session) error {
+// importSnapshot imports a snapshot of Vault or OpenBao, or an export.
+func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
 	form := importForm{fields: map[string]any{}}
-	defer form.forget()
+	defer form.zeroKeys()
 	snapshot, formErr := form.readFields(x.r)
 	x.body, _ = json.Marshal(form.fields) // strings and booleans always encode
 	defer clear(x.body)
@@ -64,7 +64,7 @@ func (s *snapshots) take(x *exchange, session node.Session) error {
 	}
 	report, err := s.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
 	if err == nil {
-		writeJSON(x.w, http.StatusOK, imported{RequestID: x.id, Data: report, MountType: "system"})
+		writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
 	}
 	return err
 }
@@ -83,17 +83,17 @@ func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 		if part.FormName() == "snapshot" {
 			return part, nil
 		}
-		if err := f.read(part); err != nil {
+		if err := f.readField(part); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// read takes one field.
-func (f *importForm) read(part *multipart.Part) error {
-	text, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
-	defer clear(text)
-	if err != nil || len(text) > maxImportField {
+// readField takes one field.
+func (f *importForm) readField(part *multipart.Part) error {
+	value, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
+	defer clear(value)
+	if err != nil || len(value) > maxImportField {
 		return engine.Invalidf("the field %q has over %d bytes, or was cut short", part.FormName(), maxImportField)
 	}
 	if _, repeated := f.fields[part.FormName()]; repeated && part.FormName() != "key" {
@@ -102,26 +102,26 @@ func (f *importForm) read(part *multipart.Part) error {
 	switch part.FormName() {
 	case "key":
 		keys, _ := f.fields["key"].([]string)
-		f.fields["key"] = append(keys, string(text))
-		share, err := decodeShare(string(text))
+		f.fields["key"] = append(keys, string(value))
+		share, err := decodeShare(string(value))
 		if err == nil && len(f.keys.Shares) == maxImportKeys {
 			err = errors.New("too many keys")
 		}
 		f.keys.Shares = append(f.keys.Shares, share)
 		return err
 	case "unwrapped_key":
-		f.fields["unwrapped_key"] = string(text)
-		if f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(text)); err != nil {
+		f.fields["unwrapped_key"] = string(value)
+		if f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(value)); err != nil {
 			return engine.Invalidf("unwrapped_key must be base64")
 		}
 	case "namespace":
-		f.options.Namespace = string(text)
+		f.options.Namespace = string(value)
 		f.fields["namespace"] = f.options.Namespace
 	case "dry_run":
-		f.options.DryRun, err = strconv.ParseBool(string(text))
+		f.options.DryRun, err = strconv.ParseBool(string(value))
 		f.fields["dry_run"] = f.options.DryRun
 	case "fail_on_loss":
-		f.options.FailOnLoss, err = strconv.ParseBool(string(text))
+		f.options.FailOnLoss, err = strconv.ParseBool(string(value))
 		f.fields["fail_on_loss"] = f.options.FailOnLoss
 	default:
 		return engine.Invalidf("the form has a field %q, which is not known: key, unwrapped_key, namespace, dry_run, fail_on_loss and snapshot are", part.FormName())
@@ -132,7 +132,7 @@ func (f *importForm) read(part *multipart.Part) error {
 	return nil
 }
 
-func (f *importForm) forget() {
+func (f *importForm) zeroKeys() {
 	f.keys.Unwrapped.Zero()
 	for _, share := range f.keys.Shares {
 		clear(share)

@@ -53,24 +53,24 @@ func (h *Handler) importInPlace(x *exchange) {
 		defer clear(share)
 		req.Shares = append(req.Shares, share)
 	}
-	control := http.NewResponseController(x.w)
-	control.SetReadDeadline(time.Time{}) // a read timeout would cancel the request
-	x.w = &slowWriter{ResponseWriter: x.w, extend: control.SetWriteDeadline}
-	control.SetWriteDeadline(time.Time{})
+	controller := http.NewResponseController(x.w)
+	controller.SetReadDeadline(time.Time{}) // a read timeout would cancel the request
+	x.w = &slowWriter{ResponseWriter: x.w, extend: controller.SetWriteDeadline}
+	controller.SetWriteDeadline(time.Time{})
 	report, err := h.node.InPlace.Import(x.ctx, req)
 	if err != nil {
 		h.respondError(x.w, x.id, err)
 		return
 	}
-	writeJSON(x.w, http.StatusOK, imported{RequestID: x.id, Data: report, MountType: "system"})
+	writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
 }
 
 // decodeStrictly refuses unknown fields, so that a misspelled dry_run does not import. It reads the body to its end:
 // only then does net/http notice a client that disconnects.
 func decodeStrictly(w http.ResponseWriter, r *http.Request, out *inPlaceRequest) bool {
-	text, err := io.ReadAll(r.Body)
-	defer clear(text)
-	decoder := json.NewDecoder(bytes.NewReader(text))
+	body, err := io.ReadAll(r.Body)
+	defer clear(body)
+	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err != nil || decoder.Decode(out) != nil {
 		writeErrors(w, http.StatusBadRequest, "the body must be a JSON object of at most 64 KiB, with keys, lost_nodes, dry_run and fail_on_loss")
